@@ -1,6 +1,6 @@
 //! `chaos mutants`: is every mistake on purpose caught? For each bug of `plantao_domain::planted` seeds of the simulated world run
-//! until one of them ends in a violation, and a table says which check it was. First a few seeds without any bug, which must pass:
-//! a check that always cries proves nothing.
+//! until one of them ends in a violation, and a table says which check it was. The first few seeds, and every seed that caught a
+//! bug, must pass without one: a check that always cries proves nothing.
 
 use crate::faults::{Kind, Profile};
 use crate::ground::{Ground, beside, exit, say, until_signal};
@@ -8,8 +8,8 @@ use crate::simulated::{SEED_TIME_MAX, Told, nodes_of, one};
 use anyhow::ensure;
 use plantao_domain::planted::{Bug, MARK};
 use serde::Serialize;
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -63,6 +63,15 @@ pub(crate) struct Mutants {
     ground: Ground,
 }
 
+impl Mutants {
+    /// A line of progress, for people only.
+    fn tell(&self, line: &str) {
+        if self.output == Output::Table {
+            say(line);
+        }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 enum Output {
     Table,
@@ -97,7 +106,7 @@ struct Fate {
 #[derive(Serialize)]
 struct Table {
     schema_version: u32,
-    controls: u64,
+    controls: usize,
     caught: usize,
     survived: Vec<&'static str>,
     bugs: Vec<Fate>,
@@ -113,25 +122,9 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     let program = beside(None, "chaos-planted", hint)?;
     let is_planted = memchr::memmem::find(&std::fs::read(&program)?, MARK.as_bytes()).is_some();
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
-    let tell = |line: &str| {
-        if arguments.output == Output::Table {
-            say(line);
-        }
-    };
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
-    let mut controls = JoinSet::new();
-    for seed in (arguments.seed..).take(usize::try_from(arguments.controls)?) {
-        let (words, program, permits) = (words(arguments, seed, None), program.clone(), Arc::clone(&permits));
-        controls.spawn(async move {
-            let _permit = permits.acquire_owned().await?;
-            one(program, words, seed, SEED_TIME_MAX).await
-        });
-    }
-    for control in controls.join_all().await {
-        let Told { seed, verdict, report, .. } = control?;
-        ensure!(verdict == "pass", "seed {seed} without a bug ends as {verdict}, so nothing is shown: {report}");
-        tell(&format!("seed {seed} without a bug: pass"));
-    }
+    let controls: BTreeSet<u64> = (arguments.seed..).take(usize::try_from(arguments.controls)?).collect();
+    control(arguments, &program, &permits, &controls).await?;
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut under_way = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
@@ -146,19 +139,45 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     let mut fates = BTreeMap::new();
     while let Some(ended) = under_way.join_next().await {
         let (nth, fate) = ended??;
-        tell(&format!("{} of {}: {}", fates.len() + 1, bugs.len(), fate.line()));
+        arguments.tell(&format!("{} of {}: {}", fates.len() + 1, bugs.len(), fate.line()));
         fates.insert(nth, fate);
     }
     let bugs: Vec<Fate> = fates.into_values().collect();
+    let catching: BTreeSet<u64> = bugs.iter().filter_map(|fate| fate.seed).collect();
+    control(arguments, &program, &permits, &(&catching - &controls)).await?;
+    let controls = controls.union(&catching).count();
     let survived: Vec<&str> = bugs.iter().filter(|fate| fate.seed.is_none()).map(|fate| fate.bug).collect();
     let caught = bugs.len() - survived.len();
-    let table = Table { schema_version: 1, controls: arguments.controls, caught, survived, bugs };
+    let table = Table { schema_version: 1, controls, caught, survived, bugs };
     arguments.ground.write(&table)?;
     match arguments.output {
         Output::Json => say(&serde_json::to_string_pretty(&table)?),
         Output::Table => table.say(),
     }
     Ok(exit(table.survived.is_empty()))
+}
+
+/// Fails unless each of these seeds passes without a bug.
+async fn control(
+    arguments: &Mutants,
+    program: &Path,
+    permits: &Arc<Semaphore>,
+    seeds: &BTreeSet<u64>,
+) -> anyhow::Result<()> {
+    let mut under_way = JoinSet::new();
+    for &seed in seeds {
+        let (words, program, permits) = (words(arguments, seed, None), program.to_owned(), Arc::clone(permits));
+        under_way.spawn(async move {
+            let _permit = permits.acquire_owned().await?;
+            one(program, words, seed, SEED_TIME_MAX).await
+        });
+    }
+    for told in under_way.join_all().await {
+        let Told { seed, verdict, report, .. } = told?;
+        ensure!(verdict == "pass", "seed {seed} without a bug ends as {verdict}, so nothing is shown: {report}");
+        arguments.tell(&format!("seed {seed} without a bug: pass"));
+    }
+    Ok(())
 }
 
 fn words(arguments: &Mutants, seed: u64, bug: Option<Bug>) -> Vec<String> {

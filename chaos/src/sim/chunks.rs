@@ -28,9 +28,9 @@ struct Files {
     loose: BTreeMap<PathBuf, Loose>,
     /// Files that a power cut leaves alone.
     durable: BTreeSet<PathBuf>,
-    /// Names of those that were there for certain before the directory was put back. The node had given receipts for them, and images
-    /// are committed with these a moment later.
-    put_back: BTreeSet<OsString>,
+    /// Names of those that were there for certain before they rotted or the directory was put back. The node had given receipts for
+    /// them, and images are committed with these a moment later.
+    taken: BTreeSet<OsString>,
 }
 
 impl Files {
@@ -111,16 +111,23 @@ impl ChunkDisk {
     pub(crate) fn put_back(&self, files: BTreeSet<PathBuf>) {
         let mut all = self.lock();
         let before = std::mem::replace(&mut all.durable, files);
-        all.put_back.extend(before.iter().filter_map(|path| path.file_name()).map(ToOwned::to_owned));
+        all.taken.extend(before.iter().filter_map(|path| path.file_name()).map(ToOwned::to_owned));
         all.loose.clear();
     }
 
-    /// Whether a power cut leaves the file of that name alone, or would have if nobody had put the directory back.
+    /// These files have rotted. The node sets them aside when it reads them.
+    pub(crate) fn rotted(&self, files: &[PathBuf]) {
+        let Files { durable, taken, .. } = &mut *self.lock();
+        let names = files.iter().filter(|path| durable.contains(*path)).filter_map(|path| path.file_name());
+        taken.extend(names.map(ToOwned::to_owned));
+    }
+
+    /// Whether a power cut leaves the file of that name alone, or would have if no fault had taken it.
     fn holds(&self, name: &str) -> bool {
         let files = self.lock();
         // Whoever unlinks a file tells nobody.
         files.durable.iter().any(|path| path.file_name().is_some_and(|it| it == name) && path.exists())
-            || files.put_back.contains(OsStr::new(name))
+            || files.taken.contains(OsStr::new(name))
     }
 }
 

@@ -97,6 +97,11 @@ impl Store for Machine {
 }
 
 impl Machine {
+    /// How often its log was opened.
+    pub(super) fn starts(&self) -> u64 {
+        self.starts.load(Ordering::Relaxed)
+    }
+
     /// One whose disks are empty.
     pub(super) fn new(id: u64, options: &Options) -> Self {
         Self {
@@ -174,6 +179,11 @@ impl Running {
     pub(super) fn status_now(&self) -> Status {
         let _own_time = self.runtime.enter();
         self.consensus.status()
+    }
+
+    /// The time of the last entry that it applied, since 1970.
+    pub(super) fn last_stamp(&self) -> Duration {
+        Duration::from_millis(self.consensus.progress().time.millis().try_into().unwrap_or(0))
     }
 
     /// Its rows.
@@ -384,7 +394,8 @@ impl Cluster {
             "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"s{id}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\
              peer_address = {:?}\n[listen]\npublic = \"{any}:{PUBLIC}\"\nadmin = \"{any}:{ADMIN}\"\npeer = \"{any}:{PEER}\"\n\
              [tls]\ncertificate = {:?}\nkey = {:?}\nroots = {:?}\n[slots]\nstorage = {{ key_file = {:?} }}\n\
-             root = {{ key_file = {:?} }}\n[storage]\nreserve = \"0 B\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
+             root = {{ key_file = {:?} }}\n[storage]\nreserve = \"0 B\"\n\
+             [chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
             at("data"),
             self.address(place, PEER),
             at("node.crt"),
@@ -560,7 +571,10 @@ impl Cluster {
     pub(crate) fn rot(&self, id: u64, chance: &mut Chance) -> bool {
         let others: Vec<PathBuf> =
             self.machines.keys().filter(|it| **it != id).map(|it| self.chunk_directory(*it)).collect();
-        rot::flip(&self.chunk_directory(id), &others, chance).expect("a chunk file is whole or not there")
+        let directory = self.chunk_directory(id);
+        let is_flipped = rot::flip(&directory, &others, chance).expect("a chunk file is whole or not there");
+        self.machines[&id].chunks.rotted(&rot::rotten(&directory).expect("the directory was just read"));
+        is_flipped
     }
 
     /// Starts it again.

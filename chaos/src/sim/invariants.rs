@@ -35,6 +35,8 @@ pub(crate) struct Invariants {
     /// Digests of the rows and of the answers at each index.
     digests: BTreeMap<u64, ([u8; 32], [u8; 32])>,
     last: BTreeMap<u64, Status>,
+    /// How often each machine had started at the last tick.
+    starts: BTreeMap<u64, u64>,
     /// Terms and nodes that led: openraft's votes are ordered by both, so a term may have two leaders, and the one with the
     /// higher number is the later one.
     leaders: BTreeSet<(u64, u64)>,
@@ -64,6 +66,13 @@ impl Invariants {
             self.kept.remove(&id);
             self.compared.remove(&id);
             self.last.remove(&id);
+        }
+        // A node that moves loses its power and starts again between two ticks.
+        for (id, machine) in cluster.machines.iter() {
+            if self.starts.insert(*id, machine.starts()) != Some(machine.starts()) {
+                self.compared.remove(id);
+                self.last.remove(id);
+            }
         }
         let running = cluster.running.borrow();
         self.last.retain(|id, _| running.contains_key(id));

@@ -20,6 +20,7 @@ mod operator;
 pub(crate) mod program;
 pub(crate) mod run;
 mod sockets;
+mod time;
 mod trace;
 
 pub(crate) use faults::KINDS;

@@ -5,6 +5,7 @@ use super::cluster::{Cluster, Options, simulation};
 use super::faults::Injector;
 use super::invariants::Invariants;
 use super::operator::Desk;
+use super::time::SteadyTime;
 use super::trace::Trace;
 use crate::checks::end::{self, End};
 use crate::checks::needles::{Needle, search};
@@ -41,8 +42,8 @@ const MAKING_MAX: Duration = Duration::from_secs(180);
 const JOINING_MAX: Duration = Duration::from_secs(20);
 /// After the last write: copies become equal within it.
 const EQUAL_MAX: Duration = Duration::from_secs(20);
-/// Between two looks at images that came.
-const IMAGES_EVERY: Duration = Duration::from_millis(500);
+/// Between two looks at images that came, and at network time.
+const LOOKS_EVERY: Duration = Duration::from_millis(500);
 /// After the last fault: every node has read its chunks again by then, and repair has brought what was bad.
 const SCRUBBED_MAX: Duration = Duration::from_secs(90);
 /// Writes that were begun in each second of the second half of healing: programs make some ten.
@@ -142,6 +143,7 @@ struct Run {
     caught_up: Option<Duration>,
     invariants: Invariants,
     two_sites: TwoSites,
+    steady_time: SteadyTime,
     album: Album,
     trace: Trace,
     findings: Findings,
@@ -165,6 +167,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         caught_up: None,
         invariants: Invariants::default(),
         two_sites: TwoSites::default(),
+        steady_time: SteadyTime::default(),
         album: Album::default(),
         trace: Trace::new(plan.trace.as_deref())?,
         findings: Findings::default(),
@@ -347,8 +350,9 @@ impl Run {
             }
         };
         self.invariants.tick(&self.cluster, &mut self.findings);
-        if self.sim.elapsed().as_millis().is_multiple_of((IMAGES_EVERY * self.cluster.options.pace).as_millis()) {
+        if self.sim.elapsed().as_millis().is_multiple_of((LOOKS_EVERY * self.cluster.options.pace).as_millis()) {
             self.two_sites.look(&self.cluster, &mut self.findings);
+            self.steady_time.look(&self.cluster, self.sim.elapsed(), &mut self.findings);
         }
         self.trace.tick(self.sim.elapsed(), self.invariants.nodes()).context("the trace cannot be written")?;
         anyhow::ensure!(!self.first_only || self.findings.count == 0, "a violation is enough");

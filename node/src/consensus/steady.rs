@@ -11,6 +11,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Envelope, Role};
 use tokio::time::Instant;
 
@@ -127,6 +128,10 @@ impl Steady {
 
     /// What the wall clocks say, as far as the steady time lets them run ahead.
     pub(crate) fn hold(&self, now: Instant, clock_ms: i64, skew_max: Duration) -> i64 {
+        // This rule keeps what the comparison of clocks gives up, so the bug is planted in both.
+        if planted(Bug::OwnJumpIgnored) {
+            return clock_ms;
+        }
         let skew_ms = i64::try_from(skew_max.as_millis()).unwrap_or(i64::MAX);
         self.read(now, clock_ms).map_or(clock_ms, |steady_ms| clock_ms.min(steady_ms.saturating_add(skew_ms)))
     }
