@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
 
-const FILES: [&str; 21] = [
+const FILES: [&str; 23] = [
+    "plantao/admin/v1/archive.proto",
     "plantao/admin/v1/certificates.proto",
     "plantao/admin/v1/cluster.proto",
     "plantao/admin/v1/health.proto",
@@ -17,6 +18,7 @@ const FILES: [&str; 21] = [
     "plantao/admin/v1/proof.proto",
     "plantao/admin/v1/quorum.proto",
     "plantao/admin/v1/upgrade.proto",
+    "plantao/peer/v1/archive.proto",
     "plantao/peer/v1/chunks.proto",
     "plantao/peer/v1/evidence.proto",
     "plantao/peer/v1/peer.proto",

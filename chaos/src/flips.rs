@@ -316,6 +316,7 @@ fn kind(place: &Path) -> Option<&'static str> {
         "log" => "log",
         "state" if text.ends_with("CHECKPOINT") => "checkpoint",
         "state" => "state",
+        "archive" => "archive",
         "snapshots" => "snapshot",
         "journal" if text.ends_with("/id") => "journal id",
         "journal" => "journal of reads",

@@ -11,11 +11,14 @@ use crate::seed::Chance;
 use crate::wires::Cannot;
 use anyhow::Context;
 use plantao_client::ConnectOptions;
+use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
+use plantao_node::crypto::RecoveryPhrase;
 use plantao_node::local_network::load::{Load, LoadOptions, Work};
 use plantao_node::local_network::{LocalNetwork, NetworkOptions, Timers};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -76,6 +79,8 @@ struct Figures {
     aftermath: Aftermath,
     /// Why a node did not start after a cut.
     not_started: Option<String>,
+    /// Why a node's archive does not rebuild the rows.
+    archive_faults: Vec<String>,
     took_ms: u64,
     held: bool,
 }
@@ -99,8 +104,8 @@ impl Clinic {
         }
         let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
         let mut options = NetworkOptions::clinic(standing.program.clone(), name, arguments.timers);
-        // Small snapshots, soon, so that cuts meet them too.
-        options.settings = vec!["raft.snapshot_entries=700".to_owned()];
+        // Small snapshots and archives, soon, so that cuts meet them too.
+        options.settings = vec!["raft.snapshot_entries=700".to_owned(), "archive.interval=1s".to_owned()];
         let network = LocalNetwork::begin(&standing.directory, &options)?;
         let mut clinic = Self { network, disks: Vec::new() };
         for spec in options.nodes {
@@ -211,14 +216,36 @@ async fn measure(arguments: &Power, standing: &Standing) -> anyhow::Result<ExitC
     if figures.not_started.is_none() {
         let (stage, ledger) = load.stop().await?;
         figures.aftermath = Aftermath::of(&clinic.network, &cluster, &stage, ledger).await?;
+        let index = clinic.network.digests().await?.iter().map(|one| one.applied_index).min().unwrap_or(0);
         clinic.network.stop_all().await?;
+        for node in clinic.network.nodes() {
+            let (data, paper) = (node.data_dir().to_owned(), clinic.network.recovery_file());
+            let scratch = standing.directory.join(format!("replay-{}", node.name()));
+            let replayed = tokio::task::spawn_blocking(move || replay_archive(&data, &paper, &scratch, index)).await?;
+            figures.archive_faults.extend(replayed.err().map(|error| format!("{}: {error:#}", node.name())));
+        }
     }
     figures.set_aside = clinic.set_aside()?;
     figures.took_ms = millis(begun.elapsed());
-    figures.held = figures.not_started.is_none() && figures.aftermath.holds();
+    figures.held = figures.not_started.is_none() && figures.aftermath.holds() && figures.archive_faults.is_empty();
     conclude(&figures);
     arguments.ground.write(&figures)?;
     Ok(exit(figures.held))
+}
+
+/// A replay compares its rows with the digests that the node had at each run of its archive. Blocks.
+fn replay_archive(data: &Path, paper: &Path, scratch: &Path, index: u64) -> anyhow::Result<()> {
+    let secret = Secret::Paper(RecoveryPhrase::parse(fs::read_to_string(paper)?.trim())?);
+    let sources =
+        Sources::open(tokio::runtime::Handle::current(), &[data.display().to_string()], secret, Loss::Refuse)?;
+    let state = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+    let replayed = replay(&sources, None, &*state, &|_| ())?;
+    sources.check_loss()?;
+    anyhow::ensure!(
+        replayed.last.index >= index && replayed.erased_patients == 0,
+        "{replayed:?} where the node had entry {index}"
+    );
+    Ok(())
 }
 
 fn conclude(figures: &Figures) {
@@ -236,6 +263,8 @@ fn conclude(figures: &Figures) {
         return;
     }
     figures.aftermath.say();
+    say(&format!("archives that do not rebuild the rows: {}", figures.archive_faults.len()));
+    figures.archive_faults.iter().for_each(|fault| say(fault));
     if !figures.held {
         say("VIOLATION");
     }

@@ -96,6 +96,12 @@ pub(crate) enum Command {
     /// Undo: bring appointments, patients and records back to how they were
     #[command(subcommand)]
     Restore(cmd::restore::RestoreCommand),
+    /// The archive of the last 30 days, and its copies on disks and in buckets
+    #[command(subcommand)]
+    Archive(cmd::archive::ArchiveCommand),
+    /// Recovery drills: prove that the data comes back
+    #[command(subcommand)]
+    Drill(cmd::drill::DrillCommand),
     /// The audit trail
     #[command(subcommand)]
     Audit(cmd::audit::AuditCommand),
@@ -160,6 +166,8 @@ impl Command {
             Self::Practitioner(command) => cmd::directory::practitioners(command, session).await,
             Self::Room(command) => cmd::directory::rooms(command, session).await,
             Self::Restore(command) => cmd::restore::run(command, session).await,
+            Self::Archive(command) => cmd::archive::run(command, session).await,
+            Self::Drill(command) => cmd::drill::run(command, session).await,
             Self::Audit(command) => cmd::audit::run(command, session).await,
             Self::Pki(command) => cmd::pki::run(command, session).await,
             Self::Member(command) => cmd::member::run(command, session).await,

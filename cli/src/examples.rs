@@ -31,6 +31,11 @@ const MEMBERS_CHANGE: &[Exit] =
 const POLICY: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
 const MOVE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
 
+const ATTACH: &[Exit] =
+    &[Done, Failed, Usage, Partial, Refused, NotFound, Denied, Integrity, Busy, Connect, Interrupted];
+const COPY: &[Exit] = &[Done, Failed, Usage, Refused, NotFound, Integrity, Busy];
+const DRILL: &[Exit] =
+    &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Integrity, GoalNotMet, Busy, Connect, Interrupted];
 const RESTORE: &[Exit] = &[Done, Failed, Usage, Partial, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
 
 /// All of them.
@@ -332,6 +337,41 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao restore apply --unit centro --day 2026-12-22 --at '2026-12-22 17:55' --reason 'agenda apagada por engano'",
         "plantao restore apply --patient paciente-7 --at '2026-12-22 17:55' --reason engano --yes -o json",
         RESTORE,
+    ),
+    of("archive", "plantao archive status", "plantao archive attach /media/cofre", ATTACH),
+    of("archive status", "plantao archive status", "plantao archive status -o json", READ),
+    of(
+        "archive attach",
+        "plantao archive attach /media/cofre",
+        "plantao archive attach s3://clinica/plantao --node centro",
+        ATTACH,
+    ),
+    of("archive detach", "plantao archive detach /media/cofre", "plantao archive detach /media/cofre -o json", COPY),
+    of(
+        "archive verify",
+        "plantao archive verify /media/cofre",
+        "plantao archive verify s3://clinica/plantao -o json",
+        COPY,
+    ),
+    of("archive forget", "plantao archive forget 3f9a01c2", "plantao archive forget 3f9a01c2 -o json", READ),
+    of("drill", "plantao drill run deletion", "plantao drill list --overdue", DRILL),
+    of(
+        "drill run",
+        "plantao drill run storage-failure",
+        "plantao drill run ransomware --node centro --from /media/cofre",
+        DRILL,
+    ),
+    of(
+        "drill list",
+        "plantao drill list",
+        "plantao drill list --overdue -o json",
+        &[Done, Failed, Usage, Denied, GoalNotMet, Connect],
+    ),
+    of(
+        "drill report",
+        "plantao drill report 12 --out simulado-12.json",
+        "plantao drill report 12 --out simulado-12.json -o json",
+        READ,
     ),
     of(
         "audit",

@@ -4,6 +4,7 @@
 //! `plantao explain` knows and the exit code of [`crate::exit`].
 
 use crate::exit::Exit;
+use plantao_client::archive;
 use plantao_client::error::{Answer, Error, Refusal};
 use plantao_client::id::Id;
 use plantao_text::Word;
@@ -150,6 +151,12 @@ pub(crate) enum Failure {
         /// What does not fit.
         why: String,
     },
+    /// A copy of the archive cannot be read or written.
+    #[error(transparent)]
+    Archive(archive::Error),
+    /// No node that answers has an archive that follows its log.
+    #[error("no node has an archive that is up to date")]
+    NoArchive,
     /// Not even one endpoint answers.
     #[error("no endpoint can be reached")]
     Connect {
@@ -365,6 +372,12 @@ impl Failure {
             Self::NotNow { .. } => 9090,
             Self::NotAllNodes { .. } => 9091,
             Self::NotThisStep { .. } => 9092,
+            Self::Archive(archive::Error::Damaged { .. }) => 9081,
+            Self::Archive(archive::Error::Foreign { .. }) => 9082,
+            Self::Archive(archive::Error::Empty { .. }) => 9083,
+            Self::Archive(archive::Error::InUse { .. }) => 9084,
+            Self::Archive(_) => 9080,
+            Self::NoArchive => 9085,
         }
     }
 }
@@ -375,6 +388,15 @@ impl Failure {
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         Self::of_write(error, 0)
+    }
+}
+
+impl From<archive::Error> for Failure {
+    fn from(error: archive::Error) -> Self {
+        match error {
+            archive::Error::Node(error) => error.into(),
+            other => Self::Archive(other),
+        }
     }
 }
 

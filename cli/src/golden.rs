@@ -94,6 +94,14 @@ fn reports_are_as_in_their_files() {
     check("restore-plan.txt", &every_format(cmd::restore::view::samples::plan));
     check("restore-plan-nothing.txt", &every_format(cmd::restore::view::samples::nothing));
     check("restore-apply.txt", &every_format(cmd::restore::view::samples::applied));
+    check("archive-status.txt", &every_format(cmd::archive::view::samples::status));
+    check("archive-attach.txt", &every_format(cmd::archive::view::samples::attached));
+    check("archive-forget.txt", &every_format(cmd::archive::view::samples::forgotten));
+    check("archive-verify.txt", &every_format(cmd::archive::view::samples::damaged));
+    check("drill-run.txt", &every_format(cmd::drill::view::samples::late));
+    check("drill-list.txt", &every_format(cmd::drill::view::samples::all));
+    check("drill-list-overdue.txt", &every_format(cmd::drill::view::samples::due));
+    check("drill-report.txt", &every_format(cmd::drill::view::samples::report));
     check("patient-get.txt", &every_format(cmd::patient::samples::get));
     check("patient-find.txt", &every_format(cmd::patient::samples::find));
     check("image-list.txt", &every_format(cmd::image::samples::list));
@@ -147,6 +155,7 @@ fn no_report_moves_the_cursor() {
         cmd::upgrade::samples::under_way,
         cmd::agenda::history::samples::some,
         cmd::restore::view::samples::plan,
+        cmd::archive::view::samples::status,
     ] {
         let text = every_format(report);
         let bad = text.chars().find(|c| (c.is_control() && !matches!(c, '\n' | '\t')) || *c == '\u{202e}');

@@ -106,7 +106,9 @@ impl Told {
             | Failure::MembersUnderWay { why: clause }
             | Failure::Work { why: clause } => why = Some(clause.clone()),
             Failure::Output(source) => why = Some(source.to_string()),
-            Failure::Declined
+            Failure::Archive(error) => why = Some(crate::failure::chain(error)),
+            Failure::NoArchive
+            | Failure::Declined
             | Failure::NeedsReason
             | Failure::RecoveryUnderWay
             | Failure::NeedsTerminal

@@ -1,13 +1,12 @@
 //! Times as people write and read them. The cluster knows milliseconds UTC; zones are for display and input only.
 
 use crate::failure::Failure;
-use jiff::civil::{Date, DateTime};
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use plantao_text::{Lang, Slot};
 
-/// The zone of the units, unless `--zone` names another.
-pub(crate) const ZONE_DEFAULT: &str = "America/Sao_Paulo";
+pub(crate) use plantao_client::time::ZONE_DEFAULT;
 
 /// Where a person's clock stands.
 #[derive(Clone, Debug)]
@@ -45,17 +44,7 @@ impl Zone {
 
     /// RFC 3339 with an offset, or `2026-11-24 14:45`, `2026-11-24T14:45`, `24/11/2026 14:45` on this zone's clock.
     pub(crate) fn parse(&self, text: &str) -> Result<i64, Failure> {
-        let bad = || Failure::BadTime { text: text.to_owned() };
-        if let Ok(at) = text.parse::<Timestamp>() {
-            return Ok(at.as_millisecond());
-        }
-        let civil = ["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%d/%m/%Y %H:%M"]
-            .iter()
-            .find_map(|format| DateTime::strptime(format, text).ok())
-            .ok_or_else(bad)?;
-        // An hour that a change of clocks skips or repeats is no instant: the caller has to give an offset.
-        let zoned = self.0.to_ambiguous_zoned(civil).unambiguous().map_err(|_| bad())?;
-        Ok(zoned.timestamp().as_millisecond())
+        plantao_client::time::parse_in_zone(text, &self.0).ok_or_else(|| Failure::BadTime { text: text.to_owned() })
     }
 
     /// As [`Zone::parse`], or a span from now on: `2h`.

@@ -1,4 +1,4 @@
-//! Files of the authority: written whole or not at all, and synced before anybody is told.
+//! Files of the authority and of archives: written whole or not at all, and synced before the call returns.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 /// Who may read a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Readers {
+pub(crate) enum Readers {
     /// Mode 0600.
     Owner,
     /// Mode 0644.
@@ -15,7 +15,7 @@ pub(super) enum Readers {
 }
 
 impl Readers {
-    const fn mode(self) -> u32 {
+    pub(crate) const fn mode(self) -> u32 {
         match self {
             Self::Owner => 0o600,
             Self::Everybody => 0o644,
@@ -24,21 +24,24 @@ impl Readers {
 }
 
 /// Makes the directory and those above it, mode 0700; one that exists keeps its mode.
-pub(super) fn create_directory(path: &Path) -> io::Result<()> {
+pub(crate) fn create_directory(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
 /// Temporary file beside the target, write, sync, rename, sync of the directory. After a crash there is the old file or
 /// the new one, and perhaps a temporary file that the next write removes.
-pub(super) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<()> {
+pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<()> {
     let temporary = temporary(path);
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         Ok(()) | Err(_) => {}
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(readers.mode()).open(&temporary)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
+    if let Err(error) = file.write_all(bytes).and_then(|()| file.sync_all()) {
+        // The disk may be full, and the piece is of no use.
+        let _ = fs::remove_file(&temporary);
+        return Err(error);
+    }
     drop(file);
     fs::rename(&temporary, path)?;
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -46,7 +49,7 @@ pub(super) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<(
 }
 
 /// At most `bytes_max` bytes; a longer file is an error and not cut.
-pub(super) fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
+pub(crate) fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     let file = File::open(path)?;
     let mut bytes = Vec::with_capacity(usize::try_from(file.metadata()?.len().min(bytes_max)).unwrap_or(0));
     file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)?;

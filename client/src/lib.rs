@@ -7,10 +7,12 @@
 //! ```
 //! Nothing here decides a rule of the clinic, opens a data directory, or prints: callers get values and errors.
 
+pub mod archive;
 pub mod bench;
 pub mod config;
 pub mod connect;
 pub mod error;
+mod files;
 pub mod id;
 pub mod identity;
 pub mod images;

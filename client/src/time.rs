@@ -10,6 +10,9 @@ pub const TIME_MS_MIN: i64 = -2_208_988_800_000;
 /// 9999-12-31T23:59:59.999Z.
 pub const TIME_MS_MAX: i64 = 253_402_300_799_999;
 
+/// The zone in which people write times unless they name another.
+pub const ZONE_DEFAULT: &str = "America/Sao_Paulo";
+
 /// Why a text is no time of ours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseTimeError {
@@ -34,6 +37,18 @@ pub fn parse_rfc3339(text: &str) -> Result<i64, ParseTimeError> {
     }
     let time: Timestamp = text.parse().map_err(|_| ParseTimeError::Format)?;
     in_range(time.as_nanosecond().div_euclid(1_000_000).try_into().unwrap_or(i64::MAX))
+}
+
+/// Reads a time as a person types it: with an offset, or as the clocks of `zone` show it, with or without seconds.
+pub fn parse_in_zone(text: &str, zone: &jiff::tz::TimeZone) -> Option<i64> {
+    if let Ok(at) = text.parse::<Timestamp>() {
+        return Some(at.as_millisecond());
+    }
+    let formats = ["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%d/%m/%Y %H:%M"].into_iter();
+    let mut formats = formats.flat_map(|format| [format.to_owned(), format!("{format}:%S")]);
+    let civil = formats.find_map(|format| jiff::civil::DateTime::strptime(format, text).ok())?;
+    // An hour that a change of clocks skips or repeats is no instant: the caller has to give an offset.
+    Some(zone.to_ambiguous_zoned(civil).unambiguous().ok()?.timestamp().as_millisecond())
 }
 
 /// Reads a FHIR `date`, `dateTime` or `instant`: also `2016`, `2016-06` and `2016-06-01`, which mean their first

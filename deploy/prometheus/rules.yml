@@ -52,6 +52,13 @@ groups:
         annotations:
           summary: "A node started more than twice within an hour."
           runbook: plantao explain PlantaoRestarts
+      - alert: PlantaoArchiveStalled
+        expr: plantao_archive_stalled == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node does not write its archive."
+          runbook: plantao explain PlantaoArchiveStalled
       - alert: PlantaoTaskFailed
         expr: increase(plantao_task_failures_total[1h]) > 0
         labels: { severity: warning }

@@ -67,7 +67,7 @@ mod tests {
         Module::Keys,
         Module::Images,
     ];
-    const ACTIONS: [Action; 14] = [
+    const ACTIONS: [Action; 15] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -82,6 +82,7 @@ mod tests {
         Action::NoteCopies,
         Action::Expire,
         Action::Restore,
+        Action::Drill,
     ];
 
     fn print() -> String {

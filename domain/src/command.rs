@@ -15,7 +15,7 @@ use crate::rule::{Case, Right, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::view::{View, ViewFault};
-use crate::{agenda, audit, consents, directory, images, lead, members, patients, records, upgrade};
+use crate::{agenda, archive, audit, consents, directory, images, lead, members, patients, records, upgrade};
 use minicbor::{Decode, Encode};
 
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
@@ -615,6 +615,15 @@ pub enum Command {
         #[n(4)]
         items: Vec<Returned>,
     },
+    /// A disk or a bucket was brought up to date, or taken out of use.
+    #[n(41)]
+    NoteCopy(#[n(0)] archive::NoteCopy),
+    /// A recovery drill begins.
+    #[n(42)]
+    BeginDrill(#[n(0)] archive::BeginDrill),
+    /// It ends.
+    #[n(43)]
+    EndDrill(#[n(0)] archive::EndDrill),
 }
 
 impl Command {
@@ -715,6 +724,9 @@ impl Command {
             Self::ReturnAppointments { restore, unit, reason, at, items } => {
                 ask(&agenda::ReturnAppointments { restore, unit, reason, at, items })
             }
+            Self::NoteCopy(note) => ask(note),
+            Self::BeginDrill(begin) => ask(begin),
+            Self::EndDrill(end) => ask(end),
         }
     }
 }

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
+//! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
 //! How a command is added: `docs/add-a-command.md`.
@@ -22,6 +22,7 @@ pub mod access;
 pub mod agenda;
 mod answers;
 mod apply;
+pub mod archive;
 pub mod audit;
 pub mod bounds;
 mod cbor;

@@ -290,6 +290,14 @@ pub enum Rejection {
         #[n(0)]
         needs: u32,
     },
+    /// The network runs one drill at a time.
+    #[n(47)]
+    #[error("another drill is running")]
+    DrillUnderWay,
+    /// The list of disks and buckets is full.
+    #[n(48)]
+    #[error("the network knows 100 copies of the archive already")]
+    TooManyCopies,
 }
 
 /// Kinds of objects, for messages.
@@ -451,6 +459,8 @@ impl Rejection {
             Self::LevelTooLow { .. } => 1731,
             Self::MemberTooOld { .. } => 1732,
             Self::ProgramTooOld { .. } => 1733,
+            Self::DrillUnderWay => 1741,
+            Self::TooManyCopies => 1742,
         }
     }
 
@@ -494,6 +504,8 @@ impl Rejection {
             Self::NodeRemoved => "let the machine join anew, under a fresh number",
             Self::NothingStaged => "stage a change first, then look at it and apply it",
             Self::ReplacementUnderWay => "wait until it has caught up, or remove it before you plan another",
+            Self::DrillUnderWay => "wait for its end: `plantao drill list`",
+            Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {
                 "end the upgrade once every node runs the new program: `plantao upgrade status`, then `plantao upgrade finalize`"
             }

@@ -69,6 +69,9 @@ pub enum Action {
     /// It is again as it was.
     #[n(13)]
     Restore,
+    /// A recovery drill begins or ends.
+    #[n(14)]
+    Drill,
 }
 
 /// What an entry is about.

@@ -3,7 +3,7 @@
 //! ```text
 //! start: lock ─► identity ─► storage slot ─► certificates ─► ports ─► log, snapshots, state ─► Raft ─► keys ─► journal
 //!        ─► requests ─► chunks ─► services ─► tasks
-//! stop:  not ready ─► no new requests ─► lead handed over ─► Raft ─► checkpoint ─► lock
+//! stop:  not ready ─► no new requests ─► lead handed over ─► archive ─► Raft ─► checkpoint ─► lock
 //! ```
 //! Ports are bound before anything slow, so that a wrong address is told at once; certificates come before them, because a
 //! port without an identity is of no use. Whatever fails on the way ends the start with what, why and what to do.
@@ -20,15 +20,17 @@ mod storage;
 mod tests;
 
 use crate::admin::{
-    About, AdminServices, CertificateServices, LeadServices, MembersServices, ProofServices, QuorumServices,
-    UpgradeServices,
+    About, AdminServices, ArchiveServices, CertificateServices, LeadServices, MembersServices, ProofServices,
+    QuorumServices, UpgradeServices,
 };
 use crate::api::{ImageServices, PublicServices, Serving, add_reflection};
+use crate::archive::{ArchivePeers, Archiver, Giver, Parts as ArchiveParts, PeerArchiveService};
 use crate::chunks::scrub::ScrubOptions;
 use crate::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, Witness};
 use crate::config::Config;
 use crate::consensus::{Consensus, Stopped};
 use crate::crypto::JournalSeal;
+use crate::drill::Drills;
 use crate::entropy::random;
 use crate::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use crate::images::keeping::{Keeper, KeepingOptions};
@@ -40,7 +42,7 @@ use crate::members::Members;
 use crate::peer::{Gate, PeerChunkService, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use crate::proof::evidence::convert::PeerEvidenceService;
 use crate::proof::{EvidencePeers, OwnEvidence, Prover, Witnesses};
-use crate::requests::{Parts as RequestParts, Requests};
+use crate::requests::{Parts as RequestParts, Requests, node_actor};
 use crate::storage::fs::DataDir;
 use crate::storage::state::StateStore;
 use crate::survivor::{Order, Survivors};
@@ -52,6 +54,7 @@ use anyhow::Context;
 use futures_util::future::BoxFuture;
 use plantao_client::transport::Network;
 use plantao_domain::{JournalId, NodeId, rows};
+use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
 use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
 use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use plantao_proto::admin::v1::health_service_server::HealthServiceServer;
@@ -60,6 +63,7 @@ use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
 use plantao_proto::admin::v1::proof_service_server::ProofServiceServer;
 use plantao_proto::admin::v1::quorum_service_server::QuorumServiceServer;
 use plantao_proto::admin::v1::upgrade_service_server::UpgradeServiceServer;
+use plantao_proto::peer::v1::archive_service_server::ArchiveServiceServer as PeerArchiveServer;
 use plantao_proto::peer::v1::chunk_service_server::ChunkServiceServer;
 use plantao_proto::peer::v1::evidence_service_server::EvidenceServiceServer;
 use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
@@ -94,6 +98,8 @@ use relay::Relayed;
 
 /// How long open requests may take once the node stops.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);
+/// How long a node that stops waits for its archive. The next start archives the rest.
+const LAST_ARCHIVE_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// The addresses that a node listens on; with port 0 in the configuration, the real ones.
 #[derive(Clone, Copy, Debug)]
@@ -114,6 +120,9 @@ pub struct App {
     evidence: OwnEvidence,
     keeper: Keeper,
     members: Members,
+    giver: Giver,
+    archive_peers: ArchivePeers,
+    drills: Drills,
     addresses: Addresses,
     stopping: CancellationToken,
     doors: Doors,
@@ -210,6 +219,24 @@ impl App {
             core.affiliation(),
             core.channels.clone(),
         );
+        let archive_peers = ArchivePeers::new(
+            requests.clone(),
+            core.identity.cluster_name.clone(),
+            core.affiliation(),
+            core.channels.clone(),
+        );
+        let archive = ArchiveParts {
+            requests: requests.clone(),
+            identity: Arc::clone(&core.identity),
+            log: core.log.clone(),
+            snapshots: Arc::clone(&core.snapshots),
+            signer: core.storage_seal.archive_signer(),
+            peers: archive_peers.clone(),
+            entropy: core.entropy.clone(),
+        };
+        let giver = Giver::new(Archiver::new(config, archive), images.clone());
+        let drills =
+            Drills::new(config, images.clone(), giver.clone(), archive_peers.clone(), node_actor(&core.tls.identity()));
         let mut app = Self {
             core,
             requests,
@@ -217,6 +244,9 @@ impl App {
             evidence,
             keeper,
             members,
+            giver,
+            archive_peers,
+            drills,
             addresses,
             doors,
             tasks: Supervisor::new(report.clone(), stopping.clone()),
@@ -347,6 +377,7 @@ impl App {
             started,
             certificate: self.core.tls.status(),
             tasks: self.report.clone(),
+            archiver: self.giver.archiver().clone(),
         };
         let timeline = Timeline::default();
         let services = AdminServices::new(
@@ -363,6 +394,13 @@ impl App {
         let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());
         let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.clone());
         let quorum = QuorumServices::new(self.requests.clone(), survivors);
+        let archive = ArchiveServices::new(
+            self.requests.clone(),
+            about.clone(),
+            self.giver.clone(),
+            self.drills.clone(),
+            self.keeper.clone(),
+        );
         let proofs = ProofServices::new(self.requests.clone(), about, self.core.entropy.clone(), self.prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
@@ -371,6 +409,7 @@ impl App {
             .add_service(ClusterServiceServer::new(services))
             .add_service(MembersServiceServer::new(members))
             .add_service(ProofServiceServer::new(proofs))
+            .add_service(ArchiveServiceServer::new(archive))
             .add_service(UpgradeServiceServer::new(upgrades))
             .add_service(QuorumServiceServer::new(quorum))
             .add_service(HealthServiceServer::new(health))
@@ -424,6 +463,7 @@ impl App {
         let bandwidth = self.images.peers().bandwidth().clone();
         let chunks = PeerChunkService::new(gate.clone(), self.images.chunks().clone(), clock, bandwidth);
         let evidence = PeerEvidenceService::new(gate.clone(), self.evidence.clone());
+        let archive = PeerArchiveService::new(gate.clone(), self.archive_peers.clone(), self.giver.clone());
         let join = JoinServer::new(
             gate.clone(),
             self.requests.clone(),
@@ -437,6 +477,7 @@ impl App {
             .add_service(ForwardServiceServer::new(forward))
             .add_service(ChunkServiceServer::new(chunks).max_decoding_message_size(limit))
             .add_service(EvidenceServiceServer::new(evidence))
+            .add_service(PeerArchiveServer::new(archive))
             .add_service(JoinServiceServer::new(join));
         let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
         let relayed = Relayed::new(gate, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
@@ -455,6 +496,7 @@ impl App {
             warn!("requests were still open; they are cut off");
         }
         self.doors.shut().await;
+        self.giver.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
         self.tasks.shutdown().await;
         self.core.stop().await;
         info!("node stopped");

@@ -2,7 +2,7 @@
 //! `consensus::disk_space`'s.
 
 use crate::consensus::{DiskSpace, DiskSpaceTable};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Between two looks: at a hundred megabytes a second the default reserve lasts longer.
@@ -17,10 +17,9 @@ pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: Dis
     loop {
         tick.tick().await;
         let at = directory.clone();
-        let asked = crate::work::blocking(move || rustix::fs::statvfs(&at)).await;
+        let asked = crate::work::blocking(move || free_bytes(&at)).await;
         // A disk that does not answer is told of by whoever writes to it.
-        let Ok(Ok(figures)) = asked else { continue };
-        let free_bytes = figures.f_bavail.saturating_mul(figures.f_frsize);
+        let Ok(Some(free_bytes)) = asked else { continue };
         let before = table.own();
         let space = DiskSpace::of(free_bytes, reserve_bytes, before);
         if space == before {
@@ -33,4 +32,9 @@ pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: Dis
             DiskSpace::Full => tracing::error!(free_bytes, "the disk of this node's data is full: it takes no entries"),
         }
     }
+}
+
+/// What the disk below `directory` can still take. Blocks.
+pub(crate) fn free_bytes(directory: &Path) -> Option<u64> {
+    rustix::fs::statvfs(directory).ok().map(|figures| figures.f_bavail.saturating_mul(figures.f_frsize))
 }

@@ -1,12 +1,14 @@
 //! The daemon: replication, storage, sealing, and the services of one node.
 //!
-//! Layers, each may use those below it: `cmd` → `app` → `api`, `admin`, `health`, `join`, `peer` → `images`, `members`, `survivor`,
-//! `upgrade` → `requests` → `consensus` → `chunks`, `journal`, `storage`, `transport`, `crypto` → `telemetry`, `clock`, `entropy`,
-//! `work`. Only `app` wires components. Each component names its settings, with the words of `config`, which lists them all.
+//! Layers, each may use those below it: `cmd` → `app` → `api`, `admin` → `drill` → `archive` → `health`, `join`, `peer` → `images`,
+//! `members`, `survivor`, `upgrade` → `requests` → `consensus` → `chunks`, `journal`, `storage`, `transport`, `crypto` →
+//! `telemetry`, `clock`, `entropy`, `work`. Only `app` wires components. Each component names its settings, with the words of
+//! `config`, which lists them all.
 
 pub mod admin;
 pub mod api;
 pub mod app;
+pub mod archive;
 pub mod chunks;
 pub mod clock;
 pub mod cmd;
@@ -15,6 +17,7 @@ pub mod consensus;
 pub mod crypto;
 mod deadline;
 pub mod disk_space;
+pub mod drill;
 pub mod entropy;
 #[doc(hidden)]
 pub mod fuzzing;

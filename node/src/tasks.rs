@@ -87,6 +87,8 @@ tasks! {
     Peers = "peers", Restart, "writes down how far the other nodes are";
     Checkpoints = "checkpoints", Restart, "makes rows durable";
     Snapshots = "snapshots", Restart, "makes snapshots, so that the log can be shortened";
+    Archive = "archive", Restart, "writes the archive";
+    Drills = "drills", Restart, "runs recovery drills";
     SubmitReads = "submit_reads", Restart, "sends notes of reads to the audit trail";
     RegisterStore = "register_store", Restart, "registers the directory of images";
     Uploads = "uploads", Restart, "forgets uploads that nobody continues";

@@ -1,4 +1,4 @@
-//! What `docs/integrate.md` tells makers of clinic software: its programs stand there word for word, and its commands run against a
+//! What `docs/integrate.md` tells makers of clinic software: it shows or links its programs, and its commands run against a
 //! real network, also when the first node of their list is lost. What a language needs is found on `PATH`, as `.ci/run` puts it
 //! there; where it is missing, the test says so.
 
@@ -28,7 +28,7 @@ fn programs() -> Vec<(String, String)> {
 }
 
 #[test]
-fn the_page_shows_every_program_word_for_word() {
+fn the_page_shows_every_program_word_for_word_or_links_it() {
     let mut shown = 0;
     for (name, program) in programs() {
         let language = match Path::new(&name).extension().unwrap().to_str().unwrap() {
@@ -37,7 +37,9 @@ fn the_page_shows_every_program_word_for_word() {
             "sh" => "sh",
             _ => continue,
         };
-        assert!(PAGE.contains(&format!("```{language}\n{program}```\n")), "docs/integrate.md shows another {name}");
+        let is_shown = PAGE.contains(program.lines().next().unwrap());
+        let expected = if is_shown { format!("```{language}\n{program}```\n") } else { format!("](integrate/{name})") };
+        assert!(PAGE.contains(&expected), "docs/integrate.md shows another {name}");
         shown += 1;
     }
     assert!(shown > 3, "only {shown} programs");

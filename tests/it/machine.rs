@@ -19,11 +19,11 @@ const SIZE: &str = "size=512m";
 pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 
 /// A file system of its own over a directory, in memory. It goes with the value.
-struct Disk(PathBuf);
+pub(crate) struct Disk(PathBuf);
 
 impl Disk {
     /// `Err`: it may not be mounted here, and why.
-    fn over(directory: &Path) -> Result<Self, String> {
+    pub(crate) fn over(directory: &Path) -> Result<Self, String> {
         let done = Command::new("mount").args(["-t", "tmpfs", "-o", SIZE, "plantao-test"]).arg(directory).output();
         succeeded(done).map(|()| Self(directory.to_owned()))
     }
@@ -34,7 +34,7 @@ impl Disk {
     }
 
     /// Leaves no byte free; the file that takes all of them.
-    fn fill(&self) -> PathBuf {
+    pub(crate) fn fill(&self) -> PathBuf {
         let path = self.0.join("cheio");
         let mut file = fs::File::create(&path).unwrap();
         for size in [1 << 20, 4 << 10, 1] {

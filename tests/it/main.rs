@@ -7,6 +7,7 @@
 mod access;
 mod addresses;
 mod agenda;
+mod archive;
 mod background;
 mod bad_input;
 mod bench;
@@ -309,4 +310,35 @@ async fn a_network_replaces_a_voter_by_itself() {
 async fn entries_of_the_log_rot() {
     let mut world = World::start(&[]).await;
     damaged_log::a_network_goes_on_without_one_log_and_stops_without_two(&mut world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_comes_back_from_its_archive() {
+    use archive::{copies, drills, history, restore};
+    let mut clinic = archive::Clinic::start(&["raft.snapshot_entries=100", "archive.interval=15min"]).await;
+    history::each_moment_is_rebuilt_as_the_nodes_and_the_versions_had_it(&clinic).await;
+    drills::without_a_copy_there_is_no_ransomware_drill(&clinic);
+    copies::the_page_works_as_printed(&clinic);
+    copies::an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(&clinic);
+    copies::only_operators_get_files_and_only_those_of_the_archive(&clinic).await;
+    copies::a_full_disk_keeps_what_it_had(&clinic).await;
+    archive::bucket::a_bucket_with_object_lock_holds_a_copy(&clinic).await;
+    drills::a_drill_tells_an_old_copy_and_a_damaged_one(&clinic).await;
+    history::without_one_key_exactly_that_patient_is_unreadable(&clinic).await;
+    restore::what_cannot_be_restored_is_refused_and_leaves_nothing(&clinic);
+    restore::damage_is_replaced_or_listed(&clinic);
+    restore::a_restore_that_is_killed_is_repeated(&clinic);
+    restore::everything_burns_and_returns_to_before_the_attack(&mut clinic).await;
+    restore::the_pages_work_without_the_old_authority(&mut clinic).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_archive_meets_trouble() {
+    use archive::{copies, drills, history};
+    let mut clinic = archive::Clinic::start(&["raft.snapshot_entries=100", "archive.interval=1s"]).await;
+    history::a_pause_is_told_and_other_nodes_fill_its_gap(&mut clinic).await;
+    copies::a_node_replaces_a_file_that_rotted(&clinic);
+    copies::a_capped_copy_takes_its_time_and_survives_a_pulled_disk(&mut clinic).await;
+    archive::extract::an_extract_is_imported_into_another_network(&mut clinic).await;
+    drills::a_month_later_drills_run_by_themselves_and_the_disk_is_missed(&mut clinic).await;
 }

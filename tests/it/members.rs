@@ -447,3 +447,9 @@ pub(crate) async fn nothing_was_lost(world: &World, load: Load, images: &[(Id, B
         reads_back(world, *id, bytes, &["jardins2"]).await;
     }
 }
+
+#[test]
+fn the_portuguese_page_has_the_commands_that_replace_a_unit() {
+    let portuguese = commands(include_str!("../../docs/operations/unidade-perdida.md"));
+    assert!(portuguese.len() >= 9 && commands(RUNBOOK).starts_with(&portuguese), "{portuguese:#?}");
+}

@@ -59,7 +59,7 @@ fn commands_are_read_from_a_page() {
 
 /// A directory that looks as the page assumes, and the two programs by their names.
 pub(crate) struct Desk {
-    directory: PathBuf,
+    pub(crate) directory: PathBuf,
     endpoints: String,
 }
 
@@ -87,6 +87,10 @@ impl Desk {
     }
 
     pub(crate) fn run(&self, world: &World, command: &str) -> Output {
+        self.shell(world, command).output().unwrap()
+    }
+
+    pub(crate) fn shell(&self, world: &World, command: &str) -> Command {
         let (certificate, key) = world.network.credentials("rede/operator/plantao");
         let path = format!("{}:/usr/bin:/bin", self.directory.join("bin").display());
         let mut shell = Command::new("/bin/sh");
@@ -97,7 +101,7 @@ impl Desk {
             shell.env("PLANTAO_ENDPOINTS", &self.endpoints);
             shell.env("PLANTAO_CA", world.network.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
         }
-        shell.output().unwrap()
+        shell
     }
 
     /// Leaders change while a page is worked through, so what asks the network may come at a bad moment and is asked again;

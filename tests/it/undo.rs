@@ -35,7 +35,7 @@ fn json(world: &World, who: &str, code: i32, words: &[&str]) -> Value {
 }
 
 /// A time of the network that everything until now belongs to, and nothing after.
-async fn now(world: &World) -> String {
+pub(crate) async fn now(world: &World) -> String {
     let software = world.through("centro");
     let page = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
     let at_ms = software.list_units(page).await.unwrap().as_of.unwrap().time_ms;
@@ -51,14 +51,14 @@ async fn now(world: &World) -> String {
 }
 
 /// The bookings of the first unit from a day on, without their versions.
-async fn agenda(world: &World, from_ms: i64) -> Vec<Appointment> {
+pub(crate) async fn agenda(world: &World, from_ms: i64) -> Vec<Appointment> {
     let all = appointments(&world.through("jardins"), world.centro.unit).await;
     let of_test =
         all.into_iter().filter(|one| (from_ms..from_ms + 7 * DAY).contains(&one.slot.as_ref().unwrap().start_ms));
     of_test.map(|one| Appointment { version: 0, ..one }).collect()
 }
 
-async fn book_day(world: &World, day_ms: i64, count: i64) -> Vec<Id> {
+pub(crate) async fn book_day(world: &World, day_ms: i64, count: i64) -> Vec<Id> {
     let software = world.through("centro");
     let mut ids = Vec::new();
     for nth in 0..count {
@@ -70,7 +70,7 @@ async fn book_day(world: &World, day_ms: i64, count: i64) -> Vec<Id> {
     ids
 }
 
-async fn shift(software: &Cluster, appointment: Id, seen_version: u32, slot: Slot) {
+pub(crate) async fn shift(software: &Cluster, appointment: Id, seen_version: u32, slot: Slot) {
     let request = wire::MoveAppointmentRequest {
         header: None,
         appointment_id: appointment.to_wire(),
@@ -81,7 +81,7 @@ async fn shift(software: &Cluster, appointment: Id, seen_version: u32, slot: Slo
     software.move_appointment(request).await.unwrap();
 }
 
-async fn cancel(software: &Cluster, appointment: Id, seen_version: u32) {
+pub(crate) async fn cancel(software: &Cluster, appointment: Id, seen_version: u32) {
     let request = wire::ChangeAppointmentStateRequest {
         header: None,
         appointment_id: appointment.to_wire(),
@@ -92,12 +92,12 @@ async fn cancel(software: &Cluster, appointment: Id, seen_version: u32) {
     software.change_appointment_state(request).await.unwrap();
 }
 
-async fn record(world: &World, record: Id) -> Vec<u8> {
+pub(crate) async fn record(world: &World, record: Id) -> Vec<u8> {
     let request = wire::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version: 0 };
     world.through("jardins").get_record(request).await.unwrap().document.to_vec()
 }
 
-async fn amend(software: &Cluster, record: Id) {
+pub(crate) async fn amend(software: &Cluster, record: Id) {
     let request = wire::AmendRecordRequest {
         header: None,
         record_id: record.to_wire(),

@@ -31,6 +31,7 @@ macro_rules! alerts {
 
 /// All of them, by name.
 pub static ALERTS: &[Alert] = alerts![
+    "PlantaoArchiveStalled",
     "PlantaoCertificateExpires",
     "PlantaoCertificateReloadFailed",
     "PlantaoCertificateRenewalDue",

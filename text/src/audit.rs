@@ -29,6 +29,8 @@ const KEYS: &[(&str, &str)] = &[
     ("discard", "descartou"),
     ("note_copies", "registrou cópias"),
     ("expire", "venceu"),
+    ("restore", "restaurou"),
+    ("drill", "fez simulado"),
     // With what.
     ("unit", "unidade"),
     ("practitioner", "profissional"),

@@ -11,6 +11,7 @@
 //! Nothing here asks a node, prints, or knows a command line.
 
 pub mod alerts;
+pub mod archive;
 pub mod audit;
 mod certificates;
 pub mod codes;

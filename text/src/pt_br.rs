@@ -6,6 +6,7 @@ use super::{Finding, Lang, Named, Say, Word, faults};
 /// Titles and states.
 pub(crate) const fn word(word: Word) -> &'static str {
     match word {
+        Word::Archive(word) => word.say(Lang::PtBr),
         Word::See(word) => super::see::word(Lang::PtBr, word),
         Word::Lead(word) => word.text(Lang::PtBr),
         Word::AccessRole => "perfil",

@@ -1,6 +1,7 @@
 //! Titles of columns and names of states. Each language answers all of them in one `match`: a missing one does not compile.
 
 use crate::LeadWord;
+use crate::archive::ArchiveWord;
 use crate::see::SeeWord;
 
 /// A column, a field, a state: one or two words.
@@ -187,5 +188,12 @@ pub enum Word {
     Confirmed,
     // Of `health`, `doctor`, `events`.
     See(SeeWord),
+    Archive(ArchiveWord),
     Lead(LeadWord),
+}
+
+impl From<ArchiveWord> for Word {
+    fn from(word: ArchiveWord) -> Self {
+        Self::Archive(word)
+    }
 }

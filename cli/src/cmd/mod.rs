@@ -2,6 +2,7 @@
 //! of wire messages, so that golden files can hold them.
 
 pub(crate) mod agenda;
+pub(crate) mod archive;
 pub(crate) mod audit;
 pub(crate) mod bench;
 pub(crate) mod completion;
@@ -12,6 +13,7 @@ pub(crate) mod copies;
 pub(crate) mod digest;
 pub(crate) mod directory;
 pub(crate) mod doctor;
+pub(crate) mod drill;
 pub(crate) mod endpoint;
 pub(crate) mod events;
 pub(crate) mod explain;

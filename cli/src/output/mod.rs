@@ -10,6 +10,7 @@ use crate::escape;
 use crate::failure::Failure;
 use crate::names::Subject;
 use crate::told::Told;
+use indicatif::{ProgressBar, ProgressStyle};
 use plantao_text::{Lang, Say};
 use serde_json::{Map, Value};
 use std::io::{self, IsTerminal, Write};
@@ -148,6 +149,12 @@ impl Out {
         if !self.quiet {
             self.line(&self.lang.say(say));
         }
+    }
+
+    /// A bar on the standard error, if that is a terminal.
+    pub(crate) fn progress(&self, total: u64, template: &str) -> ProgressBar {
+        let bar = if self.quiet { ProgressBar::hidden() } else { ProgressBar::new(total) };
+        bar.with_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()))
     }
 
     /// A line on the standard error; one that cannot be written is lost, there is nobody to tell.

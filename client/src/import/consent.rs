@@ -166,6 +166,7 @@ impl Consent {
             .filter_map(|code| match code.as_str() {
                 "treatment" | "patient-privacy" | "TREAT" => Some(v1::Purpose::Treatment as i32),
                 "clinical-images" => Some(v1::Purpose::ClinicalImages as i32),
+                "sharing" => Some(v1::Purpose::Sharing as i32),
                 "research" | "HRESCH" => Some(v1::Purpose::Research as i32),
                 "HMARKT" | "marketing" | "marketing-images" => Some(v1::Purpose::Marketing as i32),
                 _ => None,

@@ -2,8 +2,8 @@
 //! whole at each change.
 
 use super::error::Error;
-use super::files::{self, Readers};
 use super::revocation::RevokedRecord;
+use crate::files::{self, Readers};
 use crate::identity::Slug;
 use crate::transport::Fingerprint;
 use serde::{Deserialize, Serialize};

@@ -17,7 +17,6 @@
 //! bundle to everybody.
 
 mod error;
-mod files;
 mod index;
 mod request;
 mod revocation;
@@ -31,9 +30,9 @@ pub use revocation::{
 };
 pub use signing::ReportKey;
 
+use crate::files::{self, Readers};
 use crate::identity::{Identity, Slug};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
-use files::Readers;
 use index::Index;
 use rcgen::string::Ia5String;
 use rcgen::{

@@ -2,7 +2,7 @@
 //! open no connection.
 
 use super::Error;
-use super::files::{self, Readers};
+use crate::files::{self, Readers};
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use std::fmt;
 use std::os::unix::fs::PermissionsExt;

@@ -36,7 +36,7 @@ impl AdminNode {
         EventFollower { node: self.clone(), follow, started_ms: 0, after: 0, stream: None, ended: false, lost: false }
     }
 
-    async fn once<T>(
+    pub(super) async fn once<T>(
         &self,
         patience: Duration,
         call: impl Future<Output = Result<Response<T>, Status>>,
@@ -47,7 +47,7 @@ impl AdminNode {
     }
 }
 
-fn timed<M>(message: M, patience: Duration) -> Request<M> {
+pub(super) fn timed<M>(message: M, patience: Duration) -> Request<M> {
     let mut request = Request::new(message);
     request.set_timeout(patience);
     request

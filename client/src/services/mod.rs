@@ -8,6 +8,7 @@
 //! [`AdminNode`]: crate::AdminNode
 
 mod admin;
+mod archive;
 mod certificates;
 mod health;
 mod history;
@@ -21,6 +22,7 @@ mod upgrade;
 mod watch;
 
 pub use admin::TransferError;
+pub use archive::receive_file;
 pub use health::{EventFollower, Followed};
 pub use history::RestorePlan;
 pub use watch::{WatchError, WatchEvent};

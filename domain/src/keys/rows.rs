@@ -51,6 +51,25 @@ pub struct WrappedKey {
     pub frame: Sealed,
 }
 
+impl WrappedKey {
+    /// Shorter than any sealed frame.
+    const ERASED: &[u8] = b"erased";
+
+    /// What stays of a key that is gone for good.
+    #[must_use]
+    pub fn erased(self) -> Self {
+        Self { frame: Sealed(Self::ERASED.to_vec()), ..self }
+    }
+
+    /// Whether nobody can open its owner's content any more.
+    pub fn is_erased(&self) -> bool {
+        self.frame.0 == Self::ERASED
+    }
+}
+
+/// How the key of each patient's row in [`data_key_key`] begins.
+pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY, 0];
+
 /// Key of the recovery slot.
 pub fn recovery_slot_key() -> Vec<u8> {
     key(prefix::RECOVERY_SLOT, &[])

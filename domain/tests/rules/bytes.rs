@@ -8,9 +8,10 @@ use plantao_domain::command::AppointmentState;
 use plantao_domain::images::ChunkEpoch;
 use plantao_domain::outcome::{Field, Resource, What};
 use plantao_domain::rows::{
-    AppointmentRow, AppointmentVersionRow, ChunkRow, ConsentRow, ConsentVersionRow, ExpectedRow, ImageRow, ImagesHead,
-    PartRow, PatientRow, PatientTokenRow, PatientVersionRow, PractitionerRow, ReceiptRow, RecordRow, RecordVersionRow,
-    RestoreRow, RoomRow, StoreRow, StoredOutcome, TombstoneRow, TrailHead, UnitRow, UploadRow, prefix,
+    AppointmentRow, AppointmentVersionRow, ChunkRow, ConsentRow, ConsentVersionRow, CopyRow, DrillRow, ExpectedRow,
+    ImageRow, ImagesHead, PartRow, PatientRow, PatientTokenRow, PatientVersionRow, PractitionerRow, ReceiptRow,
+    RecordRow, RecordVersionRow, RestoreRow, RoomRow, StoreRow, StoredOutcome, TombstoneRow, TrailHead, UnitRow,
+    UploadRow, prefix,
 };
 use plantao_domain::*;
 use proptest::prelude::*;
@@ -178,6 +179,8 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::CHUNK => check::<ChunkRow>(value),
         prefix::TOMBSTONE => check::<TombstoneRow>(value),
         prefix::EXPECTED => check::<ExpectedRow>(value),
+        prefix::ARCHIVE_COPY => check::<CopyRow>(value),
+        prefix::DRILL => check::<DrillRow>(value),
         prefix::UPLOAD_LEASE
         | prefix::UPLOAD_BY_PATIENT
         | prefix::UPLOAD_CLOSED

@@ -84,7 +84,7 @@ fn every_command_and_every_refusal_has_its_line() {
 fn items() -> BTreeSet<String> {
     let mut items = BTreeSet::new();
     let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
-    let stories: [(World, Vec<Command>); 7] = [
+    let stories: [(World, Vec<Command>); 8] = [
         (World::empty(), samples()),
         (imaging(), image_samples()),
         (lead::two_nodes(), lead::lead_samples()),
@@ -92,6 +92,7 @@ fn items() -> BTreeSet<String> {
         (upgrade::network(), upgrade::samples_of_level()),
         (imaging(), recovery::samples()),
         (World::with_versions(), restore::samples()),
+        (World::with_versions(), crate::archive::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -142,6 +143,7 @@ fn more_outcomes() -> Vec<Outcome> {
     let held = [Resource::Practitioner(practitioner(1)), Resource::Room(room(1)), Resource::Patient(patient(1))];
     let mut refusals: Vec<Rejection> = layout::refusals();
     refusals.extend(upgrade::refusals());
+    refusals.extend(crate::archive::REFUSALS);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));
     refusals.extend(held.map(|resource| Rejection::SlotTaken { resource, holder: appointment(1) }));

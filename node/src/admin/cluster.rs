@@ -3,6 +3,7 @@
 use super::convert;
 use super::lead::{handover, policy, refused};
 use crate::api::convert::status as status_of;
+use crate::archive::Archiver;
 use crate::consensus::{self, Link, Role};
 use crate::entropy::SharedEntropy;
 use crate::health::Timeline;
@@ -38,6 +39,8 @@ pub struct About {
     pub certificate: watch::Receiver<ReloadStatus>,
     /// Its background tasks.
     pub tasks: TaskReport,
+    /// Its archive.
+    pub archiver: Archiver,
 }
 
 /// All admin services of one node.
@@ -126,6 +129,7 @@ impl AdminServices {
                 "bring back the nodes that are away, with their disks: `plantao status` shows which",
             );
         }
+        super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
         for (task, failed) in self.about.tasks.failed_lately() {
             let (name, times) = (task.name(), failed.times);
             let message = format!("the background task {name} of this node failed; failures since its start: {times}");

@@ -1,5 +1,6 @@
 //! The operator's services.
 
+mod archive;
 mod certificates;
 mod cluster;
 pub(crate) mod convert;
@@ -10,6 +11,7 @@ mod proof;
 mod quorum;
 mod upgrade;
 
+pub use archive::ArchiveServices;
 pub use certificates::CertificateServices;
 pub use cluster::{About, AdminServices};
 pub use lead::LeadServices;

@@ -53,7 +53,7 @@ pub(crate) fn status(error: &Error) -> Status {
         Error::Invalid { .. } | Error::StillToCome { .. } => Code::InvalidArgument,
         Error::OtherPlan => Code::Aborted,
         Error::Denied | Error::UnknownUnit => Code::PermissionDenied,
-        Error::NotFound(_) | Error::Rejected(..) => Code::NotFound,
+        Error::NotFound(_) | Error::Rejected(..) | Error::NoCopy | Error::Erased => Code::NotFound,
         // Another node can do it, or knows better: clients ask each one once.
         Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,
         Error::Unavailable { .. } | Error::TooStale { .. } => Code::Unavailable,

@@ -86,7 +86,7 @@ impl App {
         self.tasks.keep(Task::Members, move || members.clone().run());
     }
 
-    /// Log, rows, snapshots, and the notes of who read what.
+    /// Log, rows, snapshots, the archive, and the notes of who read what.
     fn keep_rows(&mut self, config: &Config) {
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
         let has_begun = Arc::new(AtomicBool::new(false));
@@ -100,6 +100,9 @@ impl App {
             let (consensus, state, kept) = parts.clone();
             snapshots(consensus, state, kept, entries)
         });
+        let (archiver, drills) = (self.giver.archiver().clone(), self.drills.clone());
+        self.tasks.keep(Task::Archive, move || archiver.clone().run());
+        self.tasks.keep(Task::Drills, move || drills.clone().run());
     }
 
     /// Copies are repaired, read again and cleaned up after for as long as the node runs.

@@ -37,7 +37,7 @@ settings! {
 settings! {
     /// What images may take of the links to other nodes.
     pub struct LinkSettings in "links" {
-        /// Caps of images by link and hour, as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s".
+        /// Caps of images by link and hour, as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s"; the link "archive" leads to disks and buckets.
         caps: LinkCaps = "bulk", default("\"else unlimited\""),
             explained_text("text, as \"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"", |text| {
                 LinkCaps::parse(text).map_err(|faults| faults.iter().map(ToString::to_string).collect())

@@ -5,11 +5,11 @@
 
 use super::{ConfigArguments, date};
 use crate::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
-use crate::config::Config;
+use crate::config::{Config, NodeSettings};
 use crate::consensus::types::Member;
 use crate::crypto::slots::SlotPlace;
-use crate::crypto::{NewCluster, RecoveryPhrase, Slot, SlotFile, StorageKey, StorageSeal};
-use crate::entropy::random;
+use crate::crypto::{NewCluster, RecoveryPhrase, RootKey, Slot, SlotFile, StorageKey, StorageSeal};
+use crate::entropy::{Entropy, random};
 use crate::requests::{node_actor, node_envelope};
 use crate::storage::fs::DataDir;
 use crate::storage::identity::NodeIdentity;
@@ -29,6 +29,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(30);
+const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a network holds the root key";
 
 /// Makes the first node of a new network.
 #[derive(Debug, clap::Args)]
@@ -80,9 +81,7 @@ pub async fn begin(
         Identity::Node { cluster: found, id: 1 } if found.as_str() == cluster => {}
         other => bail!("the certificate says {other}, and the first node needs spiffe://{cluster}/node/1"),
     }
-    let Some(root_source) = &config.slots.root else {
-        bail!("slots.root is not configured: the first node of a network holds the root key");
-    };
+    ensure!(config.slots.root.is_some(), NO_ROOT_SLOT);
     ensure!(
         !recovery_file.starts_with(&config.node.data_dir),
         "the paper passphrase must not lie inside the data directory: write it to another medium, print it, delete it"
@@ -91,8 +90,7 @@ pub async fn begin(
     data.create().context("the data directory cannot be made")?;
     let lock = data.lock().context("the data directory is in use")?;
     ensure!(!data.identity().exists(), "{} is a node's directory already", config.node.data_dir.display());
-    let (root_secret, storage_secret) =
-        (slot_secret(config, root_source)?, slot_secret(config, &config.slots.storage)?);
+    ensure!(!data.restoring().exists(), "a restore was interrupted here: repeat `plantaod restore`");
     let cost = passphrase_cost(config)?;
 
     let identity = NodeIdentity {
@@ -104,27 +102,17 @@ pub async fn begin(
         keyed: true,
         raised: None,
     };
-    let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: 1 };
     let keys = NewCluster::generate(identity.cluster, entropy);
     let phrase = RecoveryPhrase::generate(entropy);
     let recovery = Slot::seal_recovery(&keys.root, identity.cluster, &phrase, cost, entropy)?;
-    let storage = StorageKey::generate(entropy);
-    SlotFile::new(&data.slots(), "storage").store(&Slot::seal_storage(
-        &storage,
-        place,
-        &storage_secret,
-        cost,
-        entropy,
-    )?)?;
-    SlotFile::new(&data.slots(), "root").store(&Slot::seal_root(&keys.root, place, &root_secret, cost, entropy)?)?;
+    let seal = make_slots(config, &identity, &keys.root, entropy)?;
     write_phrase(recovery_file, &phrase)?;
-    let seal = Arc::new(StorageSeal::new(storage, identity.cluster, identity.node, entropy));
     platform.storage.create_log(&data, &identity, seal)?;
     identity.create(&data.identity()).context("the identity cannot be written")?;
     drop(lock);
 
     let core = Core::open(config, tls, platform).await?;
-    let member = Member { name: config.node.name.clone(), peer_address: config.node.peer_address.clone(), keyed: true };
+    let (member, description) = first_node(config);
     core.consensus.initialize(BTreeMap::from([(1, member)])).await.context("the Raft group cannot begin")?;
     let deadline = Instant::now() + BEGIN_TIME_MAX;
     core.consensus.wait_leader(deadline).await.context("the node did not become leader of itself")?;
@@ -135,15 +123,7 @@ pub async fn begin(
         epoch_key: keys.epoch_key,
         search_key: keys.search_key,
         tag_key: keys.tag_key,
-        first_node: NodeDescription {
-            name: config.node.name.clone(),
-            site: config.node.site.clone(),
-            country: config.node.country.clone(),
-            medium: config.node.medium.clone(),
-            peer_address: config.node.peer_address.clone(),
-            keyed: true,
-            voter: true,
-        },
+        first_node: description,
         level: level_of_new_network(core.consensus.levels().newest()),
     };
     let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
@@ -156,6 +136,29 @@ pub async fn begin(
     }
     core.stop().await;
     Ok(identity)
+}
+
+/// Writes both slots of a first node, with a new storage key.
+pub(super) fn make_slots(
+    config: &Config,
+    identity: &NodeIdentity,
+    root: &RootKey,
+    entropy: &dyn Entropy,
+) -> anyhow::Result<Arc<StorageSeal>> {
+    let root_secret = slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
+    let (storage_secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
+    let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: 1 };
+    let (slots, storage) = (DataDir::new(&config.node.data_dir).slots(), StorageKey::generate(entropy));
+    SlotFile::new(&slots, "storage").store(&Slot::seal_storage(&storage, place, &storage_secret, cost, entropy)?)?;
+    SlotFile::new(&slots, "root").store(&Slot::seal_root(root, place, &root_secret, cost, entropy)?)?;
+    Ok(Arc::new(StorageSeal::new(storage, identity.cluster, identity.node, entropy)))
+}
+
+/// A first node, for Raft and for the rows.
+pub(super) fn first_node(config: &Config) -> (Member, NodeDescription) {
+    let NodeSettings { name, site, country, medium, peer_address, .. } = config.node.clone();
+    let member = Member { name: name.clone(), peer_address: peer_address.clone(), keyed: true };
+    (member, NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true })
 }
 
 fn write_phrase(path: &std::path::Path, phrase: &RecoveryPhrase) -> anyhow::Result<()> {

@@ -14,6 +14,7 @@ use crate::storage::snapshot::Snapshots;
 use crate::storage::wal::{Survey, Wal, WalOptions};
 use crate::storage::watermark::Watermark;
 use anyhow::Context;
+use plantao_client::archive::{self, Place, Recheck};
 use plantao_domain::{JournalId, rows};
 use serde::{Deserialize, Serialize};
 use std::io::Write;
@@ -76,6 +77,16 @@ fn check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (Check, Option<T
     match result {
         Ok((value, found)) => (Check { part: part.to_owned(), ok: true, found }, Some(value)),
         Err(error) => (Check { part: part.to_owned(), ok: false, found: format!("{error:#}") }, None),
+    }
+}
+
+fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
+    let (runtime, place) = (tokio::runtime::Builder::new_current_thread().build()?, Place::private(data.root())?);
+    match runtime.block_on(archive::verify(&place, Recheck::Content, &|_, _| ())) {
+        Ok(verified) if verified.damaged.is_empty() => Ok(format!("{} files", verified.files)),
+        Ok(verified) => anyhow::bail!("missing or damaged: {}", verified.damaged.join(", ")),
+        Err(archive::Error::Empty { .. }) => Ok("none yet".to_owned()),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -173,6 +184,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         }
     });
     checks.push(check("journal", journal).0);
+    checks.push(check("archive", examine_archive(&data).map(|found| ((), found))).0);
 
     Ok(Report {
         schema_version: 1,

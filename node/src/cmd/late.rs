@@ -72,7 +72,7 @@ fn find(config: &Config) -> BTreeSet<Late> {
     let secret = |source: &SlotSource| match source {
         SlotSource::KeyFile(path) | SlotSource::PassphraseFile(path) => Some(path.clone()),
         // Systemd has them before it starts the service.
-        SlotSource::Credential(_) => None,
+        SlotSource::Credential(_) | SlotSource::Process => None,
     };
     let files = [
         ("tls.certificate", Some(config.tls.certificate.clone())),

@@ -94,7 +94,7 @@ fn pages(command: Command) -> io::Result<Vec<Page>> {
     let (mut found, mut waiting) = (Vec::new(), vec![&root]);
     while let Some(command) = waiting.pop() {
         found.push(page(command)?);
-        waiting.extend(command.get_subcommands());
+        waiting.extend(command.get_subcommands().filter(|below| !below.is_hide_set()));
     }
     Ok(found)
 }

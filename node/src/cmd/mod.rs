@@ -1,5 +1,6 @@
 //! Commands of `plantaod`. Those that work on files take the directory lock; none talks to another node's files.
 
+mod archived;
 pub mod check_config;
 mod date;
 pub mod demo;
@@ -15,7 +16,9 @@ mod ownership;
 pub mod probe;
 mod program;
 pub mod quorum;
+pub mod restore;
 pub mod run;
+mod sandbox;
 pub mod unseal;
 
 pub use program::main;

@@ -186,7 +186,7 @@ fn read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
     let secrets = slots.into_iter().flatten().filter_map(|source| match source {
         SlotSource::KeyFile(path) | SlotSource::PassphraseFile(path) => Some(path.clone()),
         // Systemd gives these to the service's user.
-        SlotSource::Credential(_) => None,
+        SlotSource::Credential(_) | SlotSource::Process => None,
     });
     let tls = &config.tls;
     let tls = [tls.certificate.clone(), tls.key.clone(), tls.roots.clone(), tls.revoked_file()];
@@ -273,9 +273,10 @@ impl Foreign {
 pub(super) struct KeepOwner(Option<(PathBuf, u32, u32)>);
 
 impl KeepOwner {
-    /// For a command that opens the directory of a stopped node.
+    /// For a command that opens the directory of a stopped node, or fills an empty one.
     pub(super) fn of(data: &DataDir) -> Self {
-        let owner = fs::metadata(data.identity()).ok().filter(|identity| geteuid().is_root() && identity.uid() != 0);
+        let owner = fs::metadata(data.identity()).or_else(|_| fs::metadata(data.root()));
+        let owner = owner.ok().filter(|identity| geteuid().is_root() && identity.uid() != 0);
         Self(owner.map(|identity| (data.root().to_owned(), identity.uid(), identity.gid())))
     }
 }

@@ -2,8 +2,10 @@
 //! is awaited is compiled with this library, once for every program that has it.
 
 use super::{
-    check_config, demo, examples, exit, extract, init, inspect, join, log_copies, manual, probe, quorum, run, unseal,
+    check_config, demo, examples, exit, extract, init, inspect, join, log_copies, manual, probe, quorum, restore, run,
+    sandbox, unseal,
 };
+use crate::archive::ReadError;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -42,7 +44,10 @@ enum Command {
     /// Show which nodes have whole copies of log entries that another one cannot read.
     #[command(after_help = examples::LOG_COPIES)]
     LogCopies(log_copies::LogCopies),
-    /// Read every document from a stopped node's directory with the paper passphrase.
+    /// Everything is gone: make the first node from an archive and the paper passphrase.
+    #[command(after_help = examples::RESTORE)]
+    Restore(restore::Restore),
+    /// Write everything out in clear, from an archive or a stopped node's directory, with the paper passphrase.
     #[command(after_help = examples::EXTRACT)]
     Extract(extract::Extract),
     /// Make a stopped unit's root slot from the paper passphrase.
@@ -59,6 +64,9 @@ enum Command {
     /// Write a manual page for each command.
     #[command(after_help = examples::MAN)]
     Man(manual::WriteManual),
+    /// The sandbox of a drill; a node starts it.
+    #[command(hide = true)]
+    DrillSandbox,
 }
 
 /// Half of the processors: what waits for a sync or computes for long (log, applied rows, images) has threads of its own, and tasks
@@ -87,7 +95,9 @@ pub fn main() -> ExitCode {
         Command::Inspect(arguments) => inspect::inspect(arguments),
         Command::Verify(arguments) => return inspect::verify(arguments).unwrap_or_else(|error| report(&error)),
         Command::LogCopies(arguments) => return log_copies::run(arguments).unwrap_or_else(|error| report(&error)),
-        Command::Extract(arguments) => extract::run(arguments),
+        Command::Extract(arguments) => extract::run(arguments, runtime.handle()),
+        Command::Restore(arguments) => restore::run(arguments, runtime.handle()),
+        Command::DrillSandbox => sandbox::run(runtime.handle()),
         Command::Unseal(arguments) => unseal::run(arguments),
         Command::Quorum(arguments) => return quorum::run(arguments).unwrap_or_else(|error| report(&error)),
         Command::Completion(arguments) => manual::completion(arguments, Arguments::command()),
@@ -110,8 +120,12 @@ fn report(error: &anyhow::Error) -> ExitCode {
     for cause in error.chain().skip(1) {
         eprintln!("  because {cause}");
     }
-    let usage = error.downcast_ref::<crate::config::LoadError>().is_some();
-    ExitCode::from(if usage { exit::USAGE } else { exit::FAILED })
+    ExitCode::from(match error.downcast_ref::<ReadError>() {
+        Some(ReadError::NotCovered { .. }) => exit::USAGE,
+        Some(error) if error.is_damage() => exit::DAMAGED,
+        _ if error.is::<crate::config::LoadError>() => exit::USAGE,
+        _ => exit::FAILED,
+    })
 }
 
 #[cfg(test)]
@@ -150,7 +164,7 @@ mod tests {
         }
         assert!(after.lines().last().unwrap().starts_with("Exit codes: 0 "), "{path}: {after}");
         *seen += 1;
-        for below in command.get_subcommands().filter(|below| below.get_name() != "help") {
+        for below in command.get_subcommands().filter(|below| below.get_name() != "help" && !below.is_hide_set()) {
             walk(below, &format!("{path} {}", below.get_name()), seen);
         }
     }

@@ -230,8 +230,22 @@ mod tests {
             format = "text"
         "#;
         let seconds = Duration::from_secs;
-        let Config { node, listen, tls, slots, storage, chunks, links, raft, members, upgrade, limits, log, doubts } =
-            read(text).unwrap();
+        let Config {
+            node,
+            listen,
+            tls,
+            slots,
+            storage,
+            chunks,
+            links,
+            raft,
+            members,
+            upgrade,
+            limits,
+            log,
+            doubts,
+            ..
+        } = read(text).unwrap();
         assert_eq!((node.data_dir, node.name, node.site), ("/d".into(), "n".into(), "s".into()));
         assert_eq!((&*node.country, &*node.medium, &*node.peer_address), ("PT", "m", "10.0.0.1:1"));
         let ports = [Some(listen.public), Some(listen.admin), Some(listen.peer), listen.metrics];

@@ -23,9 +23,11 @@ pub(crate) use setting::{Key, settings};
 pub(crate) use values::Values;
 pub use values::{Fault, Origin};
 
+use crate::archive::ArchiveSettings;
 use crate::chunks::{ChunkSettings, LinkSettings};
 use crate::consensus::RaftSettings;
 use crate::crypto::SlotSettings;
+use crate::drill::DrillSettings;
 use crate::members::MemberSettings;
 use crate::storage::{StorageSettings, UpgradeSettings};
 use crate::telemetry::LogSettings;
@@ -66,6 +68,8 @@ components! {
     storage: StorageSettings,
     chunks: ChunkSettings,
     links: LinkSettings,
+    archive: ArchiveSettings,
+    drills: DrillSettings,
     raft: RaftSettings,
     members: MemberSettings,
     upgrade: UpgradeSettings,

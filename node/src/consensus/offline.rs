@@ -7,7 +7,9 @@ use std::io;
 use bytes::Bytes;
 
 use super::log_store::{self, DecodeEntryError};
+use super::state_machine::log_id;
 use super::types::{EntryPayload, Member, Membership, Proposal, StoredMembership};
+use crate::storage::state::EntryId;
 
 /// One node of a membership.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -85,9 +87,19 @@ pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, Decod
 /// # Errors
 /// Never for a member that was read from a membership.
 pub fn alone(node: u64, member: &Member) -> io::Result<Bytes> {
-    let nodes = BTreeMap::from([(node, member.clone())]);
-    let membership = Membership::new(vec![BTreeSet::from([node])], nodes).map_err(io::Error::other)?;
-    log_store::encode(&EntryPayload::Membership(membership))
+    log_store::encode(&EntryPayload::Membership(membership_alone(node, member)?))
+}
+
+/// The same membership as a state keeps it, for the node that wrote `entry`.
+///
+/// # Errors
+/// As [`alone`].
+pub fn state_alone(entry: EntryId, member: &Member) -> io::Result<Vec<u8>> {
+    Ok(serde_json::to_vec(&StoredMembership::new(Some(log_id(entry)), membership_alone(entry.node, member)?))?)
+}
+
+fn membership_alone(node: u64, member: &Member) -> io::Result<Membership> {
+    Membership::new(vec![BTreeSet::from([node])], BTreeMap::from([(node, member.clone())])).map_err(io::Error::other)
 }
 
 /// The payload of an entry with this encoded envelope.

@@ -456,12 +456,13 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     type SnapshotData = Arc<VerifiedSnapshot>;
 
     /// The checkpoint comes with it, because openraft purges the log up to a snapshot that it was told of, and the log
-    /// may go only where both the snapshot and the state are durable.
+    /// may go only where the snapshot, the state and the archive are durable.
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<Arc<VerifiedSnapshot>>> {
         let snapshot = self.build().await?;
         let store = Arc::clone(&self.store);
         let checkpoint = crate::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;
+        self.snapshots.hold().wait_until_released(snapshot.meta().applied.map_or(0, |entry| entry.index)).await;
         Ok(described(snapshot)?)
     }
 }

@@ -5,6 +5,7 @@
 //! data_key(owner, wrapped): recent keys (16 shards, read lock) ─ miss ─> epoch key ─> unwrap ─> recent keys
 //! ```
 
+use super::archive_seal::ArchiveKeys;
 use super::keys::{EpochKey, KEY_BYTES, RootKey, UnwrapError};
 use super::seal::{Context, DataKey, OpenError, open, seal};
 use super::uniq::UniqSource;
@@ -176,9 +177,14 @@ impl Keyring {
     }
 
     /// The root key's bytes for the one handover to a joining unit: after its token, certificate and committed
-    /// membership were checked, over its own TLS channel. For nothing else.
+    /// membership were checked, over its own TLS channel. And for the sandbox of a drill, through a pipe. For nothing else.
     pub fn root_for_handover(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
         read(&self.levels).root.as_ref().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
+    }
+
+    /// The keys that open archives, and sign grants and reports.
+    pub fn archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
+        read(&self.levels).root.as_ref().map(|root| ArchiveKeys::of(root, self.cluster)).ok_or(KeyError::Sealed)
     }
 
     /// Opens a data key, which must be `owner`'s. One that was used lately costs a read lock and a look-up.

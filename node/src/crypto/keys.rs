@@ -53,7 +53,7 @@ pub enum UnwrapError {
     },
 }
 
-/// The cluster's root key. Only units hold it; it wraps epoch keys and nothing else.
+/// The cluster's root key. Only units hold it; it wraps epoch keys, and the keys of the archive derive from it.
 pub struct RootKey(DataKey);
 
 impl RootKey {
@@ -65,6 +65,10 @@ impl RootKey {
     /// Names it; not secret.
     pub fn id(&self) -> KeyId {
         self.0.id()
+    }
+
+    pub(super) fn data_key(&self) -> &DataKey {
+        &self.0
     }
 
     /// Wraps an epoch's key for the replicated state.
@@ -79,7 +83,7 @@ impl RootKey {
         Ok(EpochKey { number, key })
     }
 
-    /// The key as bytes: for a slot, and for the one handover to a joining unit. Nobody else may ask.
+    /// The key as bytes: for a slot, a joining unit, or the sandbox of a drill.
     pub fn to_bytes(&self) -> Zeroizing<[u8; KEY_BYTES]> {
         key_bytes(&self.0)
     }

@@ -9,6 +9,7 @@
 //! ```
 
 mod aead;
+pub mod archive_seal;
 pub mod chunk_seal;
 pub mod keyring;
 pub mod keys;

@@ -106,6 +106,8 @@ kinds! {
     JournalEntry = 35, false;
     /// A piece of an image.
     Chunk = 48, false;
+    /// A file of the archive.
+    ArchiveFile = 49, false;
 }
 
 /// To whom a sealed thing belongs: part of what its frame is bound to.
@@ -243,6 +245,13 @@ impl DataKey {
     /// The key itself, to be wrapped under another.
     pub(super) fn material(&self) -> &[u8; 32] {
         &self.material
+    }
+
+    /// The secret of another kind of key. Each `label` gives an independent one.
+    pub(super) fn derive(&self, label: &[u8]) -> Zeroizing<[u8; 32]> {
+        let mut secret = Zeroizing::new([0; 32]);
+        expand(&schedule(&self.material), &[label], &mut *secret);
+        secret
     }
 
     /// The subkey for keyed digests (`DEK.id`): tags, tokens, the `uniq` of chunks.

@@ -3,12 +3,14 @@
 //!
 //! Refusals name the path and the reason, never a byte of what the file holds.
 
+use crate::entropy::{SystemEntropy, random};
 use rustix::fs::OFlags;
 use serde::Deserialize;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
 /// Fewest characters of a passphrase that a person chose; slots count on more than a word.
@@ -28,6 +30,9 @@ pub enum SlotSource {
     KeyFile(PathBuf),
     /// A key, like that of a key file, that systemd hands over: its name below `$CREDENTIALS_DIRECTORY`.
     Credential(String),
+    /// A random key that ends with this process: for the sandbox of a drill. No configuration can name it.
+    #[serde(skip)]
+    Process,
 }
 
 /// What a source is judged against.
@@ -140,6 +145,10 @@ impl SlotSource {
         match self {
             Self::PassphraseFile(path) => read_passphrase(path, rules),
             Self::KeyFile(path) => read_secret(path, rules, 0o077).and_then(|bytes| key(path, &bytes)),
+            Self::Process => {
+                static KEY: LazyLock<[u8; SECRET_KEY_BYTES]> = LazyLock::new(|| random(&SystemEntropy));
+                Ok(SlotSecret::Key(Zeroizing::new(*KEY)))
+            }
             Self::Credential(name) => {
                 let path = credential_path(name, rules)?;
                 // systemd may grant the service's user access by an ACL, whose mask shows as the group's bits.

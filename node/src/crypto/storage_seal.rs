@@ -35,6 +35,11 @@ impl StorageSeal {
         Self { key, cluster, node, uniq: UniqSource::new(entropy) }
     }
 
+    /// The key with which this node signs its archive.
+    pub fn archive_signer(&self) -> plantao_client::archive::Signer {
+        super::archive_seal::node_signer(&self.key)
+    }
+
     fn seal_at(&self, kind: Kind, object: &[u8], version: u64, plaintext: &[u8]) -> Vec<u8> {
         let uniq = self.uniq.next(plaintext);
         seal_frame(self.key.data_key(), &self.context(kind, object, version), plaintext, &uniq)

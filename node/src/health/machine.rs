@@ -124,6 +124,7 @@ pub(super) fn key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path)
         // systemd hands credentials over in memory of its own, and sees to their rights.
         let path = match source {
             SlotSource::PassphraseFile(path) | SlotSource::KeyFile(path) => path.clone(),
+            SlotSource::Process => return None,
             SlotSource::Credential(name) => {
                 let found = credentials.as_ref().is_some_and(|directory| directory.join(name).is_file());
                 return found.then_some(KeyFile { mode: 0o400, with_data: false });
@@ -153,7 +154,7 @@ pub(super) fn roots(path: &Path) -> Result<Roots, String> {
 }
 
 /// Percent of the memory that is available.
-pub(super) fn memory_available() -> Option<u64> {
+pub(crate) fn memory_available() -> Option<u64> {
     memory_in(&read_proc("/proc/meminfo")?)
 }
 

@@ -27,6 +27,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
+/// Copies of the archive share one link, called `archive` in `links.bulk`. No node has its number.
+pub const ARCHIVE_LINK: NodeId = NodeId(0);
 /// What may pass at once after a rest: small, because a chunk may go into debt anyway.
 const BURST_BYTES: u64 = 64 << 10;
 /// Whoever waits looks again after this at the latest: the hour may have changed.
@@ -94,7 +96,7 @@ impl Bandwidth {
         if let Some(link) = links.get(&node) {
             return Arc::clone(link);
         }
-        let name = (self.0.name_of)(node);
+        let name = if node == ARCHIVE_LINK { Some("archive".to_owned()) } else { (self.0.name_of)(node) };
         let calendar = self.0.caps.of(name.as_deref().unwrap_or_default()).clone();
         let now = Instant::now();
         let gate = Gate {

@@ -192,7 +192,7 @@ impl Images {
 }
 
 /// The type as the directory of chunks names it.
-const fn content_type(media_type: MediaType) -> ContentType {
+pub(crate) const fn content_type(media_type: MediaType) -> ContentType {
     match media_type {
         MediaType::Jpeg => ContentType::Jpeg,
         MediaType::Png => ContentType::Png,

@@ -64,6 +64,12 @@ pub enum Error {
     /// Something changed since the caller saw what a restore would do; nothing was done.
     #[error("the plan is not the one that was shown: something changed meanwhile")]
     OtherPlan,
+    /// A drill needs a disk or a bucket.
+    #[error("this node finds no copy of the archive to restore from")]
+    NoCopy,
+    /// The network was restored from an archive that does not have the patient's key.
+    #[error("the key of this patient is gone, so the content cannot be opened")]
+    Erased,
     /// It may take effect, now or later.
     #[error("it is not known whether the request takes effect")]
     Unknown,
@@ -95,6 +101,8 @@ impl Error {
             Self::DisksFull { .. } => 2105,
             Self::StillToCome { .. } => 2653,
             Self::OtherPlan => 2654,
+            Self::NoCopy => 2655,
+            Self::Erased => 1212,
             Self::Journal(NoteError::Full) => 2201,
             Self::Journal(NoteError::Broken) => 2202,
             Self::State(_) => 3001,
@@ -121,6 +129,12 @@ impl Error {
             }
             Self::StillToCome { .. } => "give a time that is over",
             Self::OtherPlan => "look at the new plan, then apply that one: `plantao restore plan`",
+            Self::NoCopy => {
+                "plug the disk into this node's computer and name it with --from; the node's user must be able to read it"
+            }
+            Self::Erased => {
+                "if the patient was not erased on purpose, read the chart from another copy: `plantaod extract --from DIR`"
+            }
             Self::Unknown => "send it again with the same request id: it is done at most once",
             Self::Journal(NoteError::Full) => "restore the connection to the other nodes; the agenda is still readable",
             Self::Journal(NoteError::Broken) | Self::State(_) => {

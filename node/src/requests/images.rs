@@ -16,9 +16,9 @@ use plantao_domain::*;
 use std::sync::Arc;
 
 /// Version of the frame that comes with the intent.
-const CONTENT_VERSION: u32 = 1;
+pub(super) const CONTENT_VERSION: u32 = 1;
 /// Version of the frame that comes with the commit.
-const FOUND_VERSION: u32 = 2;
+pub(super) const FOUND_VERSION: u32 = 2;
 
 fn binding<'a>(patient: PatientId, image: &'a ImageId, version: u32) -> Binding<'a> {
     Binding { owner: Owner::Patient(patient), object: image.as_bytes(), version, kind: Kind::Image }

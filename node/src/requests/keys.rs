@@ -43,6 +43,9 @@ impl Requests {
     }
 
     pub(super) fn open_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>, Error> {
+        if wrapped.is_erased() {
+            return Err(Error::Erased);
+        }
         self.with_keys(|| self.keyring().data_key(owner, wrapped))
     }
 

@@ -7,7 +7,6 @@
 //! Content is opened only here. No service writes a row, and none reads sealed bytes.
 
 mod ahead;
-mod archive;
 mod content;
 mod directory;
 mod draft;
@@ -18,6 +17,7 @@ mod keys;
 mod late;
 mod names;
 mod patient_labels;
+mod plaintext;
 mod read;
 mod seal;
 mod submit;
@@ -25,11 +25,11 @@ mod trail;
 pub mod undo;
 mod write;
 
-pub use archive::{Archive, Document};
 pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 pub use draft::Draft;
 pub use error::Error;
 pub use late::Late;
+pub use plaintext::Plaintext;
 pub use read::{Consistency, OpenPatient, OpenRecord, Reading};
 pub use submit::{node_actor, node_envelope, propose_as_node, submit_reads};
 pub use trail::{Following, TrailCheck, TrailFilter, TrailPage};

@@ -231,7 +231,10 @@ impl Requests {
             let Some((last, _)) = page.last() else { break };
             after = Some(*last);
             for (id, row) in &page {
-                let open = || Ok::<_, Error>(self.open_patient(*id, row, row.version)?.content.name);
+                let open = || match self.open_patient(*id, row, row.version) {
+                    Err(Error::Erased) => Ok(String::new()),
+                    opened => opened.map(|patient| patient.content.name),
+                };
                 let matches = self.0.names.matches(*id, row.version, &needle, open)?;
                 if matches {
                     found.push(*id);

@@ -20,22 +20,18 @@ pub(super) struct Binding<'a> {
 }
 
 /// The reason of an encaixe stays the same frame whatever version the appointment gets.
-const ENCAIXE_VERSION: u32 = 0;
+pub(super) const ENCAIXE_VERSION: u32 = 0;
+
+impl<'a> Binding<'a> {
+    pub(super) fn context(self, cluster: ClusterId) -> Context<'a> {
+        let Self { owner, object, version, kind } = self;
+        Context { cluster, owner, object, object_version: version.into(), kind, schema: SCHEMA }
+    }
+}
 
 impl Requests {
-    fn context<'a>(&self, binding: Binding<'a>) -> Context<'a> {
-        Context {
-            cluster: self.keyring().cluster(),
-            owner: binding.owner,
-            object: binding.object,
-            object_version: binding.version.into(),
-            kind: binding.kind,
-            schema: SCHEMA,
-        }
-    }
-
     pub(super) fn seal(&self, key: &DataKey, binding: Binding<'_>, plaintext: &[u8]) -> Sealed {
-        self.keyring().seal(key, &self.context(binding), plaintext)
+        self.keyring().seal(key, &binding.context(self.keyring().cluster()), plaintext)
     }
 
     /// An empty text stays an empty frame: there is nothing to hide in it, and rules ask whether it is empty.
@@ -49,7 +45,7 @@ impl Requests {
         binding: Binding<'_>,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.keyring().open(key, &self.context(binding), frame).map_err(|_| Error::Damaged)
+        self.keyring().open(key, &binding.context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
     }
 
     pub(super) fn open_directory(

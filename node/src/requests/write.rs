@@ -36,6 +36,20 @@ impl Written {
     }
 }
 
+impl Written {
+    /// The version, for callers who treat a refusal as an error.
+    ///
+    /// # Errors
+    /// The rules refused.
+    pub fn confirmed(self) -> Result<u32, Error> {
+        match self.outcome {
+            Outcome::Confirmed { version, .. } => Ok(version),
+            Outcome::ConfirmedWithConflict { .. } => Ok(1),
+            Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, self.index)),
+        }
+    }
+}
+
 impl Requests {
     /// Seals, proposes and waits. `canonical` is the whole request as it came, so that a retry with another content is
     /// noticed; the method and the caller are part of it.

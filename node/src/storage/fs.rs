@@ -192,6 +192,16 @@ impl DataDir {
         DirectoryLock::acquire(&self.root.join("lock"))
     }
 
+    /// There while `plantaod restore` fills the directory.
+    pub fn restoring(&self) -> PathBuf {
+        self.root.join("restoring")
+    }
+
+    /// The sandbox of a drill.
+    pub fn drill(&self) -> PathBuf {
+        self.root.join("drill")
+    }
+
     /// The directory itself.
     pub fn root(&self) -> &Path {
         &self.root

@@ -3,6 +3,7 @@
 pub mod checkpoint;
 pub(crate) mod double;
 pub mod fs;
+pub mod hold;
 pub mod identity;
 pub mod keyspaces;
 pub mod level;
@@ -11,6 +12,7 @@ pub mod log;
 pub mod rebuild;
 pub mod recovery;
 pub mod row_seal;
+pub mod scan;
 pub mod seal;
 mod settings;
 pub mod snapshot;

@@ -8,6 +8,7 @@
 //! Parts travel in clear inside TLS; each node seals them with its own key.
 
 use super::fs::{FsError, TEMPORARY_SUFFIX, create_dir_durably, rename_durably, sync_dir};
+use super::hold::LogHold;
 use super::keyspaces::snapshot_context;
 use super::row_seal::RowSeal;
 use super::state::meta::Reader;
@@ -387,6 +388,7 @@ pub struct Snapshots {
     /// Of the current one nothing but its header was read.
     is_unread: AtomicBool,
     set_aside: AtomicUsize,
+    hold: LogHold,
 }
 
 impl Snapshots {
@@ -410,6 +412,7 @@ impl Snapshots {
             is_given_up: AtomicBool::new(false),
             is_unread: AtomicBool::new(true),
             set_aside: AtomicUsize::new(0),
+            hold: LogHold::default(),
         };
         let newest = snapshots.newest(VerifiedSnapshot::look)?;
         *snapshots.lock() = newest;
@@ -508,6 +511,12 @@ impl Snapshots {
     /// From now on none is made, and one that is being written ends with its next part: a node that stops does not wait for it.
     pub fn give_up(&self) {
         self.is_given_up.store(true, Ordering::Relaxed);
+        self.hold.release();
+    }
+
+    /// What a new snapshot waits for before the log is purged up to it.
+    pub fn hold(&self) -> &LogHold {
+        &self.hold
     }
 
     /// Makes a snapshot of the state unless the current one reaches to where Raft will begin the log. Gives it back if it made one.

@@ -30,6 +30,7 @@ use super::watermark::{LogIdentity, Mark, Watermark, WatermarkError};
 use engine::{Engine, Synced};
 pub use error::{OpenWalError, Promise, WalError};
 use image::{Image, Plan};
+pub use salvage::Salvage;
 pub use survey::{Indices, Survey};
 use writer::{Done, Job, Marker, Shared, Writer};
 
@@ -37,6 +38,7 @@ mod engine;
 mod error;
 mod image;
 mod record;
+mod salvage;
 mod spans;
 mod survey;
 mod tail;

@@ -77,6 +77,8 @@ names! {
         "Chunks that this node should hold and that no node could give.";
     COPIES_UNLINKED = "plantao_image_copies_unlinked_total", counter, Count, "Left-over chunks that were deleted.";
     TOMBSTONES = "plantao_image_tombstones", gauge, Count, "Chunks that wait to be deleted on some node.";
+    ARCHIVE_STALLED = "plantao_archive_stalled", gauge, Count, "1 while the archive is paused or cannot be written.";
+    ARCHIVE_BYTES = "plantao_archive_bytes", gauge, Bytes, "Bytes of this node's archive, without images.";
     TASK_FAILURES = "plantao_task_failures_total", counter, Count, "Failures of background tasks, by task.";
     UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Since this process started.";
 }
@@ -110,6 +112,12 @@ pub fn request(plane: &'static str, result: &'static str, took: Duration) {
 /// A background task failed.
 pub fn task_failed(task: &'static str) {
     counter!(TASK_FAILURES, "task" => task).increment(1);
+}
+
+/// A run of the archive ended.
+pub fn archive_ran(is_stalled: bool, bytes: u64) {
+    gauge!(ARCHIVE_STALLED).set(u8::from(is_stalled));
+    gauge!(ARCHIVE_BYTES).set(bytes as f64);
 }
 
 /// Bytes of an image that came.

@@ -14,6 +14,8 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../domain/tests/lead.golden"),
         include_str!("../../../domain/tests/members.golden"),
         include_str!("../../../domain/tests/upgrade.golden"),
+        include_str!("../../../domain/tests/restore.golden"),
+        include_str!("../../../domain/tests/archive.golden"),
     ];
     let bytes = |text: &str| -> Vec<u8> {
         let digit = |c: &u8| char::from(*c).to_digit(16).and_then(|digit| u8::try_from(digit).ok()).unwrap_or(0);

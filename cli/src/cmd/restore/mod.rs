@@ -13,7 +13,6 @@ use crate::names::Names;
 use crate::output::Format;
 use crate::session::Session;
 use clap::{Args, Subcommand};
-use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::id::Id;
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
 use plantao_text::Say;
@@ -91,10 +90,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     let label = if settings.label.is_empty() { settings.cluster } else { settings.label };
     session.confirm(args.yes, &Say::Ask { label })?;
 
-    let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(total) };
-    bar.set_style(
-        ProgressStyle::with_template("{wide_bar} {pos}/{len} {eta}").unwrap_or_else(|_| ProgressStyle::default_bar()),
-    );
+    let bar = session.out.progress(total, "{wide_bar} {pos}/{len} {eta}");
     let request = ApplyRestoreRequest {
         scope: Some(shown.asked.clone()),
         at_ms: shown.at_ms,

@@ -2,6 +2,7 @@
 
 use crate::cluster::ClusterCalls;
 use crate::context;
+use crate::escape::shell_word;
 use crate::failure::Failure;
 use crate::ids;
 use crate::session::Session;
@@ -113,24 +114,14 @@ impl ScopeArgs {
         let mut command = "plantao restore apply".to_owned();
         for (option, value) in options {
             if let Some(value) = value {
-                command.push_str(&format!(" {option} {}", quoted(value)));
+                command.push_str(&format!(" {option} {}", shell_word(value)));
             }
         }
-        command.push_str(&format!(" --at {}", quoted(&self.at)));
+        command.push_str(&format!(" --at {}", shell_word(&self.at)));
         if self.cancel_new {
             command.push_str(" --cancel-new");
         }
         command
-    }
-}
-
-/// A value as a shell takes it as one word.
-fn quoted(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | ':' | '+');
-    if !text.is_empty() && text.chars().all(is_plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
     }
 }
 
@@ -161,8 +152,8 @@ mod tests {
 
     #[test]
     fn a_value_stays_one_word_in_a_shell() {
-        assert_eq!(quoted("2026-12-22"), "2026-12-22");
-        assert_eq!(quoted("22/12/2026 17:55"), "'22/12/2026 17:55'");
-        assert_eq!(quoted("a'; reboot"), r"'a'\''; reboot'");
+        assert_eq!(shell_word("2026-12-22"), "2026-12-22");
+        assert_eq!(shell_word("22/12/2026 17:55"), "'22/12/2026 17:55'");
+        assert_eq!(shell_word("a'; reboot"), r"'a'\''; reboot'");
     }
 }

@@ -51,6 +51,7 @@ fn action(action: Action) -> &'static str {
         Action::NoteCopies => "note_copies",
         Action::Expire => "expire",
         Action::Restore => "restore",
+        Action::Drill => "drill",
     }
 }
 

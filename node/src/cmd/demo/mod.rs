@@ -6,6 +6,7 @@
 //! asked as a program would ([`crate::local_network`]).
 
 mod damage;
+mod drill;
 mod figures;
 mod foreground;
 mod images;

@@ -62,6 +62,7 @@ pub(super) async fn tell(
     Box::pin(images::tell(network, &cluster, &files, &mut figures, teller)).await?;
     Box::pin(faults(options, network, &cluster, &mut figures, teller)).await?;
     proof::tell(network, &mut figures, teller).await?;
+    super::drill::tell(network, &mut figures, teller).await?;
 
     figures.conclude(begun.elapsed());
     teller.step("Veredito");

@@ -274,12 +274,13 @@ pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step,
         WALRecord::Action(RaftLogAction::Append(place, Run { count: 0, .. })) => Step::TruncateAfter(place.last()),
         WALRecord::Action(RaftLogAction::Append(place, run)) => {
             let first = place.first(run.count)?;
-            Step::Append { first, end: place.end, is_whole: run.open(first, seal).is_ok() }
+            Step::Append { first, end: place.end, entries: run.open(first, seal).ok() }
         }
         // A cut of the engine's own, which is never written.
         WALRecord::Action(RaftLogAction::TruncateAfter(_)) => return None,
         WALRecord::Action(RaftLogAction::PurgeUpto(place)) => Step::PurgeUpTo(place.last()?),
-        WALRecord::Action(RaftLogAction::SaveVote(_) | RaftLogAction::Commit(_)) => Step::Nothing,
+        WALRecord::Action(RaftLogAction::Commit(place)) => place.last().map_or(Step::Nothing, Step::Commit),
+        WALRecord::Action(RaftLogAction::SaveVote(_)) => Step::Nothing,
         WALRecord::Checkpoint(state) => {
             Step::Checkpoint { last: state.last().and_then(Place::last), purged: state.purged().and_then(Place::last) }
         }

@@ -8,7 +8,7 @@
 //! ```
 
 use super::engine::read_record;
-use super::{EntryId, Mark, PayloadSeal};
+use super::{EntryId, LogEntry, Mark, PayloadSeal};
 use crate::storage::fs::{FsError, read_bounded};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,21 +21,52 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 /// Ranges that a message names; a report has them all.
 const NAMED_MAX: usize = 8;
 
-/// What one record does to the log, payloads unread.
+/// What one record does to the log.
 pub(super) enum Step {
     /// Entries of one leader, from `first` up to, not including, `end`.
     Append {
         first: EntryId,
         end: u64,
-        is_whole: bool,
+        /// `None` if they do not open.
+        entries: Option<Vec<LogEntry>>,
     },
     TruncateAfter(Option<EntryId>),
     PurgeUpTo(EntryId),
+    Commit(EntryId),
     Checkpoint {
         last: Option<EntryId>,
         purged: Option<EntryId>,
     },
     Nothing,
+}
+
+/// Gives `take` each whole record of the log in `directory`, in order, and returns how many bytes are none.
+pub(super) fn read_steps(directory: &Path, seal: &dyn PayloadSeal, take: &mut dyn FnMut(Step)) -> io::Result<u64> {
+    let mut files: Vec<PathBuf> =
+        std::fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
+    files.retain(|path| path.extension().is_some_and(|extension| extension == "wal"));
+    files.sort();
+    let mut unread_bytes = 0;
+    for path in files {
+        let bytes = read_bounded(&path, FILE_BYTES_MAX).map_err(|error| match error {
+            FsError::Io { source, .. } => source,
+            error => io::Error::other(error),
+        })?;
+        let mut rest = bytes.as_slice();
+        // Space that was allocated and never written ends a file.
+        while rest.iter().any(|byte| *byte != 0) {
+            if let Some((step, length)) = read_record(rest, seal) {
+                take(step);
+                rest = rest.get(length..).unwrap_or_default();
+                continue;
+            }
+            let next =
+                (1..rest.len()).find(|from| rest.get(*from..).is_some_and(|rest| read_record(rest, seal).is_some()));
+            unread_bytes += next.unwrap_or(rest.len()) as u64;
+            rest = rest.get(next.unwrap_or(rest.len())..).unwrap_or_default();
+        }
+    }
+    Ok(unread_bytes)
 }
 
 /// What is left of a log.
@@ -88,18 +119,8 @@ impl Survey {
     /// # Errors
     /// The files cannot be read.
     pub fn of(directory: &Path, mark: Option<Mark>, seal: &dyn PayloadSeal) -> io::Result<Self> {
-        let mut files: Vec<PathBuf> =
-            std::fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
-        files.retain(|path| path.extension().is_some_and(|extension| extension == "wal"));
-        files.sort();
         let mut survey = Self::default();
-        for path in files {
-            let bytes = read_bounded(&path, FILE_BYTES_MAX).map_err(|error| match error {
-                FsError::Io { source, .. } => source,
-                error => io::Error::other(error),
-            })?;
-            survey.file(&bytes, seal);
-        }
+        survey.unread_bytes = read_steps(directory, seal, &mut |step| survey.take(step))?;
         if let Some(mark) = mark {
             survey.passed(mark.last);
             survey.purged(mark.purged);
@@ -107,28 +128,12 @@ impl Survey {
         Ok(survey)
     }
 
-    fn file(&mut self, bytes: &[u8], seal: &dyn PayloadSeal) {
-        let mut rest = bytes;
-        // Space that was allocated and never written ends a file.
-        while rest.iter().any(|byte| *byte != 0) {
-            if let Some((step, length)) = read_record(rest, seal) {
-                self.take(step);
-                rest = rest.get(length..).unwrap_or_default();
-                continue;
-            }
-            let next =
-                (1..rest.len()).find(|from| rest.get(*from..).is_some_and(|rest| read_record(rest, seal).is_some()));
-            self.unread_bytes += next.unwrap_or(rest.len()) as u64;
-            rest = rest.get(next.unwrap_or(rest.len())..).unwrap_or_default();
-        }
-    }
-
     fn take(&mut self, step: Step) {
         match step {
-            Step::Append { first, end, is_whole } => {
+            Step::Append { first, end, entries } => {
                 self.whole.split_off(&first.index);
                 self.end = end;
-                if is_whole {
+                if entries.is_some() {
                     self.whole.extend((first.index..end).map(|index| (index, EntryId { index, ..first })));
                 }
             }
@@ -141,7 +146,7 @@ impl Survey {
                 self.passed(last);
                 self.purged(purged);
             }
-            Step::Nothing => {}
+            Step::Commit(_) | Step::Nothing => {}
         }
     }
 

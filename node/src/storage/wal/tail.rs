@@ -66,7 +66,7 @@ fn read_end(path: &Path, from: usize, seal: &dyn PayloadSeal) -> Result<Vec<u8>,
 fn is_whole(mut bytes: &[u8], seal: &dyn PayloadSeal) -> bool {
     while !bytes.is_empty() {
         match read_record(bytes, seal) {
-            Some((Step::Append { is_whole: false, .. }, _)) | None => return false,
+            Some((Step::Append { entries: None, .. }, _)) | None => return false,
             Some((_, length)) => bytes = bytes.get(length..).unwrap_or_default(),
         }
     }

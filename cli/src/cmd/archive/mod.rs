@@ -1,0 +1,139 @@
+//! `plantao archive`: what each node has archived, and copies of it on disks and in buckets.
+
+mod attach;
+pub(crate) mod view;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::session::Session;
+use clap::{Args, Subcommand};
+use plantao_client::AdminNode;
+use plantao_client::archive::{self, ArchiveCopy, Place, Recheck};
+use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
+use plantao_text::Word;
+use view::Reader;
+
+/// Archives.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ArchiveCommand {
+    /// Show place, time range and age of every copy
+    Status,
+    /// Bring a disk on this computer, or an S3 bucket, up to date
+    Attach(attach::AttachArgs),
+    /// Say whether the disk can be unplugged
+    Detach(PlaceArgs),
+    /// Read every file of a copy and check it; needs no network and no key
+    Verify(PlaceArgs),
+    /// Stop tracking a copy that is out of use; removes no file
+    Forget {
+        /// The beginning of its id, from `plantao archive status`
+        id: String,
+    },
+}
+
+/// Which copy.
+#[derive(Debug, Args)]
+pub(crate) struct PlaceArgs {
+    /// A directory, or s3://BUCKET/PREFIX with the AWS_* variables set
+    #[arg(value_name = "DIR")]
+    place: String,
+}
+
+/// Runs one of them.
+pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        ArchiveCommand::Status => {
+            let archives = Archives::ask(session).await?;
+            let nodes: Vec<_> = archives.nodes.iter().map(|(_, archive)| archive).collect();
+            session.list(&Reader::of(session).status(&nodes, &archives.silent))
+        }
+        ArchiveCommand::Attach(args) => Box::pin(attach::run(args, session)).await,
+        ArchiveCommand::Detach(args) => {
+            let place = Place::open(&args.place)?;
+            // Each file was synced when it was written, so only a run that still writes keeps the disk in use.
+            let _unused = ArchiveCopy::open(place.clone(), Recheck::Names).await?;
+            verify(&place, Recheck::Names, session).await
+        }
+        ArchiveCommand::Verify(args) => verify(&Place::open(&args.place)?, Recheck::Content, session).await,
+        ArchiveCommand::Forget { id } => forget(id, session).await,
+    }
+}
+
+/// What the nodes say.
+pub(crate) struct Archives {
+    /// Never empty; in the order of the context.
+    pub(crate) nodes: Vec<(AdminNode, GetArchiveResponse)>,
+    /// Addresses that gave no answer.
+    silent: Vec<String>,
+}
+
+impl Archives {
+    /// Asks all nodes at once.
+    pub(crate) async fn ask(session: &Session) -> Result<Self, Failure> {
+        let nodes = Session::nodes(&session.admin()?.0);
+        let answers =
+            futures_util::future::join_all(nodes.iter().map(|node| node.get_archive(GetArchiveRequest {}))).await;
+        let (mut archives, mut first_error) = (Self { nodes: Vec::new(), silent: Vec::new() }, None);
+        for (node, answer) in nodes.into_iter().zip(answers) {
+            match answer {
+                Ok(archive) => archives.nodes.push((node, archive)),
+                Err(error) => {
+                    archives.silent.push(node.address().to_owned());
+                    first_error.get_or_insert(error);
+                }
+            }
+        }
+        if archives.nodes.is_empty() { Err(first_error.map_or(Failure::NoLeader, Failure::from)) } else { Ok(archives) }
+    }
+
+    /// Only the node of this name or number, if one is given.
+    pub(crate) fn only(mut self, wanted: Option<&str>) -> Result<Self, Failure> {
+        let Some(wanted) = wanted else { return Ok(self) };
+        self.nodes.retain(|(_, one)| one.node_name == wanted || one.node_id.to_string() == wanted);
+        if self.nodes.is_empty() {
+            Err(Failure::NotFound { what: Word::Node, text: wanted.to_owned() })
+        } else {
+            Ok(self)
+        }
+    }
+
+    /// The node that knows most, among those with the root key if there are any.
+    pub(crate) fn best_unit(mut self) -> (AdminNode, GetArchiveResponse) {
+        self.nodes.sort_by_key(|(_, one)| std::cmp::Reverse((one.unsealed, one.applied_index)));
+        self.nodes.swap_remove(0)
+    }
+}
+
+async fn verify(place: &Place, recheck: Recheck, session: &Session) -> Result<Exit, Failure> {
+    let bar = session.out.progress(0, "{wide_bar} {pos}/{len} {eta}");
+    let on_file = |done, total| {
+        bar.set_length(total);
+        bar.set_position(done);
+    };
+    let verified = archive::verify(place, recheck, &on_file).await;
+    bar.finish_and_clear();
+    let verified = verified?;
+    session.out.report(&Reader::of(session).verification(&place.to_string(), &verified, recheck))?;
+    Ok(if verified.damaged.is_empty() { Exit::Done } else { Exit::Integrity })
+}
+
+async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
+    let (node, archive) = Archives::ask(session).await?.best_unit();
+    let digits = text.replace('-', "").to_lowercase();
+    let found: Vec<_> =
+        archive.copies.iter().filter(|copy| !digits.is_empty() && ids::hex(&copy.id).starts_with(&digits)).collect();
+    let copy = match found[..] {
+        [copy] => copy,
+        [] => return Err(Failure::NotFound { what: Word::Id, text }),
+        _ => {
+            return Err(Failure::AmbiguousId {
+                what: Word::Id,
+                text,
+                matches: found.iter().map(|copy| ids::hex(&copy.id)).collect(),
+            });
+        }
+    };
+    node.note_copy(v1::NoteCopyRequest { copy: Some(copy.clone()), forget: true }).await.map_err(Failure::of_order)?;
+    session.list(&Reader::of(session).forgotten(copy))
+}

@@ -1,0 +1,287 @@
+//! Archives and copies as tables and as JSON.
+
+use crate::escape::shell_word;
+use crate::ids;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::when::{Zone, rfc3339};
+use plantao_client::archive::{Progress, Recheck, Verification};
+use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, GetArchiveResponse};
+use plantao_text::archive::{ArchiveSay, ArchiveWord};
+use plantao_text::{Lang, Word, size, span};
+use serde_json::{Map, Value, json};
+
+/// Damaged files that a table names; JSON has all.
+const NAMED_MAX: usize = 20;
+
+/// Language and zone of the person who reads.
+pub(crate) struct Reader<'a> {
+    pub(crate) lang: Lang,
+    pub(crate) zone: &'a Zone,
+}
+
+impl<'a> Reader<'a> {
+    pub(crate) fn of(session: &'a Session) -> Self {
+        Self { lang: session.out.lang, zone: &session.zone }
+    }
+
+    pub(crate) fn time(&self, ms: i64) -> String {
+        self.zone.second(ms, self.lang)
+    }
+
+    pub(super) fn status(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
+        let (mut rows, mut values, mut footer) = (Vec::new(), Vec::new(), Vec::new());
+        for node in nodes {
+            let (key, word, tone) = state(node.state());
+            let state = Cell { text: self.lang.word(word).to_owned(), tone };
+            rows.push(self.row(
+                &node.node_name,
+                node.node_id.to_string(),
+                state,
+                &node.periods,
+                node.bytes,
+                node.now_ms,
+            ));
+            values.push(json!({
+                "medium": "node", "id": node.node_id.to_string(), "place": node.node_name, "state": key,
+                "periods": periods(&node.periods), "bytes": node.bytes, "seen_at": rfc3339(node.now_ms),
+                "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
+            }));
+            footer.extend(self.remarks(node));
+        }
+        for address in silent {
+            let state = Cell { text: self.lang.word(Word::StateSilent).to_owned(), tone: Tone::Bad };
+            rows.push(self.row(address, String::new(), state, &[], 0, 0));
+        }
+        let best = nodes.iter().max_by_key(|node| node.applied_index);
+        let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
+        for copy in copies {
+            let (_, word, tone) = copy_state(copy);
+            let state = Cell { text: word.say(self.lang).to_owned(), tone };
+            let id = ids::hex(&copy.id).chars().take(8).collect();
+            rows.push(self.row(&copy.place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
+            values.push(copy_value(copy));
+        }
+        footer.extend(copies.is_empty().then(|| ArchiveSay::NoCopies.say(self.lang)));
+        let key = nodes.iter().map(|node| &node.network_key).find(|key| !key.is_empty());
+        let words = [ArchiveWord::Place.into(), Word::Id, Word::State, ArchiveWord::Since.into(), Word::Until];
+        let columns =
+            words.map(Column::of).into_iter().chain([ArchiveWord::Age.into(), Word::Size].map(Column::number));
+        Report {
+            kind: "archive_status",
+            head: Map::from_iter([("network_key".to_owned(), json!(key)), ("silent".to_owned(), json!(silent))]),
+            items: Items::Many("copies", values),
+            table: Table { footer, ..Table::new(columns.collect(), rows) },
+        }
+    }
+
+    fn row(
+        &self,
+        place: &str,
+        id: String,
+        state: Cell,
+        periods: &[ArchivePeriod],
+        bytes: u64,
+        now_ms: i64,
+    ) -> Vec<Cell> {
+        let figures = periods.first().zip(periods.last()).map(|(first, last)| {
+            let age_ms = u64::try_from(now_ms - last.to_ms).unwrap_or(0);
+            [self.time(first.from_ms), self.time(last.to_ms), span(age_ms), size(self.lang, bytes)]
+        });
+        let figures = figures.unwrap_or_else(|| ["–"; 4].map(str::to_owned));
+        [place.into(), id.into(), state].into_iter().chain(figures.map(Cell::from)).collect()
+    }
+
+    fn remarks(&self, of: &GetArchiveResponse) -> Vec<String> {
+        let (node, bytes, ms) =
+            (of.node_name.as_str(), of.image_backlog_bytes, Some(of.image_backlog_ms).filter(|ms| *ms > 0));
+        let gaps = of.periods.windows(2).map(|pair| {
+            ArchiveSay::Gap { node, from: &self.time(pair[0].to_ms), to: &self.time(pair[1].from_ms) }.say(self.lang)
+        });
+        gaps.chain((bytes > 0).then(|| ArchiveSay::ImageBacklog { node, bytes, ms }.say(self.lang))).collect()
+    }
+
+    pub(super) fn attached(&self, copy: &ArchiveCopy, progress: Progress) -> Report {
+        let Progress { written_files: files, written_bytes: bytes, missing_chunks, .. } = progress;
+        let outcome = if missing_chunks == 0 {
+            ArchiveSay::Attached { files, bytes }
+        } else {
+            ArchiveSay::MissingChunks(missing_chunks)
+        };
+        let mut footer = vec![outcome.say(self.lang)];
+        footer.extend(
+            (medium(copy) == "disk").then(|| ArchiveSay::DetachNext { place: &shell_word(&copy.place) }.say(self.lang)),
+        );
+        Report {
+            kind: "archive_attach",
+            head: Map::from_iter([
+                ("written_files".to_owned(), json!(files)),
+                ("written_bytes".to_owned(), json!(bytes)),
+            ]),
+            items: Items::One("copy", copy_value(copy)),
+            table: self.pairs(&copy.place, copy.period.as_slice(), (Word::Size, size(self.lang, copy.bytes)), footer),
+        }
+    }
+
+    pub(super) fn forgotten(&self, copy: &ArchiveCopy) -> Report {
+        let footer = vec![ArchiveSay::Forgotten.say(self.lang)];
+        Report {
+            kind: "archive_forget",
+            head: Map::new(),
+            items: Items::One("copy", copy_value(copy)),
+            table: self.pairs(&copy.place, copy.period.as_slice(), (Word::Id, ids::hex(&copy.id)), footer),
+        }
+    }
+
+    pub(super) fn verification(&self, place: &str, verified: &Verification, recheck: Recheck) -> Report {
+        let Verification { newest, files, damaged } = verified;
+        let held: Vec<_> =
+            newest.periods().iter().map(|one| ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms }).collect();
+        let quoted = shell_word(place);
+        let outcome = match recheck {
+            _ if !damaged.is_empty() => ArchiveSay::Damaged { files: damaged.len(), place: &quoted },
+            Recheck::Names => ArchiveSay::SafeToUnplug,
+            Recheck::Content => ArchiveSay::Intact { files: *files },
+        };
+        let footer = damaged.iter().take(NAMED_MAX).cloned().chain([outcome.say(self.lang)]).collect();
+        let grant = &newest.head.grant;
+        let value = json!({
+            "place": place, "cluster_name": grant.network, "network_key": grant.network_key.to_string(),
+            "periods": periods(&held), "files": files, "damaged": damaged,
+        });
+        Report {
+            kind: "archive_check",
+            head: Map::new(),
+            items: Items::One("check", value),
+            table: self.pairs(place, &held, (Word::Cluster, grant.network.clone()), footer),
+        }
+    }
+
+    fn pairs(
+        &self,
+        place: &str,
+        periods: &[ArchivePeriod],
+        (word, more): (Word, String),
+        footer: Vec<String>,
+    ) -> Table {
+        let mut fields = vec![(ArchiveWord::Place.into(), place.into()), (word, more.into())];
+        for period in periods {
+            fields.extend([
+                (ArchiveWord::Since.into(), self.time(period.from_ms).into()),
+                (Word::Until, self.time(period.to_ms).into()),
+            ]);
+        }
+        Table { footer, ..Table::pairs(self.lang, fields) }
+    }
+}
+
+fn state(state: ArchiveState) -> (&'static str, Word, Tone) {
+    match state {
+        ArchiveState::Running => ("running", Word::StateActive, Tone::Plain),
+        ArchiveState::Starting | ArchiveState::Unspecified => ("starting", ArchiveWord::Starting.into(), Tone::Plain),
+        ArchiveState::Paused => ("paused", ArchiveWord::Paused.into(), Tone::Bad),
+        ArchiveState::Failing => ("failing", ArchiveWord::Failing.into(), Tone::Bad),
+        ArchiveState::Disabled => ("disabled", ArchiveWord::Disabled.into(), Tone::Bad),
+    }
+}
+
+fn copy_state(copy: &ArchiveCopy) -> (&'static str, ArchiveWord, Tone) {
+    match copy {
+        ArchiveCopy { overdue: true, .. } => ("overdue", ArchiveWord::Overdue, Tone::Bad),
+        ArchiveCopy { missing_chunks: 1.., .. } => ("incomplete", ArchiveWord::Incomplete, Tone::Bad),
+        _ => ("stored", ArchiveWord::Stored, Tone::Plain),
+    }
+}
+
+fn medium(copy: &ArchiveCopy) -> &'static str {
+    if copy.place.starts_with("s3://") { "bucket" } else { "disk" }
+}
+
+fn copy_value(copy: &ArchiveCopy) -> Value {
+    json!({
+        "medium": medium(copy), "id": ids::hex(&copy.id), "place": copy.place, "state": copy_state(copy).0,
+        "periods": periods(copy.period.as_slice()), "bytes": copy.bytes, "seen_at": rfc3339(copy.seen_ms),
+        "image_backlog_bytes": null, "image_backlog_ms": null,
+    })
+}
+
+fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
+    periods.iter().map(|period| json!({ "from": rfc3339(period.from_ms), "to": rfc3339(period.to_ms) })).collect()
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! One node with a gap, one that is paused, one that is silent, and a disk that was forgotten in its drawer.
+
+    use super::*;
+    use crate::golden::{MOMENT, zone};
+    use plantao_client::archive::{Catalog, DAY_MS, FileKind, FileName, Grant, Head, Signer};
+
+    fn days_ago(from: i64, to: i64) -> ArchivePeriod {
+        ArchivePeriod { from_ms: MOMENT - from * DAY_MS, to_ms: MOMENT - to * DAY_MS - 4_000 }
+    }
+
+    fn disk(days: i64) -> ArchiveCopy {
+        ArchiveCopy {
+            id: vec![0x3f; 16].into(),
+            place: "/media/HD externo".into(),
+            period: Some(days_ago(days + 30, days)),
+            bytes: 41_200_000_000,
+            missing_chunks: 0,
+            seen_ms: MOMENT - days * DAY_MS,
+            overdue: days > 31,
+        }
+    }
+
+    pub(crate) fn status(lang: Lang) -> Report {
+        let node = |node_id, name: &str, state: ArchiveState, periods| GetArchiveResponse {
+            node_id,
+            node_name: name.into(),
+            now_ms: MOMENT,
+            state: state.into(),
+            periods,
+            bytes: 830_000_000,
+            network_key: "9c".repeat(32),
+            copies: vec![disk(40)],
+            ..Default::default()
+        };
+        let centro = node(1, "centro", ArchiveState::Running, vec![days_ago(33, 9), days_ago(8, 0)]);
+        let cofre = node(3, "cofre\u{1b}[2J", ArchiveState::Paused, vec![days_ago(33, 1)]);
+        let cofre = GetArchiveResponse { image_backlog_bytes: 200_000_000, image_backlog_ms: 1_600_000, ..cofre };
+        Reader { lang, zone: &zone() }.status(&[&centro, &cofre], &["10.0.0.2:7401".to_owned()])
+    }
+
+    pub(crate) fn attached(lang: Lang) -> Report {
+        Reader { lang, zone: &zone() }
+            .attached(&disk(0), Progress { written_files: 312, written_bytes: 96_000_000, ..Progress::default() })
+    }
+
+    pub(crate) fn forgotten(lang: Lang) -> Report {
+        Reader { lang, zone: &zone() }.forgotten(&disk(40))
+    }
+
+    pub(crate) fn damaged(lang: Lang) -> Report {
+        let (signer, network_id) = (Signer::from_seed(&[1; 32]), plantao_client::Id::from_bytes([1; 16]));
+        let key = signer.public();
+        let grant = Grant {
+            network: "estetica-sul".into(),
+            network_id,
+            network_key: key,
+            recipient: [0; 32],
+            node: 1,
+            node_key: key,
+        };
+        let head = Head {
+            grant: grant.sign(&signer),
+            recovery_slot: Vec::new(),
+            incarnation: 1,
+            sequence: 1,
+            until_ms: MOMENT,
+        };
+        let file = FileName { kind: FileKind::Snapshot, first: 0, last: 7, time_ms: MOMENT - DAY_MS, part: 0 };
+        let newest = Catalog::sign(head, [(file, [7; 32])].into(), &signer);
+        let verified =
+            Verification { damaged: newest.content_files().map(|(path, _)| path).collect(), newest, files: 11 };
+        Reader { lang, zone: &zone() }.verification("/media/cofre", &verified, Recheck::Content)
+    }
+}

@@ -1,0 +1,118 @@
+//! `plantao drill`: a unit restores the network in a sandbox and measures it. Here a drill is asked for, awaited and shown.
+
+pub(crate) mod view;
+
+use super::archive::Archives;
+use super::archive::view::Reader;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::{Args, Subcommand, ValueEnum};
+use plantao_proto::admin::v1::{self, DrillScenario, DrillVerdict};
+use plantao_text::archive::ArchiveSay;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Recovery drills.
+#[derive(Debug, Subcommand)]
+pub(crate) enum DrillCommand {
+    /// Restore in a sandbox, compare with the network, and measure loss and time
+    Run(RunArgs),
+    /// List the drills, newest first
+    List {
+        /// Only the scenarios without a successful drill in 35 days; exit code 10 if there are any
+        #[arg(long)]
+        overdue: bool,
+    },
+    /// Write the signed report of a drill
+    Report {
+        /// The number of the drill
+        number: u32,
+        /// The report; FILE.sig and FILE.pub are written beside it
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+}
+
+/// Which disaster, where.
+#[derive(Debug, Args)]
+pub(crate) struct RunArgs {
+    /// deletion: undo one day. corruption: a damaged file. ransomware: only the disk or bucket is left. network-loss: only this unit's copies. storage-failure: only another node's archive
+    #[arg(value_enum)]
+    scenario: Scenario,
+    /// The unit that runs it; default: one that is up to date
+    #[arg(long, value_name = "NODE")]
+    node: Option<String>,
+    /// For ransomware: the disk or bucket, as that unit's computer reaches it; default: the one attached last
+    #[arg(long, value_name = "DIR")]
+    from: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+enum Scenario {
+    Deletion = DrillScenario::Deletion as isize,
+    Corruption = DrillScenario::Corruption as isize,
+    Ransomware = DrillScenario::Ransomware as isize,
+    NetworkLoss = DrillScenario::NetworkLoss as isize,
+    StorageFailure = DrillScenario::StorageFailure as isize,
+}
+
+/// Runs one of them.
+pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        DrillCommand::Run(args) => start(args, session).await,
+        DrillCommand::List { overdue } => {
+            let (node, _) = Archives::ask(session).await?.best_unit();
+            let mut listed = node.list_drills(v1::ListDrillsRequest {}).await?;
+            if !overdue {
+                return session.list(&view::list(&Reader::of(session), &listed.drills));
+            }
+            listed.scenarios.retain(|scenario| scenario.overdue);
+            session.out.report(&view::overdue(&Reader::of(session), &listed.scenarios))?;
+            Ok(if listed.scenarios.is_empty() { Exit::Done } else { Exit::GoalNotMet })
+        }
+        DrillCommand::Report { number, out } => report(number, &out, session).await,
+    }
+}
+
+async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.from.is_some() && args.scenario != Scenario::Ransomware {
+        return Err(Failure::BadValue { field: "--from", why: "only the scenario ransomware reads a copy".to_owned() });
+    }
+    // The node has another working directory.
+    let absolute = |from: &String| {
+        Some(std::path::absolute(from).ok().filter(|_| !from.starts_with("s3://"))?.display().to_string())
+    };
+    let copy = args.from.as_ref().and_then(absolute).or(args.from).unwrap_or_default();
+    let (node, about) = Archives::ask(session).await?.only(args.node.as_deref())?.best_unit();
+    let number = node
+        .start_drill(v1::StartDrillRequest { scenario: args.scenario as i32, copy })
+        .await
+        .map_err(Failure::of_order)?
+        .number;
+    if !session.out.quiet {
+        session.out.line(&ArchiveSay::DrillBegun { number, node: &about.node_name }.say(session.out.lang));
+    }
+    let clock = session.out.progress(0, "{spinner} {elapsed}");
+    clock.enable_steady_tick(Duration::from_millis(200));
+    let drill = node.wait_for_drill(number).await;
+    clock.finish_and_clear();
+    let drill = drill?;
+    session.out.report(&view::one(session.out.lang, &drill))?;
+    Ok(match drill.verdict() {
+        DrillVerdict::Passed => Exit::Done,
+        DrillVerdict::GoalMissed => Exit::GoalNotMet,
+        DrillVerdict::Failed => Exit::Integrity,
+        DrillVerdict::Stopped | DrillVerdict::Unspecified => Exit::Failed,
+    })
+}
+
+async fn report(number: u32, out: &Path, session: &Session) -> Result<Exit, Failure> {
+    let (node, _) = Archives::ask(session).await?.best_unit();
+    let signed = node.get_drill_report(v1::GetDrillReportRequest { number }).await?;
+    let paths = [out.to_owned(), out.with_added_extension("sig"), out.with_added_extension("pub")];
+    for (path, bytes) in paths.iter().zip([&signed.report, &signed.signature, signed.public_key.as_bytes()]) {
+        std::fs::write(path, bytes).map_err(|source| Failure::WriteFile { path: path.clone(), source })?;
+    }
+    session.list(&view::written(session.out.lang, &paths.map(|path| path.display().to_string())))
+}

@@ -1,0 +1,202 @@
+//! Drills as tables and as JSON.
+
+use crate::cmd::archive::view::Reader;
+use crate::escape::shell_word;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::when::rfc3339;
+use plantao_proto::admin::v1::{Drill, DrillDue, DrillMeasure, DrillScenario, DrillVerdict};
+use plantao_text::archive::{ArchiveSay, ArchiveWord};
+use plantao_text::{Lang, Word, audit, reasons, span};
+use serde_json::{Map, Value, json};
+
+/// As the command line takes it, in every language.
+fn scenario(scenario: DrillScenario) -> String {
+    scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
+}
+
+fn verdict(drill: &Drill) -> (&'static str, ArchiveWord, Tone) {
+    match drill.verdict() {
+        DrillVerdict::Unspecified => ("running", ArchiveWord::Running, Tone::Plain),
+        DrillVerdict::Passed => ("passed", ArchiveWord::Passed, Tone::Plain),
+        DrillVerdict::GoalMissed => ("goal_missed", ArchiveWord::GoalMissed, Tone::Bad),
+        DrillVerdict::Failed => ("failed", ArchiveWord::Failed, Tone::Bad),
+        DrillVerdict::Stopped => ("stopped", ArchiveWord::Stopped, Tone::Plain),
+    }
+}
+
+fn finding(lang: Lang, drill: &Drill) -> Option<String> {
+    let english = Some(&drill.finding).filter(|finding| !finding.is_empty())?;
+    Some(if lang == Lang::PtBr { reasons::portuguese(english) } else { english.clone() })
+}
+
+/// RPO and RTO: the worst of these measures, marked where it misses its goal.
+fn times(drill: &Drill, measures: &[DrillMeasure]) -> [Cell; 2] {
+    let cell = |mark: &str, of: fn(&DrillMeasure) -> u64, goal_ms| match measures.iter().map(of).max() {
+        Some(ms) => {
+            Cell { text: format!("{mark}{}", span(ms)), tone: if ms > goal_ms { Tone::Bad } else { Tone::Plain } }
+        }
+        None => "–".into(),
+    };
+    let mark = if measures.iter().any(|one| one.estimated) { "≈ " } else { "" };
+    [cell("", |one| one.rpo_ms, drill.rpo_goal_ms), cell(mark, |one| one.rto_ms, drill.rto_goal_ms)]
+}
+
+fn value(drill: &Drill) -> Value {
+    let measure = |one: &DrillMeasure| {
+        let DrillMeasure { module, restored, live, compared, rpo_ms, rto_ms, estimated } = one;
+        json!({
+            "module": module, "restored": restored, "live": live, "compared": compared,
+            "rpo_ms": rpo_ms, "rto_ms": rto_ms, "estimated": estimated,
+        })
+    };
+    json!({
+        "number": drill.number,
+        "scenario": scenario(drill.scenario()),
+        "node": drill.node_name,
+        "started_at": rfc3339(drill.started_ms),
+        "ended_at": (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)),
+        "verdict": verdict(drill).0,
+        "finding": drill.finding,
+        "rpo_goal_ms": drill.rpo_goal_ms,
+        "rto_goal_ms": drill.rto_goal_ms,
+        "measures": drill.measures.iter().map(measure).collect::<Vec<_>>(),
+    })
+}
+
+pub(super) fn one(lang: Lang, drill: &Drill) -> Report {
+    let row = |one: &DrillMeasure| {
+        let counts = [one.restored, one.live, one.compared].map(|count| count.to_string().into());
+        [Cell::from(audit::told(lang, &one.module))]
+            .into_iter()
+            .chain(counts)
+            .chain(times(drill, std::slice::from_ref(one)))
+            .collect()
+    };
+    let figures = [ArchiveWord::Restored, ArchiveWord::Live, ArchiveWord::Compared, ArchiveWord::Rpo, ArchiveWord::Rto];
+    let columns =
+        [Column::of(Word::Module)].into_iter().chain(figures.map(|word| Column::number(word.into()))).collect();
+    let (number, scenario) = (drill.number, &scenario(drill.scenario()));
+    let footer = [
+        Some(ArchiveSay::DrillTitle { number, scenario, node: &drill.node_name, verdict: verdict(drill).1 }.say(lang)),
+        finding(lang, drill),
+        (!drill.measures.is_empty())
+            .then(|| ArchiveSay::Goals { rpo_ms: drill.rpo_goal_ms, rto_ms: drill.rto_goal_ms }.say(lang)),
+        drill.measures.iter().any(|one| one.estimated).then(|| ArchiveSay::Estimated.say(lang)),
+        Some(ArchiveSay::ReportNext { number }.say(lang)),
+    ];
+    let table = Table {
+        footer: footer.into_iter().flatten().collect(),
+        ..Table::new(columns, drill.measures.iter().map(row).collect())
+    };
+    Report { kind: "drill", head: Map::new(), items: Items::One("drill", value(drill)), table }
+}
+
+pub(super) fn list(reader: &Reader<'_>, drills: &[Drill]) -> Report {
+    let row = |drill: &Drill| {
+        let (_, word, tone) = verdict(drill);
+        let about = [
+            drill.number.to_string(),
+            reader.time(drill.started_ms),
+            scenario(drill.scenario()),
+            drill.node_name.clone(),
+        ];
+        let verdict = Cell { text: word.say(reader.lang).to_owned(), tone };
+        about.map(Cell::from).into_iter().chain([verdict]).chain(times(drill, &drill.measures)).collect()
+    };
+    let words = [Word::Id, Word::Start, ArchiveWord::Scenario.into(), Word::Node, Word::Outcome];
+    let columns = words
+        .map(Column::of)
+        .into_iter()
+        .chain([ArchiveWord::Rpo, ArchiveWord::Rto].map(|word| Column::number(word.into())));
+    let footer =
+        drills.iter().filter_map(|drill| Some(format!("{}: {}", drill.number, finding(reader.lang, drill)?))).collect();
+    let table = Table { footer, ..Table::new(columns.collect(), drills.iter().map(row).collect()) };
+    Report { kind: "drills", head: Map::new(), items: Items::Many("drills", drills.iter().map(value).collect()), table }
+}
+
+pub(super) fn overdue(reader: &Reader<'_>, overdue: &[DrillDue]) -> Report {
+    let last = |one: &DrillDue| (one.restored_ms != 0).then_some(one.restored_ms);
+    let row = |one: &DrillDue| {
+        let last = last(one).map_or_else(|| ArchiveWord::Never.say(reader.lang).to_owned(), |ms| reader.time(ms));
+        vec![scenario(one.scenario()).into(), last.into()]
+    };
+    let value =
+        |one: &DrillDue| json!({ "scenario": scenario(one.scenario()), "restored_at": last(one).and_then(rfc3339) });
+    let first = overdue.first().map(|one| scenario(one.scenario()));
+    let next = first.as_ref().map_or(ArchiveSay::NoneOverdue, |scenario| ArchiveSay::RunNext { scenario });
+    let columns = [ArchiveWord::Scenario, ArchiveWord::LastRestore].map(|word| Column::of(word.into())).into();
+    Report {
+        kind: "drills_overdue",
+        head: Map::new(),
+        items: Items::Many("scenarios", overdue.iter().map(value).collect()),
+        table: Table { footer: vec![next.say(reader.lang)], ..Table::new(columns, overdue.iter().map(row).collect()) },
+    }
+}
+
+pub(super) fn written(lang: Lang, paths: &[String; 3]) -> Report {
+    let [report, signature, key] = paths.each_ref().map(|path| shell_word(path));
+    let command = &format!("openssl pkeyutl -verify -pubin -inkey {key} -rawin -in {report} -sigfile {signature}");
+    let [report, signature, key] = paths;
+    let table = Table::pairs(lang, vec![(Word::File, report.into()), (Word::PublicKey, key.into())]);
+    Report {
+        kind: "drill_report",
+        head: Map::new(),
+        items: Items::One("files", json!({ "report": report, "signature": signature, "public_key": key })),
+        table: Table { footer: vec![ArchiveSay::VerifyWith { command }.say(lang)], ..table },
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! A disk that was attached yesterday, and a drill that had to stop.
+
+    use super::*;
+    use crate::golden::{MOMENT, zone};
+
+    fn drills() -> [Drill; 2] {
+        let measure = |(module, restored, live): (&str, u64, u64)| DrillMeasure {
+            module: module.into(),
+            restored,
+            live,
+            compared: 30,
+            rpo_ms: (live - restored) * 3_600_000,
+            rto_ms: 190_000,
+            estimated: true,
+        };
+        let late = Drill {
+            number: 12,
+            scenario: DrillScenario::Ransomware.into(),
+            node_name: "centro".into(),
+            started_ms: MOMENT,
+            ended_ms: MOMENT + 9_000,
+            verdict: DrillVerdict::GoalMissed.into(),
+            finding: String::new(),
+            rpo_goal_ms: 900_000,
+            rto_goal_ms: 900_000,
+            measures: [("agenda", 1_030, 1_048), ("records", 14_580, 14_592), ("images", 32, 32)].map(measure).into(),
+        };
+        let (verdict, finding) = (DrillVerdict::Stopped.into(), "the clinic needs the memory".into());
+        [late.clone(), Drill { number: 11, verdict, finding, measures: Vec::new(), ..late }]
+    }
+
+    pub(crate) fn late(lang: Lang) -> Report {
+        one(lang, &drills()[0])
+    }
+
+    pub(crate) fn all(lang: Lang) -> Report {
+        list(&Reader { lang, zone: &zone() }, &drills())
+    }
+
+    pub(crate) fn due(lang: Lang) -> Report {
+        let due =
+            |scenario: DrillScenario, restored_ms| DrillDue { scenario: scenario.into(), restored_ms, overdue: true };
+        overdue(
+            &Reader { lang, zone: &zone() },
+            &[due(DrillScenario::Ransomware, 0), due(DrillScenario::NetworkLoss, MOMENT)],
+        )
+    }
+
+    pub(crate) fn report(lang: Lang) -> Report {
+        written(lang, &["", ".sig", ".pub"].map(|ending| format!("simulado-12.json{ending}")))
+    }
+}

@@ -1,0 +1,225 @@
+//! A head with all files that it names, and the periods that those files can rebuild.
+
+use super::head::Head;
+use super::name::{FileKind, FileName};
+use super::place::{Entry, Files, Place};
+use super::signature::Signer;
+use super::sums::{self, Digest, sha256};
+use super::{DAY_MS, Error};
+use crate::time::format_rfc3339;
+use bytes::Bytes;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Files of one kind and of this span share a list, so a run writes one short list and a head of some 200 lines.
+const LIST_SPAN_MS: i64 = DAY_MS / 4;
+/// Keeps a list far below the size limit of a file.
+const LIST_FILES_MAX: usize = 10_000;
+/// Each head and each list is in both of these folders of a series.
+const FOLDERS: [&str; 2] = ["", "spare/"];
+
+/// A time without a gap: each of its milliseconds can be rebuilt.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Period {
+    /// The time of the snapshot with which it begins.
+    pub from_ms: i64,
+    /// Its end.
+    pub to_ms: i64,
+    /// The index of that snapshot.
+    pub first: u64,
+    /// The last index.
+    pub last: u64,
+}
+
+/// The periods of files of one incarnation, from old to new. The last one lasts at least until `until_ms`.
+pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<Period> {
+    // Each file continues the rows at one index. Only a snapshot can begin a period.
+    let mut steps: Vec<(u64, &FileName)> = Vec::new();
+    for file in files {
+        match file.kind {
+            FileKind::Snapshot => steps.push((file.last, file)),
+            FileKind::Log => steps.push((file.first.saturating_sub(1), file)),
+            FileKind::Keys | FileKind::Revoked => {}
+        }
+    }
+    steps.sort_unstable();
+    let mut periods: Vec<Period> = Vec::new();
+    // How far the files so far reach, as index and time.
+    let mut reach = (0, i64::MIN);
+    for (begins_at, file) in steps {
+        reach = reach.max((file.last, file.time_ms));
+        match periods.last_mut() {
+            Some(period) if begins_at <= period.last => (period.last, period.to_ms) = reach,
+            _ if file.kind == FileKind::Snapshot => {
+                periods.push(Period { from_ms: file.time_ms, to_ms: reach.1, first: file.last, last: reach.0 });
+            }
+            _ => {}
+        }
+    }
+    if let Some(period) = periods.last_mut().filter(|period| period.last == reach.0) {
+        period.to_ms = period.to_ms.max(until_ms);
+    }
+    periods
+}
+
+/// One state of a series, verified up to the network key that its head names.
+#[derive(Clone, Debug)]
+pub struct Catalog {
+    /// Its head.
+    pub head: Head,
+    /// Every file, with its SHA-256.
+    pub files: BTreeMap<FileName, Digest>,
+    /// Lists that cannot be read; their files are not in `files`.
+    pub lost_lists: Vec<String>,
+    /// Lists, signature and head by their paths in the series, in the order of writing.
+    index: Vec<(String, Bytes)>,
+}
+
+impl Catalog {
+    /// Makes the lists of `files` and signs their head.
+    pub fn sign(head: Head, files: BTreeMap<FileName, Digest>, signer: &Signer) -> Self {
+        let mut text = head.text();
+        for pair in periods(files.keys(), head.until_ms).windows(2) {
+            let [from, to] = [pair[0].to_ms, pair[1].from_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
+            text.push_str(&format!("# gap {from} {to}\n"));
+        }
+        text.extend(head.grant.files().map(|(path, bytes)| sums::line(&sha256(&bytes), path)));
+        let mut index = Vec::new();
+        let sorted: Vec<_> = files.iter().collect();
+        let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
+        for group in sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX)) {
+            let list: String = group.iter().map(|(name, digest)| sums::line(digest, &name.path(digest))).collect();
+            let digest = sha256(list.as_bytes());
+            text.push_str(&sums::line(&digest, &sums::list_path(&digest)));
+            index.push((sums::list_path(&digest), list.into()));
+        }
+        index.push((signature_path(&head.path()), signer.sign(text.as_bytes()).into()));
+        index.push((head.path(), text.into()));
+        Self { head, files, lost_lists: Vec::new(), index }
+    }
+
+    /// Reads the head at `path` of a series, and its lists.
+    ///
+    /// # Errors
+    /// [`Error::Damaged`] if neither the head nor its spare verifies.
+    pub async fn load(from: &dyn Files, series: &str, path: &str) -> Result<Self, Error> {
+        let mut found = None;
+        for folder in FOLDERS {
+            let at = format!("{series}/{folder}{path}");
+            if let (Some(text), Some(signature)) = (from.read(&at).await?, from.read(&signature_path(&at)).await?)
+                && let Some(head) = Head::parse(&text, &signature)
+                && (head.series() == series && head.path() == path)
+            {
+                found = Some((head, text, signature));
+                break;
+            }
+        }
+        let damaged = || Error::Damaged { path: format!("{series}/{path}") };
+        let (head, text, signature) = found.ok_or_else(damaged)?;
+        let mut catalog = Self { head, files: BTreeMap::new(), lost_lists: Vec::new(), index: Vec::new() };
+        for (digest, path) in sums::parse(&text).ok_or_else(damaged)? {
+            if path == sums::list_path(&digest) {
+                catalog.load_list(from, series, &digest).await?;
+            }
+        }
+        catalog.index.extend([(signature_path(path), signature), (path.to_owned(), text)]);
+        Ok(catalog)
+    }
+
+    async fn load_list(&mut self, from: &dyn Files, series: &str, digest: &Digest) -> Result<(), Error> {
+        let path = sums::list_path(digest);
+        for folder in FOLDERS {
+            let Some(list) = from.read_verified(&format!("{series}/{folder}{path}"), digest).await? else { continue };
+            let Some(lines) = sums::parse(&list) else { break };
+            self.files.extend(lines.into_iter().filter_map(|(digest, path)| Some((FileName::parse(path)?, digest))));
+            self.index.push((path, list));
+            return Ok(());
+        }
+        self.lost_lists.push(format!("{series}/{path}"));
+        Ok(())
+    }
+
+    pub(super) fn has_same_head(&self, other: &Self) -> bool {
+        self.index.last() == other.index.last()
+    }
+
+    /// What it can rebuild.
+    pub fn periods(&self) -> Vec<Period> {
+        periods(self.files.keys(), self.head.until_ms)
+    }
+
+    /// Path in the place and digest of each encrypted file.
+    pub fn content_files(&self) -> impl Iterator<Item = (String, Digest)> {
+        let series = self.head.series();
+        self.files.iter().map(move |(name, digest)| (format!("{series}/{}", name.path(digest)), *digest))
+    }
+
+    /// Path in the place and bytes of all other files, in the order of writing: the head comes last.
+    pub fn index_files(&self) -> Vec<(String, Bytes)> {
+        let series = self.head.series();
+        let mut files =
+            self.head.grant.files().map(|(path, bytes)| (format!("{series}/{path}"), bytes.into())).to_vec();
+        for (path, bytes) in &self.index {
+            files.extend(FOLDERS.map(|folder| (format!("{series}/{folder}{path}"), bytes.clone())));
+        }
+        files
+    }
+
+    /// The path of every file that belongs to it.
+    pub fn paths(&self) -> impl Iterator<Item = String> {
+        self.content_files().map(|(path, _)| path).chain(self.index_files().into_iter().map(|(path, _)| path))
+    }
+}
+
+fn signature_path(head: &str) -> String {
+    format!("{}.sig", head.trim_end_matches(".sha256"))
+}
+
+/// The series of a path in a place, and the path within it.
+pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
+    const START: &str = "archive/node-";
+    let end = START.len() + path.strip_prefix(START)?.find('/')?;
+    Some((&path[..end], &path[end + 1..]))
+}
+
+/// Series and path of a head or of its spare.
+pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
+    let (series, path) = split_series(path)?;
+    let path = path.strip_prefix(FOLDERS[1]).unwrap_or(path);
+    (path.starts_with("heads/") && path.ends_with(".sha256")).then_some((series, path))
+}
+
+/// The series of a place.
+#[derive(Debug, Default)]
+pub struct Survey {
+    /// The newest readable catalog of each series; the most recent one is the last.
+    pub catalogs: Vec<Catalog>,
+    /// Heads that are newer than the catalog of their series and do not verify.
+    pub damaged_heads: Vec<String>,
+    /// Every file of a series, by its path in the place.
+    pub entries: BTreeMap<String, Entry>,
+}
+
+impl Survey {
+    /// Lists a place and reads its heads.
+    ///
+    /// # Errors
+    /// The place cannot be read.
+    pub async fn of(place: &Place) -> Result<Self, Error> {
+        let mut entries = place.list("archive").await?;
+        entries.retain(|path, _| split_series(path).is_some());
+        let mut survey = Self::default();
+        let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head(path)).collect();
+        for (series, path) in heads.into_iter().rev() {
+            if survey.catalogs.last().is_some_and(|catalog| catalog.head.series() == series) {
+                continue;
+            }
+            match Catalog::load(place, series, path).await {
+                Ok(catalog) => survey.catalogs.push(catalog),
+                Err(Error::Damaged { path }) => survey.damaged_heads.push(path),
+                Err(error) => return Err(error),
+            }
+        }
+        survey.catalogs.sort_by_key(|catalog| (catalog.head.incarnation, catalog.head.until_ms));
+        Ok(Self { entries, ..survey })
+    }
+}

@@ -1,0 +1,159 @@
+//! The head of a series, and the chain of trust that ends in it. No certificate is part of that chain, so it holds after the
+//! authority burned.
+//!
+//! ```text
+//! paper ─► recovery slot ─► root key ─► network key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
+//! ```
+
+use super::name::compact_time;
+use super::signature::{PublicKey, Signer};
+use super::sums::from_hex;
+use crate::Id;
+use crate::time::{format_rfc3339, parse_rfc3339};
+use data_encoding::HEXLOWER;
+
+const FIRST_LINE: &str = "# plantao archive 1\n";
+
+/// A network lets a node write its archive.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Grant {
+    /// The network's name.
+    pub network: String,
+    /// The network's id.
+    pub network_id: Id,
+    /// Verifies this grant, and the reports of drills.
+    pub network_key: PublicKey,
+    /// The X25519 key to which files are encrypted.
+    pub recipient: [u8; 32],
+    /// The node's number.
+    pub node: u64,
+    /// Verifies the node's heads.
+    pub node_key: PublicKey,
+}
+
+impl Grant {
+    /// `signer` is the private half of the network key.
+    pub fn sign(self, signer: &Signer) -> SignedGrant {
+        SignedGrant { signature: signer.sign(self.text().as_bytes()), grant: self }
+    }
+
+    /// The folder of the series that a node writes with this key.
+    pub fn series_of(node: u64, node_key: &PublicKey) -> String {
+        format!("archive/node-{node}-{}", HEXLOWER.encode(&node_key.0[..4]))
+    }
+
+    fn text(&self) -> String {
+        let Self { network, network_id, network_key, recipient, node, node_key } = self;
+        format!(
+            "{FIRST_LINE}# network {network}\n# network-id {network_id}\n# network-key {network_key}\n\
+             # recipient {}\n# node {node}\n# node-key {node_key}\n",
+            HEXLOWER.encode(recipient)
+        )
+    }
+}
+
+/// A grant that its own network key verifies. The reader decides whether that key is the right one.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SignedGrant {
+    grant: Grant,
+    signature: Vec<u8>,
+}
+
+impl std::ops::Deref for SignedGrant {
+    type Target = Grant;
+
+    fn deref(&self) -> &Grant {
+        &self.grant
+    }
+}
+
+impl SignedGrant {
+    /// The lines with which every head begins.
+    pub fn text(&self) -> String {
+        format!("{}# grant-signature {}\n", self.grant.text(), HEXLOWER.encode(&self.signature))
+    }
+
+    /// Reads those lines and verifies them.
+    pub fn parse(text: &str) -> Option<Self> {
+        let grant = Grant {
+            network: field(text, "network")?.parse::<crate::identity::Slug>().ok()?.to_string(),
+            network_id: field(text, "network-id")?.parse().ok()?,
+            network_key: PublicKey(from_hex(field(text, "network-key")?)?),
+            recipient: from_hex(field(text, "recipient")?)?,
+            node: field(text, "node")?.parse().ok()?,
+            node_key: PublicKey(from_hex(field(text, "node-key")?)?),
+        };
+        let signature = from_hex::<64>(field(text, "grant-signature")?)?.to_vec();
+        let is_signed = text.starts_with(FIRST_LINE) && grant.network_key.verifies(grant.text().as_bytes(), &signature);
+        is_signed.then_some(Self { grant, signature })
+    }
+
+    /// The same as files for `openssl`. A restore needs none of them.
+    pub(super) fn files(&self) -> [(&'static str, Vec<u8>); 4] {
+        [
+            ("grant.txt", self.grant.text().into_bytes()),
+            ("grant.sig", self.signature.clone()),
+            ("network.pub", self.network_key.pem().into_bytes()),
+            ("node.pub", self.node_key.pem().into_bytes()),
+        ]
+    }
+}
+
+/// What a head says besides its lists.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Head {
+    /// Who wrote it.
+    pub grant: SignedGrant,
+    /// The root key under the paper passphrase.
+    pub recovery_slot: Vec<u8>,
+    /// Series of one incarnation hold the same entry at each index, so they can complete each other.
+    pub incarnation: u32,
+    /// Counts the heads of the series.
+    pub sequence: u64,
+    /// The series holds every change up to this time, apart from its gaps.
+    pub until_ms: i64,
+}
+
+impl Head {
+    /// The folder of its series.
+    pub fn series(&self) -> String {
+        Grant::series_of(self.grant.node, &self.grant.node_key)
+    }
+
+    /// Its path in the series. Newer heads sort later.
+    pub fn path(&self) -> String {
+        format!("heads/{:010}-{}.sha256", self.sequence, compact_time(self.until_ms))
+    }
+
+    /// The time in the path of a head, for one that cannot be read.
+    pub fn until_ms_of(path: &str) -> Option<i64> {
+        parse_rfc3339(path.strip_suffix(".sha256")?.rsplit('-').next()?).ok()
+    }
+
+    pub(super) fn text(&self) -> String {
+        format!(
+            "{}# recovery-slot {}\n# incarnation {}\n# sequence {}\n# until {}\n",
+            self.grant.text(),
+            HEXLOWER.encode(&self.recovery_slot),
+            self.incarnation,
+            self.sequence,
+            format_rfc3339(self.until_ms).unwrap_or_default()
+        )
+    }
+
+    /// `None` unless the node of its grant signed exactly these bytes.
+    pub(super) fn parse(bytes: &[u8], signature: &[u8]) -> Option<Self> {
+        let text = std::str::from_utf8(bytes).ok()?;
+        Some(Self {
+            grant: SignedGrant::parse(text).filter(|grant| grant.node_key.verifies(bytes, signature))?,
+            recovery_slot: HEXLOWER.decode(field(text, "recovery-slot")?.as_bytes()).ok()?,
+            incarnation: field(text, "incarnation")?.parse().ok()?,
+            sequence: field(text, "sequence")?.parse().ok()?,
+            until_ms: parse_rfc3339(field(text, "until")?).ok()?,
+        })
+    }
+}
+
+fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(' '))
+}

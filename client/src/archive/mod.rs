@@ -1,0 +1,108 @@
+//! The files of an archive, as anyone can check and copy them without a key. What is inside them is the node's subject.
+//!
+//! ```text
+//! PLACE/archive/node-1-3fa9c2d1/       a series: what one node archived
+//!           heads/N-TIME.sha256, .sig  signed; names the lists. Written last, so a series is whole or as before
+//!           lists/DIGEST.sha256        names the files below
+//!           snapshots/ log/ keys/ revoked/
+//!           spare/                     heads and lists once more: one bad sector must not cost all files
+//!       chunks/3f/3fa9…                sealed chunks of images, named by their digest
+//! ```
+//! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/archive.md).
+
+#[cfg(feature = "s3")]
+mod bucket;
+mod catalog;
+mod copy;
+mod disk;
+mod head;
+mod name;
+mod place;
+mod signature;
+mod sums;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
+mod verify;
+
+pub use catalog::{Catalog, Period, Survey, periods};
+pub use copy::{ArchiveCopy, Progress, Recheck};
+pub use head::{Grant, Head, SignedGrant};
+pub use name::{FileKind, FileName, chunk_path, parse_chunk_path};
+pub use place::{Entry, Files, Place};
+pub use signature::{PublicKey, Signer};
+pub use sums::{Digest, sha256};
+pub use verify::{Verification, verify};
+
+/// No file of an archive is longer, so each is read, verified and written as a whole.
+pub const FILE_BYTES_MAX: u64 = 8 << 20;
+/// Nothing removes history that is younger than this.
+pub const KEPT_DAYS_MIN: u32 = 30;
+/// Milliseconds of a day.
+pub const DAY_MS: i64 = 86_400_000;
+
+/// Why an archive cannot be read or written.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The disk or the bucket failed.
+    #[error("{path} cannot be read or written")]
+    Io {
+        /// Of the file or the place.
+        path: String,
+        /// What the system or the server said.
+        #[source]
+        source: std::io::Error,
+    },
+    /// A file is not what the signed lists say.
+    #[error("{path} is missing or damaged")]
+    Damaged {
+        /// Below the place.
+        path: String,
+    },
+    /// Files of two networks are never mixed.
+    #[error("{place} holds the archive of another network")]
+    Foreign {
+        /// Directory or bucket.
+        place: String,
+    },
+    /// There is no head.
+    #[error("{place} holds no finished archive")]
+    Empty {
+        /// Directory or bucket.
+        place: String,
+    },
+    /// One writer at a time.
+    #[error("another program writes to {place}")]
+    InUse {
+        /// The directory.
+        place: String,
+    },
+    /// Something about the place must be changed first.
+    #[error("{place} cannot hold a copy")]
+    Unfit {
+        /// Directory or bucket.
+        place: String,
+        /// What.
+        #[source]
+        why: Unfit,
+    },
+    /// The node that gives the files failed.
+    #[error(transparent)]
+    Node(#[from] crate::Error),
+}
+
+/// Why a place cannot hold a copy.
+#[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages say it")]
+pub enum Unfit {
+    #[error("it is the data directory of a node")]
+    DataDirectory,
+    #[error("the disk was unplugged")]
+    Unplugged,
+    #[error("this program was built without the feature s3")]
+    NoS3,
+    #[error("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set")]
+    NoCredentials,
+    #[error("the bucket needs object lock with a default retention of 30 days or more")]
+    NoObjectLock,
+}

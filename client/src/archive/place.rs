@@ -1,0 +1,118 @@
+//! Where files of an archive lie: a directory or a bucket. Paths are relative, with `/` between their parts.
+
+use super::Error;
+#[cfg(feature = "s3")]
+use super::bucket::Bucket;
+use super::disk::Disk;
+use super::sums::{Digest, sha256};
+use crate::files::Readers;
+use bytes::Bytes;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+/// Something that gives files: a place, or a node over the network.
+#[tonic::async_trait]
+pub trait Files: Send + Sync {
+    /// A whole file; `None` if it is missing, unreadable or longer than any file of an archive.
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error>;
+
+    /// As [`Self::read`]; also `None` if it has another digest.
+    async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
+        Ok(self.read(path).await?.filter(|bytes| sha256(bytes) == *digest))
+    }
+}
+
+/// What a listing says of a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Entry {
+    /// Its length.
+    pub bytes: u64,
+    /// When it was written, by the clock of the place. A node cannot influence it.
+    pub written_ms: i64,
+}
+
+/// What disks and buckets have in common; [`Place`] documents it.
+#[tonic::async_trait]
+pub(super) trait Backend: Files {
+    async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error>;
+    async fn remove(&self, path: &str) -> Result<(), Error>;
+    async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error>;
+    /// Checks that the place suits a copy, and keeps other writers out for as long as the result lives.
+    async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
+}
+
+/// A directory or a bucket. Cheap to clone.
+#[derive(Clone)]
+pub struct Place {
+    name: String,
+    pub(super) backend: Arc<dyn Backend>,
+}
+
+impl Place {
+    /// A directory that exists, or `s3://BUCKET/PREFIX` with server and keys from the `AWS_*` variables.
+    /// Other users can read the files that it writes: a drill runs as the node's user, and the files are encrypted.
+    ///
+    /// # Errors
+    /// The directory is not there, or a setting of the bucket is missing.
+    pub fn open(name: &str) -> Result<Self, Error> {
+        match name.strip_prefix("s3://") {
+            None => Self::directory(Path::new(name), Readers::Everybody),
+            #[cfg(feature = "s3")]
+            Some(location) => Ok(Self { name: name.to_owned(), backend: Arc::new(Bucket::open(location)?) }),
+            #[cfg(not(feature = "s3"))]
+            Some(_) => Err(Error::Unfit { place: name.to_owned(), why: super::Unfit::NoS3 }),
+        }
+    }
+
+    /// A directory whose files only its owner reads.
+    ///
+    /// # Errors
+    /// It is not there.
+    pub fn private(directory: &Path) -> Result<Self, Error> {
+        Self::directory(directory, Readers::Owner)
+    }
+
+    fn directory(path: &Path, readers: Readers) -> Result<Self, Error> {
+        let disk = Disk::open(path, readers)?;
+        Ok(Self { name: disk.name(), backend: Arc::new(disk) })
+    }
+
+    /// Writes a file durably. After a crash it is whole or absent.
+    ///
+    /// # Errors
+    /// The place is full, gone or refuses.
+    pub async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
+        self.backend.write(path, bytes).await
+    }
+
+    /// Removes a file if it is there.
+    ///
+    /// # Errors
+    /// The place is gone or refuses.
+    pub async fn remove(&self, path: &str) -> Result<(), Error> {
+        self.backend.remove(path).await
+    }
+
+    /// All files below a folder, by their paths in the place.
+    ///
+    /// # Errors
+    /// The place is gone or refuses.
+    pub async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error> {
+        self.backend.list(folder).await
+    }
+}
+
+#[tonic::async_trait]
+impl Files for Place {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
+        self.backend.read(path).await
+    }
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)
+    }
+}

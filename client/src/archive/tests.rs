@@ -1,0 +1,217 @@
+//! Copies on real directories: interrupted at every step, damaged in every file, and fed by a node that means harm.
+
+use super::place::Backend;
+use super::*;
+use bytes::Bytes;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::SystemTime;
+
+/// A node's files in memory.
+#[derive(Default)]
+struct Node(BTreeMap<String, Bytes>);
+
+#[tonic::async_trait]
+impl Files for Node {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
+        Ok(self.0.get(path).cloned())
+    }
+}
+
+fn name(kind: FileKind, first: u64, last: u64) -> FileName {
+    FileName { kind, first, last, time_ms: last as i64 * DAY_MS, part: 0 }
+}
+
+/// The archive of network `seed` with a snapshot of the day `from`, and an entry and a chunk for each day up to `to`.
+fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
+    let (network, signer) = (Signer::from_seed(&[seed; 32]), Signer::from_seed(&[!seed; 32]));
+    let grant = Grant {
+        network: "rede".to_owned(),
+        network_id: crate::Id::from_bytes([seed; 16]),
+        network_key: network.public(),
+        recipient: [0; 32],
+        node: 1,
+        node_key: signer.public(),
+    };
+    let head = Head {
+        grant: grant.sign(&network),
+        recovery_slot: vec![1],
+        incarnation: 1,
+        sequence: to,
+        until_ms: to as i64 * DAY_MS,
+    };
+    let (mut node, mut files) = (Node::default(), BTreeMap::new());
+    for name in (from + 1..=to).map(|day| name(FileKind::Log, day, day)).chain([name(FileKind::Snapshot, 0, from)]) {
+        let bytes = Bytes::from(format!("{name:?}"));
+        files.insert(name, sha256(&bytes));
+        node.0.insert(chunk_path(blake3::hash(&bytes).as_bytes()), bytes.clone());
+        node.0.insert(format!("{}/{}", head.series(), name.path(&sha256(&bytes))), bytes);
+    }
+    (Catalog::sign(head, files, &signer), node)
+}
+
+/// As if `days` had passed since the files of the place were written.
+async fn attach(
+    place: &Place,
+    (catalog, node): &(Catalog, Node),
+    recheck: Recheck,
+    days: i64,
+) -> Result<Progress, Error> {
+    let mut copy = ArchiveCopy::open(place.clone(), recheck).await?;
+    copy.add_files(catalog, node, &|_| ()).await?;
+    copy.add_chunks(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect::<Vec<_>>(), node, &|_| ())
+        .await?;
+    let progress = copy.commit(catalog).await?;
+    copy.prune(catalog, crate::time::unix_ms(SystemTime::now()) + days * DAY_MS).await?;
+    Ok(progress)
+}
+
+async fn disk_with(archive: &(Catalog, Node)) -> (tempfile::TempDir, Place) {
+    let directory = tempfile::tempdir().unwrap();
+    let place = Place::private(directory.path()).unwrap();
+    attach(&place, archive, Recheck::Names, 0).await.unwrap();
+    (directory, place)
+}
+
+async fn check(place: &Place) -> Verification {
+    verify(place, Recheck::Content, &|_, _| ()).await.unwrap()
+}
+
+/// A disk that fails for good after some writes.
+struct Dying(Place, AtomicI64);
+
+#[tonic::async_trait]
+impl Files for Dying {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
+        self.0.read(path).await
+    }
+}
+
+#[tonic::async_trait]
+impl Backend for Dying {
+    async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
+        if self.1.fetch_sub(1, Ordering::Relaxed) <= 0 {
+            return Err(Error::Unfit { place: String::new(), why: Unfit::Unplugged });
+        }
+        // Here and now: a write that outlived its run would meet those of the next one.
+        tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(self.0.write(path, bytes)))
+    }
+
+    async fn remove(&self, path: &str) -> Result<(), Error> {
+        self.0.remove(path).await
+    }
+
+    async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error> {
+        self.0.list(folder).await
+    }
+
+    async fn claim(&self) -> Result<Option<std::fs::File>, Error> {
+        Ok(None)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_that_is_pulled_at_any_step_holds_the_old_archive_or_the_new_one() {
+    let (old, new) = (archive(1, 1, 2), archive(1, 1, 4));
+    for writes in 0.. {
+        let (_directory, place) = disk_with(&old).await;
+        let mut dying = place.clone();
+        dying.backend = Arc::new(Dying(place.clone(), writes.into()));
+        let is_done = attach(&dying, &new, Recheck::Names, 0).await.is_ok();
+        let found = check(&place).await;
+        assert!(found.damaged.is_empty(), "after {writes} writes: {:?}", found.damaged);
+        assert!(
+            found.newest.files == new.0.files || !is_done && found.newest.files == old.0.files,
+            "after {writes} writes"
+        );
+        let rest = attach(&place, &new, Recheck::Names, 0).await.unwrap();
+        assert_eq!((rest.written_files == 0, &check(&place).await.newest.files), (is_done, &new.0.files));
+        if is_done {
+            return assert!(writes > 10, "{writes}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn damage_to_any_file_is_named_and_repaired_and_hides_no_other_file() {
+    let archive = archive(1, 1, 2);
+    let (_directory, place) = disk_with(&archive).await;
+    for path in place.list("").await.unwrap().into_keys() {
+        let mut bytes = place.read(&path).await.unwrap().unwrap().to_vec();
+        let near_the_end = bytes.len() - 2;
+        bytes[near_the_end] ^= 1;
+        place.write(&path, bytes.into()).await.unwrap();
+        let found = check(&place).await;
+        assert_eq!((found.damaged, &found.newest.files), (vec![path], &archive.0.files));
+        attach(&place, &archive, Recheck::Content, 0).await.unwrap();
+    }
+    assert!(check(&place).await.damaged.is_empty());
+}
+
+#[tokio::test]
+async fn a_node_that_drops_its_history_takes_nothing_young_from_a_copy() {
+    let history = archive(1, 1, 3);
+    let (_directory, place) = disk_with(&history).await;
+    let left = async || {
+        let files = place.list("archive").await.unwrap();
+        history.0.content_files().filter(|(path, _)| files.contains_key(path)).count()
+    };
+    attach(&place, &archive(1, 4, 4), Recheck::Names, 400).await.unwrap();
+    assert_eq!(left().await, 3, "a disk from the drawer keeps what it had");
+    for day in 5..8 {
+        attach(&place, &archive(1, day, day), Recheck::Names, 29).await.unwrap();
+    }
+    assert_eq!(left().await, 3);
+    let same_name = attach(&place, &archive(1, 3, 3), Recheck::Names, 0).await;
+    assert!(matches!(same_name, Err(Error::Damaged { .. })), "{same_name:?}");
+    attach(&place, &archive(1, 8, 8), Recheck::Names, 31).await.unwrap();
+    assert_eq!((left().await, check(&place).await.damaged), (0, Vec::new()));
+}
+
+#[tokio::test]
+async fn a_copy_has_one_network_and_one_writer() {
+    let (_directory, place) = disk_with(&archive(1, 1, 2)).await;
+    let before = place.list("").await.unwrap();
+    assert!(matches!(attach(&place, &archive(2, 1, 3), Recheck::Names, 0).await, Err(Error::Foreign { .. })));
+    let _writer = ArchiveCopy::open(place.clone(), Recheck::Names).await.unwrap();
+    assert!(matches!(attach(&place, &archive(1, 1, 3), Recheck::Names, 0).await, Err(Error::InUse { .. })));
+    assert_eq!(place.list("").await.unwrap(), before);
+}
+
+#[test]
+fn periods_hold_exactly_the_indexes_that_a_replay_reaches() {
+    let snapshots = [1, 4, 7].map(|index| name(FileKind::Snapshot, 0, index));
+    let logs =
+        [(2, 2), (2, 3), (3, 5), (4, 4), (6, 6), (6, 8), (9, 9)].map(|(first, last)| name(FileKind::Log, first, last));
+    for chosen in 0..1_u32 << 10 {
+        let files: Vec<_> = snapshots
+            .iter()
+            .chain(&logs)
+            .zip(0..)
+            .filter(|(_, bit)| chosen >> bit & 1 == 1)
+            .map(|(file, _)| file)
+            .collect();
+        let (periods, mut is_reached) = (periods(files.iter().copied(), 0), false);
+        for index in 0..=10 {
+            is_reached = files.iter().any(|file| match file.kind {
+                FileKind::Snapshot => file.last == index,
+                _ => is_reached && (file.first..=file.last).contains(&index),
+            });
+            assert_eq!(
+                periods.iter().any(|one| (one.first..=one.last).contains(&index)),
+                is_reached,
+                "{index}: {files:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_name_has_one_spelling() {
+    let (name, path) =
+        (name(FileKind::Log, 2, 3), "log/19700104T000000.000Z-000000000002-000000000003-00000-07070707.plt");
+    assert_eq!((name.path(&[7; 32]).as_str(), FileName::parse(path)), (path, Some(name)));
+    assert_eq!(FileName::parse(&path.replace("-00000-", "-+0000-")), None);
+    assert_eq!(Head::until_ms_of(&archive(1, 1, 3).0.head.path()), Some(3 * DAY_MS));
+}

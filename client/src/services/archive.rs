@@ -1,0 +1,100 @@
+//! A node's archive, its copies and the drills. Each call asks one node, once.
+
+use super::health::timed;
+use crate::archive::{self, FILE_BYTES_MAX, Files};
+use crate::connect::AdminNode;
+use crate::error::Error;
+use bytes::{Bytes, BytesMut};
+use futures_util::{Stream, TryStreamExt as _};
+use plantao_proto::admin::v1;
+use plantao_proto::admin::v1::archive_service_client::ArchiveServiceClient;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::{Code, Status};
+
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// For a node that answers from its memory.
+const LOOK_TIMEOUT: Duration = Duration::from_secs(3);
+/// For a node that asks the leader first.
+const ORDER_TIMEOUT: Duration = Duration::from_secs(25);
+/// Longer than a node lets a piece wait for its turn on a capped link.
+const PIECE_TIMEOUT: Duration = Duration::from_secs(150);
+
+macro_rules! calls {
+    ($($(#[$doc:meta])* $name:ident($request:ident) -> $response:ident, $patience:ident;)*) => {
+        impl AdminNode {$(
+            $(#[$doc])*
+            pub async fn $name(&self, request: v1::$request) -> Result<v1::$response, Error> {
+                let mut client = ArchiveServiceClient::new(self.channel());
+                self.once($patience, client.$name(timed(request, $patience))).await
+            }
+        )*}
+    };
+}
+
+calls! {
+    /// What this node has archived, and the copies that the network knows.
+    get_archive(GetArchiveRequest) -> GetArchiveResponse, LOOK_TIMEOUT;
+    /// Has the node archive everything up to now.
+    flush_archive(FlushArchiveRequest) -> FlushArchiveResponse, ORDER_TIMEOUT;
+    /// The chunks of a page of images.
+    list_image_chunks(ListImageChunksRequest) -> ListImageChunksResponse, ORDER_TIMEOUT;
+    /// Records what a copy holds, or forgets it.
+    note_copy(NoteCopyRequest) -> NoteCopyResponse, ORDER_TIMEOUT;
+    /// Begins a drill on this node.
+    start_drill(StartDrillRequest) -> StartDrillResponse, ORDER_TIMEOUT;
+    /// The newest drills, and when each scenario is due.
+    list_drills(ListDrillsRequest) -> ListDrillsResponse, LOOK_TIMEOUT;
+    /// The signed report of a drill.
+    get_drill_report(GetDrillReportRequest) -> GetDrillReportResponse, ORDER_TIMEOUT;
+}
+
+impl AdminNode {
+    /// The result of a drill, once it has one. The network gives a drill up after some hours.
+    pub async fn wait_for_drill(&self, number: u32) -> Result<v1::Drill, Error> {
+        let mut answered = Instant::now();
+        loop {
+            match self.list_drills(v1::ListDrillsRequest {}).await {
+                Ok(listed) => match listed.drills.into_iter().find(|drill| drill.number == number) {
+                    Some(drill) if drill.verdict() != v1::DrillVerdict::Unspecified => return Ok(drill),
+                    _ => answered = Instant::now(),
+                },
+                Err(error) if answered.elapsed() > ORDER_TIMEOUT => return Err(error),
+                Err(_) => {}
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl Files for AdminNode {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, archive::Error> {
+        let mut client = ArchiveServiceClient::new(self.channel());
+        let call = async {
+            let pieces = client.read_archive_file(v1::ReadArchiveFileRequest { path: path.to_owned() }).await?;
+            Ok(pieces.into_inner().map_ok(|piece| piece.piece))
+        };
+        receive_file(call).await.map_err(|status| self.error(&status).into())
+    }
+}
+
+/// Joins the pieces of a file that a node sends; `None` if the node does not have it.
+///
+/// # Errors
+/// The call fails, stalls, or brings more than any file has.
+pub async fn receive_file<S: Stream<Item = Result<Bytes, Status>> + Unpin>(
+    call: impl Future<Output = Result<S, Status>>,
+) -> Result<Option<Bytes>, Status> {
+    let late = |_| Status::deadline_exceeded("no answer in time");
+    let (mut pieces, mut file) = (timeout(ORDER_TIMEOUT, call).await.map_err(late)??, BytesMut::new());
+    while file.len() as u64 <= FILE_BYTES_MAX {
+        match timeout(PIECE_TIMEOUT, pieces.try_next()).await.map_err(late)? {
+            Ok(Some(piece)) => file.extend_from_slice(&piece),
+            Ok(None) => return Ok(Some(file.freeze())),
+            Err(status) if status.code() == Code::NotFound => break,
+            Err(status) => return Err(status),
+        }
+    }
+    Ok(None)
+}

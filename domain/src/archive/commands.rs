@@ -1,0 +1,136 @@
+//! Commands that record copies and drills.
+
+use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, Scenario};
+use crate::bounds::{hold, ids, times};
+use crate::id::CopyId;
+use crate::members::layout::is_removed;
+use crate::outcome::{Field, Rejection};
+use crate::row::{delete, put};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The format level of these commands. Nodes archive at every level.
+pub const LEVEL_OF_DRILLS: u32 = 3;
+/// Longest name of a directory or bucket.
+pub const PLACE_BYTES_MAX: usize = 1024;
+/// Longest finding of a drill: a few sentences.
+pub const FINDING_BYTES_MAX: usize = 600;
+const MEASURES_MAX: usize = 8;
+
+/// An operator brought a copy up to date, or took it out of use.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteCopy {
+    /// Which copy.
+    #[n(0)]
+    pub copy: CopyId,
+    /// `None`: the network forgets it.
+    #[n(1)]
+    pub content: Option<CopyContent>,
+}
+
+impl Rule for NoteCopy {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::NoteCopies, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_OF_DRILLS
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.copy.is_nil()])?;
+        let Some(CopyContent { place, period, .. }) = &self.content else { return Ok(()) };
+        times(&[period.start, period.end])?;
+        hold((1..=PLACE_BYTES_MAX).contains(&place.len()) && !place.contains(char::is_control), Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let copies = rows::archive_copies(case.view)?;
+        let is_known = copies.iter().any(|(id, _)| *id == self.copy);
+        let (key, mut changes) = (rows::archive_copy_key(self.copy), Changes::new());
+        match &self.content {
+            None if !is_known => return Ok(Done::unchanged(0)),
+            None => delete(&mut changes, key),
+            Some(_) if !is_known && copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
+            Some(content) => put(&mut changes, key, &CopyRow { content: content.clone(), seen_at: case.at }),
+        }
+        Ok(Done::changed(0, changes))
+    }
+}
+
+/// The node that proposes this begins a drill, unless one runs. The version of the outcome is the drill's number.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct BeginDrill {
+    /// What it plays.
+    #[n(0)]
+    pub scenario: Scenario,
+}
+
+impl Rule for BeginDrill {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_OF_DRILLS
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let last = rows::drills(case.view, 1)?.pop();
+        if let Some(last) = last.as_ref().filter(|last| last.verdict(case.at).is_none())
+            && !is_removed(case.view, last.node)?
+        {
+            return Err(Rejection::DrillUnderWay.into());
+        }
+        let number = last.map_or(1, |last| last.number.saturating_add(1));
+        let row = DrillRow { number, scenario: self.scenario, node: case.via, started_at: case.at, end: None };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::drill_key(number), &row);
+        Ok(Done::changed(number, changes))
+    }
+}
+
+/// The node that ran a drill records its result. The first result stays.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct EndDrill {
+    /// Which drill.
+    #[n(0)]
+    pub number: u32,
+    /// What it found.
+    #[n(1)]
+    pub result: DrillResult,
+}
+
+impl Rule for EndDrill {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_OF_DRILLS
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(
+            self.result.finding.len() <= FINDING_BYTES_MAX && self.result.measures.len() <= MEASURES_MAX,
+            Field::Content,
+        )
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = rows::drill(case.view, self.number)?.filter(|row| row.node == case.via);
+        let row = row.ok_or(Rejection::Invalid { field: Field::Node })?;
+        if row.end.is_some() {
+            return Ok(Done::unchanged(self.number));
+        }
+        let mut changes = Changes::new();
+        put(&mut changes, rows::drill_key(self.number), &DrillRow { end: Some((case.at, self.result.clone())), ..row });
+        Ok(Done::changed(self.number, changes))
+    }
+}

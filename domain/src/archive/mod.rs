@@ -1,0 +1,10 @@
+//! What the network remembers about its archives: the copies on disks and in buckets, and the drills that restored them.
+//! The files themselves are the node's subject, and no command removes one.
+
+mod commands;
+mod restore;
+pub(crate) mod rows;
+
+pub use commands::{BeginDrill, EndDrill, FINDING_BYTES_MAX, LEVEL_OF_DRILLS, NoteCopy, PLACE_BYTES_MAX};
+pub use restore::{FirstNode, prepare_restore};
+pub use rows::{CopyContent, CopyRow, DRILL_MS_MAX, DrillResult, DrillRow, Measure, Scenario, Verdict};

@@ -1,0 +1,46 @@
+//! What changes in rows from an archive before one new machine carries the whole network. This is no command: no other node
+//! exists yet, and those that join get the rows as a snapshot. A `Recovery` follows, which drops all other members.
+
+use crate::id::NodeId;
+use crate::lead::rows::{handover_key, lead_policy_key};
+use crate::members::rows::{self, ClusterRow, LayoutRow, NodeDescription, NodeRow};
+use crate::row::{PAGE_ROWS_MAX, delete, put};
+use crate::time::ClusterTime;
+use crate::view::{Changes, View, ViewFault};
+
+/// The machine with which a restored network begins.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FirstNode {
+    /// The number in its certificate. It takes that number over, whatever became of the node that had it.
+    pub node: NodeId,
+    /// What its configuration says.
+    pub description: NodeDescription,
+    /// The first number that the network never gave, also after the time that is restored.
+    pub next_node: NodeId,
+    /// The time of the restore.
+    pub at: ClusterTime,
+}
+
+/// Makes `first` a voter with the root key, and ends all plans for machines that are gone: join tokens, staged changes, pauses.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNode) -> Result<Changes, ViewFault> {
+    let FirstNode { node, description, next_node, at } = first;
+    if cluster.went_on_without(node)
+        && let Some(newest) = cluster.recoveries.as_mut().and_then(|recoveries| recoveries.last_mut())
+    {
+        newest.recovery.kept.push(node);
+    }
+    cluster.next_node = cluster.next_node.max(next_node).max(NodeId(node.0.saturating_add(1)));
+    let mut changes = Changes::new();
+    put(&mut changes, rows::cluster_key(), &cluster);
+    put(&mut changes, rows::node_key(node), &NodeRow { description, joined_at: at, root_handed: true });
+    let version = rows::layout(view)?.version.saturating_add(1);
+    put(&mut changes, rows::layout_key(), &LayoutRow { version, ..LayoutRow::default() });
+    let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_key(&row.token));
+    for key in tokens.chain([rows::standing_key(node), handover_key(), lead_policy_key()]) {
+        delete(&mut changes, key);
+    }
+    Ok(changes)
+}

@@ -1,0 +1,211 @@
+//! Rows of copies and drills.
+//!
+//! ```text
+//! 1c copy[16]                         CopyRow
+//! 1d number u32                       DrillRow
+//! ```
+
+use crate::id::{CopyId, NodeId};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, read};
+use crate::time::{ClusterTime, Interval};
+use crate::trail::Module;
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A disk for each of 50 units, twice over.
+pub(super) const COPIES_MAX: usize = 100;
+/// After this time a drill counts as stopped, so that a node that burned during one does not block the next.
+pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
+
+/// First bytes of keys; see the module's table.
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const ARCHIVE_COPY: u8 = 0x1c;
+    pub const DRILL: u8 = 0x1d;
+}
+
+/// What a disk or a bucket holds.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CopyContent {
+    /// The directory or bucket, as the operator's computer names it.
+    #[n(0)]
+    pub place: String,
+    /// The newest time without a gap.
+    #[n(1)]
+    pub period: Interval,
+    /// Images included.
+    #[n(2)]
+    pub bytes: u64,
+    /// Chunks of images that no node could give.
+    #[n(3)]
+    pub missing_chunks: u64,
+}
+
+/// A copy as it was attached last.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CopyRow {
+    /// What it held afterwards.
+    #[n(0)]
+    pub content: CopyContent,
+    /// When.
+    #[n(1)]
+    pub seen_at: ClusterTime,
+}
+
+/// The disaster that a drill plays.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Scenario {
+    /// A day of the agenda is cancelled.
+    #[n(0)]
+    Deletion,
+    /// A file of the archive is damaged.
+    #[n(1)]
+    Corruption,
+    /// Only a disk or a bucket is left.
+    #[n(2)]
+    Ransomware,
+    /// Only this unit's copies can be reached.
+    #[n(3)]
+    NetworkLoss,
+    /// Only another node's archive is left.
+    #[n(4)]
+    StorageFailure,
+}
+
+impl Scenario {
+    /// Each of them.
+    pub const ALL: [Self; 5] =
+        [Self::Deletion, Self::Corruption, Self::Ransomware, Self::NetworkLoss, Self::StorageFailure];
+
+    /// As commands and reports name it.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Deletion => "deletion",
+            Self::Corruption => "corruption",
+            Self::Ransomware => "ransomware",
+            Self::NetworkLoss => "network-loss",
+            Self::StorageFailure => "storage-failure",
+        }
+    }
+}
+
+/// How a drill ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Verdict {
+    /// The data came back within the goals.
+    #[n(0)]
+    Passed,
+    /// The data came back, but too late or too old.
+    #[n(1)]
+    GoalMissed,
+    /// The data did not come back, or differs.
+    #[n(2)]
+    Failed,
+    /// It did not get to its end, and shows nothing about the archive.
+    #[n(3)]
+    Stopped,
+}
+
+/// What a drill measured for the agenda, the records or the images.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Measure {
+    /// Which of them.
+    #[n(0)]
+    pub module: Module,
+    /// Items of the restored node.
+    #[n(1)]
+    pub restored: u64,
+    /// Items of the network.
+    #[n(2)]
+    pub live: u64,
+    /// Items that the restored node served as the network has them.
+    #[n(3)]
+    pub compared: u64,
+    /// The age of the oldest change that the restore lacked when the drill began.
+    #[n(4)]
+    pub rpo_ms: u64,
+    /// From the beginning until the restored node served them.
+    #[n(5)]
+    pub rto_ms: u64,
+    /// Whether `rto_ms` is extrapolated from a sample.
+    #[n(6)]
+    pub is_estimated: bool,
+}
+
+/// What a drill found.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DrillResult {
+    /// In a word.
+    #[n(0)]
+    pub verdict: Verdict,
+    /// Why it failed or stopped.
+    #[n(1)]
+    pub finding: String,
+    /// The goal for each `rpo_ms`.
+    #[n(2)]
+    pub rpo_goal_ms: u64,
+    /// The goal for each `rto_ms`.
+    #[n(3)]
+    pub rto_goal_ms: u64,
+    /// Empty if it failed or stopped.
+    #[n(4)]
+    pub measures: Vec<Measure>,
+}
+
+/// One drill.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DrillRow {
+    /// Counts the drills of the network, from 1.
+    #[n(0)]
+    pub number: u32,
+    /// What it plays.
+    #[n(1)]
+    pub scenario: Scenario,
+    /// Where.
+    #[n(2)]
+    pub node: NodeId,
+    /// Since when.
+    #[n(3)]
+    pub started_at: ClusterTime,
+    /// When and how it ended. Once set, it never changes.
+    #[n(4)]
+    pub end: Option<(ClusterTime, DrillResult)>,
+}
+
+impl DrillRow {
+    /// `None` while it runs.
+    pub fn verdict(&self, now: ClusterTime) -> Option<Verdict> {
+        let is_abandoned = now.millis().saturating_sub(self.started_at.millis()) > DRILL_MS_MAX;
+        self.end.as_ref().map(|(_, result)| result.verdict).or(is_abandoned.then_some(Verdict::Stopped))
+    }
+}
+
+/// Key of a copy's row.
+pub fn archive_copy_key(id: CopyId) -> Vec<u8> {
+    key(prefix::ARCHIVE_COPY, &[id.as_bytes()])
+}
+
+/// All copies that are in use.
+pub fn archive_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
+    let found = by_id(view, prefix::ARCHIVE_COPY, None, COPIES_MAX)?;
+    found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
+}
+
+/// Key of a drill's row.
+pub fn drill_key(number: u32) -> Vec<u8> {
+    key(prefix::DRILL, &[&number.to_be_bytes()])
+}
+
+/// One drill.
+pub fn drill(view: &dyn View, number: u32) -> Result<Option<DrillRow>, ViewFault> {
+    read(view, &drill_key(number))
+}
+
+/// The newest drills first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn drills(view: &dyn View, limit: usize) -> Result<Vec<DrillRow>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::DRILL, &[]));
+    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    found.iter().map(|(key, value)| decode(key, value)).collect()
+}

@@ -1,0 +1,65 @@
+//! What is inside the files, as CBOR. The indexes are a format (docs/formats.md).
+
+use minicbor::bytes::ByteVec;
+use minicbor::{Decode, Encode};
+use plantao_domain::view::Row;
+
+/// A file is closed at this size; its last row or entry may lead past it. A third of a minute on a line of 1 Mbit/s.
+pub(super) const CONTENT_BYTES: usize = 2 << 20;
+
+/// Count and content digest of all rows at the last index of a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub(super) struct Totals {
+    #[n(0)]
+    pub(super) rows: u64,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub(super) content: [u8; 32],
+}
+
+/// A part of a snapshot or of a set of keys.
+#[derive(Encode, Decode)]
+pub(super) struct RowsFile {
+    #[n(0)]
+    rows: Vec<(ByteVec, ByteVec)>,
+    /// Only in the last part of a snapshot.
+    #[n(1)]
+    pub(super) end: Option<SnapshotEnd>,
+}
+
+impl RowsFile {
+    pub(super) fn new(rows: Vec<Row>, end: Option<SnapshotEnd>) -> Self {
+        Self { rows: rows.into_iter().map(|(key, value)| (key.into(), value.into())).collect(), end }
+    }
+
+    pub(super) fn into_rows(self) -> Vec<Row> {
+        self.rows.into_iter().map(|(key, value)| (key.into(), value.into())).collect()
+    }
+}
+
+#[derive(Clone, Copy, Encode, Decode)]
+pub(super) struct SnapshotEnd {
+    #[n(0)]
+    pub(super) term: u64,
+    /// Of the rows as the snapshot has them: with stand-ins for patients' keys.
+    #[n(1)]
+    pub(super) totals: Totals,
+}
+
+/// Entries that follow each other, from the first index in the file's name.
+#[derive(Encode, Decode)]
+pub(super) struct LogFile {
+    #[n(0)]
+    pub(super) entries: Vec<Entry>,
+    /// Of the node's own rows, with patients' keys. The node knows them for the last file of each run.
+    #[n(1)]
+    pub(super) totals: Option<Totals>,
+}
+
+#[derive(Encode, Decode)]
+pub(super) struct Entry {
+    #[n(0)]
+    pub(super) term: u64,
+    /// Empty for Raft's own entries, which change no row.
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub(super) envelope: Vec<u8>,
+}

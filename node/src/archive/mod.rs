@@ -1,0 +1,28 @@
+//! The archive: snapshots and every log entry of the last 30 days, so that any second of them can be rebuilt. Names, lists and
+//! heads of its files are `plantao_client::archive`'s; what is inside them is here (docs/decisions/archive.md).
+//!
+//! ```text
+//! write   log, rows ─► patient_keys: taken out ─► content ─► series: sealed, listed, signed     archiver: when; retention: how long
+//! read    places ─► sources: verified, opened ─► replay: snapshot + domain::apply ─► patient_keys: put back
+//! ```
+
+mod archiver;
+mod content;
+mod error;
+mod giver;
+mod patient_keys;
+mod peers;
+mod replay;
+mod retention;
+mod series;
+mod settings;
+mod sources;
+mod writer;
+
+pub use archiver::{Archiver, Parts, State, Status};
+pub use error::ReadError;
+pub use giver::{Giver, chunks_of_image};
+pub use peers::{ArchivePeers, PeerArchiveService};
+pub use replay::{Replayed, replay, scratch_state};
+pub use settings::ArchiveSettings;
+pub use sources::{Loss, Secret, Sources};

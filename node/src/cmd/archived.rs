@@ -1,0 +1,67 @@
+//! What `restore` and `extract` share: the flags that choose archives and a time, and progress for the person who waits.
+
+use super::unseal::read_phrase;
+use crate::archive::{Loss, Secret, Sources};
+use crate::clock::{Clock as _, SystemClock};
+use plantao_client::time::{ZONE_DEFAULT, parse_in_zone};
+use std::cell::Cell;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+
+const PROGRESS_EVERY: Duration = Duration::from_secs(2);
+
+/// Which archives, which time.
+#[derive(Debug, clap::Args)]
+pub(super) struct ArchiveArguments {
+    /// An attached disk, s3://BUCKET/PREFIX, or a node's data directory. Repeat it to replace damaged files.
+    #[arg(long, value_name = "DIR")]
+    pub(super) from: Vec<String>,
+    /// File with the paper passphrase.
+    #[arg(long, value_name = "FILE")]
+    pub(super) recovery_file: PathBuf,
+    /// As '2026-12-22 17:55' in the zone of PLANTAO_ZONE or São Paulo, or with an offset. Default: the end of the archive.
+    #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time)]
+    pub(super) at: Option<i64>,
+    /// Continue without what is damaged in every copy, and list it.
+    #[arg(long)]
+    pub(super) accept_loss: bool,
+}
+
+impl ArchiveArguments {
+    pub(super) fn open(&self, runtime: &Handle) -> anyhow::Result<Sources> {
+        let loss = if self.accept_loss { Loss::Accept } else { Loss::Refuse };
+        Ok(Sources::open(runtime.clone(), &self.from, Secret::Paper(read_phrase(&self.recovery_file)?), loss)?)
+    }
+}
+
+/// The zone in which people read and write times, as for `plantao`.
+pub(super) fn zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
+    jiff::tz::TimeZone::get(std::env::var("PLANTAO_ZONE").as_deref().unwrap_or(ZONE_DEFAULT))
+}
+
+fn past_time(text: &str) -> Result<i64, String> {
+    let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
+    let at_ms = parse_in_zone(text, &zone).ok_or("write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00")?;
+    if at_ms > SystemClock.now().millis() {
+        return Err("this time is in the future: check it and this computer's clock, or leave --at out".to_owned());
+    }
+    Ok(at_ms)
+}
+
+/// A line on the standard error now and then, so short work prints nothing.
+pub(super) struct Progress(Cell<Instant>);
+
+impl Progress {
+    pub(super) fn new() -> Self {
+        Self(Cell::new(Instant::now()))
+    }
+
+    #[expect(clippy::print_stderr, reason = "progress is no result")]
+    pub(super) fn show(&self, line: std::fmt::Arguments<'_>) {
+        if self.0.get().elapsed() >= PROGRESS_EVERY {
+            self.0.set(Instant::now());
+            eprintln!("{line}");
+        }
+    }
+}

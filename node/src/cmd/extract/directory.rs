@@ -1,0 +1,75 @@
+//! The newest rows of a node's directory. It may be a copy whose files are of different moments: such a log must never vote
+//! again, but what it says was committed is true.
+
+use crate::app::{owner, storage_key};
+use crate::cmd::ownership::KeepOwner;
+use crate::config::Config;
+use crate::consensus::log_store::proposal_of;
+use crate::crypto::StorageSeal;
+use crate::entropy::SystemEntropy;
+use crate::storage::fs::DataDir;
+use crate::storage::identity::NodeIdentity;
+use crate::storage::lock::DirectoryLock;
+use crate::storage::rebuild;
+use crate::storage::snapshot::Snapshots;
+use crate::storage::state::StateStore;
+use crate::storage::wal::Salvage;
+use crate::storage::watermark::Watermark;
+use anyhow::Context;
+use plantao_domain::{ClusterId, LogId, Overlay, apply, codec};
+use std::sync::Arc;
+
+pub(super) struct NodeDirectory {
+    pub(super) cluster: ClusterId,
+    state: Arc<dyn StateStore>,
+    data: DataDir,
+    seal: Arc<StorageSeal>,
+    _lock: DirectoryLock,
+    _owner: KeepOwner,
+}
+
+/// What the node had and the rows do not show.
+pub(super) struct Tail {
+    /// Entries after the last one that is known to be committed.
+    pub(super) uncertain: u64,
+    /// Committed entries that the log lacks, in words.
+    pub(super) gap: Option<String>,
+}
+
+impl NodeDirectory {
+    pub(super) fn open(config: &Config) -> anyhow::Result<Self> {
+        let data = DataDir::new(&config.node.data_dir);
+        let keep_owner = KeepOwner::of(&data);
+        let lock =
+            data.lock().context("the directory is in use: stop the node first, or read its archive with --from")?;
+        let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
+        let key = storage_key(config, &data, &identity)?;
+        let seal = Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy));
+        let snapshots = Snapshots::open(&data.snapshots(), seal.clone())?;
+        let options = rebuild::Options {
+            dir: data.state(),
+            owner: owner(&identity),
+            engine: config.storage.engine,
+            seal: seal.clone(),
+        };
+        let state = rebuild::open(&options, &snapshots).context("the state cannot be opened")?.store;
+        Ok(Self { cluster: identity.cluster, state, data, seal, _lock: lock, _owner: keep_owner })
+    }
+
+    /// The rows on disk may be older than the log: what is certainly committed is applied on top, in memory.
+    pub(super) fn rows(&self) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
+        let (mut view, mut next) = (Overlay::new(&*self.state), self.state.meta().applied.map_or(0, |id| id.index + 1));
+        let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.mark());
+        let log = Salvage::of(&self.data.log(), mark, next, &*self.seal).context("the log cannot be read")?;
+        while let Some(entry) = log.entries.get(&next).filter(|_| next < log.committed_end) {
+            if let Some(payload) = proposal_of(&entry.payload)? {
+                let envelope = codec::decode_envelope(&payload).context("an entry of the log does not decode")?;
+                let applied = apply(&view, LogId { term: entry.id.term, index: next }, &envelope);
+                view.write(applied.context("an entry of the log cannot be applied")?.changes);
+            }
+            next += 1;
+        }
+        let gap = (next < log.committed_end).then(|| format!("entries {next} to {} of the log", log.committed_end - 1));
+        Ok((view, Tail { uncertain: log.end.saturating_sub(next.max(log.committed_end)), gap }))
+    }
+}

@@ -1,0 +1,132 @@
+//! `plantaod extract`: everything in clear, for people and for `plantao import`, with the paper passphrase. It reads an
+//! archive, or any node's directory with its storage slot. No node has to run again.
+//!
+//! ```text
+//! archive ─► replay ────────┐
+//! directory ─► rows + log ──┴► walk: every item, opened ─► output: documents as stored, FHIR (fhir), tables
+//! ```
+
+mod directory;
+mod fhir;
+mod output;
+mod walk;
+
+use super::ConfigArguments;
+use super::archived::{ArchiveArguments, Progress, zone};
+use super::unseal::read_phrase;
+use crate::archive::{ReadError, replay, scratch_state};
+use crate::crypto::{Keyring, RootKey, Slot, chunk_id};
+use crate::entropy::SystemEntropy;
+use crate::requests::Plaintext;
+use crate::storage::fs::{create_dir_durably, read_bounded};
+use anyhow::{Context, ensure};
+use directory::NodeDirectory;
+use output::Output;
+use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
+use plantao_domain::{ChunkId, ClusterId, View, rows};
+use std::io::Write;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::runtime::Handle;
+use walk::{Chunks, Versions, Walk};
+
+/// Reads everything with the paper passphrase and writes it out in clear.
+#[derive(Debug, clap::Args)]
+pub struct Extract {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[command(flatten)]
+    archive: ArchiveArguments,
+    /// Empty or new directory for the documents. They are in clear there: keep it on a disk that may hold them.
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    /// Also write every earlier version of patients, records and bookings.
+    #[arg(long)]
+    versions: bool,
+}
+
+/// Runs it.
+///
+/// # Errors
+/// The source is in use or damaged, or the passphrase is another network's.
+pub fn run(arguments: &Extract, runtime: &Handle) -> anyhow::Result<()> {
+    if arguments.archive.from.is_empty() { arguments.read_directory() } else { arguments.read_archive(runtime) }
+}
+
+impl Extract {
+    fn read_archive(&self, runtime: &Handle) -> anyhow::Result<()> {
+        let sources = self.archive.open(runtime)?;
+        self.create_out()?;
+        let scratch = tempfile::tempdir_in(&self.out)?;
+        let (state, progress) =
+            (scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?, Progress::new());
+        replay(&sources, self.archive.at, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
+        let mut lost = sources.check_loss()?;
+        let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
+        lost.extend(self.write(&state, sources.cluster(), RootKey::from_bytes(&sources.root().to_bytes()), &chunks)?);
+        self.report_loss(lost)
+    }
+
+    fn read_directory(&self) -> anyhow::Result<()> {
+        let config = self.config.load()?;
+        let phrase = read_phrase(&self.archive.recovery_file)?;
+        let node = NodeDirectory::open(&config)?;
+        self.create_out()?;
+        let (view, tail) = node.rows()?;
+        let slot = rows::recovery_slot(&view)?
+            .context("this copy has no rows: use another one, or its archive with --from")?;
+        let root = Slot::decode(&slot.0)?
+            .open_recovery(node.cluster, &phrase)
+            .context("the paper passphrase does not open this network's recovery slot")?;
+        let chunks = |id: ChunkId| {
+            let path = config.chunk_dir().join(chunk_path(id.as_bytes()).trim_start_matches("chunks/"));
+            Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
+        };
+        let absent = self.write(&view, node.cluster, root, &chunks)?;
+        let mut out = std::io::stdout().lock();
+        if tail.uncertain > 0 {
+            writeln!(
+                out,
+                "{} entries at the end of the log are left out: this node does not know whether they were acknowledged. \
+                 Another copy may have them.",
+                tail.uncertain
+            )?;
+        }
+        // No damage: a node of a large network holds a share of the images.
+        absent.iter().try_for_each(|image| writeln!(out, "not on this node: {image}"))?;
+        self.report_loss(tail.gap.into_iter().collect())
+    }
+
+    fn create_out(&self) -> anyhow::Result<()> {
+        create_dir_durably(&self.out)?;
+        ensure!(std::fs::read_dir(&self.out)?.next().is_none(), "{} is not empty", self.out.display());
+        Ok(())
+    }
+
+    /// Gives the images that lack a chunk.
+    fn write(
+        &self,
+        view: &dyn View,
+        cluster: ClusterId,
+        root: RootKey,
+        chunks: Chunks<'_>,
+    ) -> anyhow::Result<Vec<String>> {
+        let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
+        keyring.unseal(root)?;
+        let versions = if self.versions { Versions::All } else { Versions::Current };
+        let walk = Walk::new(Plaintext::new(&keyring, view)?, Output::create(&self.out, zone()?)?, chunks, versions);
+        let (found, mut out) = (walk.run()?, std::io::stdout().lock());
+        let counts = found.counts;
+        let documents = counts.patients + counts.bookings + counts.records + counts.consents;
+        writeln!(out, "{documents} documents written to {}\n{counts}", self.out.display())?;
+        if found.erased_patients > 0 {
+            writeln!(out, "{} patients have no key and are left out", found.erased_patients)?;
+        }
+        Ok(found.incomplete_images.iter().map(|image| format!("image {image}")).collect())
+    }
+
+    fn report_loss(&self, lost: Vec<String>) -> anyhow::Result<()> {
+        ensure!(lost.is_empty() || self.archive.accept_loss, ReadError::Loss(lost));
+        Ok(lost.iter().try_for_each(|what| writeln!(std::io::stdout().lock(), "lost: {what}"))?)
+    }
+}

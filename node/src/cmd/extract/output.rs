@@ -1,0 +1,84 @@
+//! The files that `extract` writes. None is named after a person.
+
+use crate::storage::fs::create_dir_durably;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use plantao_domain::ClusterTime;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+pub(super) const PATIENTS_TABLE: &str = "pacientes.csv";
+pub(super) const AGENDA_TABLE: &str = "agenda.csv";
+pub(super) const IMAGES_TABLE: &str = "images.csv";
+
+pub(super) struct Output {
+    directory: PathBuf,
+    zone: TimeZone,
+    lists: BTreeMap<&'static str, BufWriter<File>>,
+}
+
+impl Output {
+    pub(super) fn create(directory: &Path, zone: TimeZone) -> anyhow::Result<Self> {
+        for folder in ["patients", "records", "consents", "appointments", "images"] {
+            create_dir_durably(&directory.join(folder))?;
+        }
+        let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
+        output.list("index.ndjson")?;
+        // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
+        output.line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id")?;
+        output.line(
+            AGENDA_TABLE,
+            "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id",
+        )?;
+        output
+            .line(IMAGES_TABLE, "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks")?;
+        Ok(output)
+    }
+
+    pub(super) fn path(&self, relative: &str) -> PathBuf {
+        self.directory.join(relative)
+    }
+
+    fn list(&mut self, name: &'static str) -> io::Result<&mut BufWriter<File>> {
+        Ok(match self.lists.entry(name) {
+            Entry::Occupied(open) => open.into_mut(),
+            Entry::Vacant(new) => new.insert(BufWriter::new(File::create_new(self.directory.join(name))?)),
+        })
+    }
+
+    pub(super) fn line(&mut self, list: &'static str, line: impl std::fmt::Display) -> io::Result<()> {
+        writeln!(self.list(list)?, "{line}")
+    }
+
+    /// A row for a spreadsheet, which must not take a name for a formula.
+    pub(super) fn row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
+        let guarded = |cell: &&str| {
+            if cell.trim_start().starts_with(['=', '+', '-', '@']) { quoted(&format!("'{cell}")) } else { quoted(cell) }
+        };
+        self.line(table, cells.iter().map(guarded).collect::<Vec<_>>().join(";"))
+    }
+
+    /// A row for `plantao import`.
+    pub(super) fn image_row(&mut self, cells: &[&str]) -> io::Result<()> {
+        self.line(IMAGES_TABLE, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(","))
+    }
+
+    /// As the clock of the clinic shows it, in a form that sorts.
+    pub(super) fn local_time(&self, at: ClusterTime) -> String {
+        let at = Timestamp::from_millisecond(at.millis()).unwrap_or(Timestamp::MAX);
+        self.zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string()
+    }
+
+    /// Makes all files durable with one call instead of a million.
+    pub(super) fn finish(mut self) -> io::Result<()> {
+        self.lists.values_mut().try_for_each(Write::flush)?;
+        Ok(rustix::fs::syncfs(File::open(&self.directory)?)?)
+    }
+}
+
+fn quoted(cell: &str) -> String {
+    format!("\"{}\"", cell.replace('"', "\"\"").replace(['\n', '\r'], " "))
+}

@@ -1,0 +1,327 @@
+//! Every item of a state, opened and written out: the directory first, because the others refer to it.
+
+use super::fhir;
+use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE};
+use crate::archive::chunks_of_image;
+use crate::cmd::archived::Progress;
+use crate::crypto::Kind;
+use crate::images::content_type;
+use crate::requests::{DemographicsContent, Error, Plaintext};
+use crate::storage::scan::{Counts, scan};
+use anyhow::{Context as _, Result};
+use data_encoding::HEXLOWER;
+use minicbor::Decode;
+use plantao_client::id::{LabelKind, id_for_label};
+use plantao_domain::command::{AppointmentState, Sealed, Slot};
+use plantao_domain::rows::{
+    self, AppointmentRow, ConsentRow, ImageRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
+};
+use plantao_domain::*;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Write as _;
+
+/// Gives a verified chunk, if the source has it.
+pub(super) type Chunks<'a> = &'a dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Versions {
+    Current,
+    All,
+}
+
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) counts: Counts,
+    pub(super) erased_patients: u64,
+    pub(super) incomplete_images: Vec<ImageId>,
+}
+
+/// A unit, a professional or a room.
+#[derive(Clone)]
+struct Named {
+    fhir_id: String,
+    name: String,
+}
+
+pub(super) struct Walk<'a> {
+    plain: Plaintext<'a>,
+    out: Output,
+    chunks: Chunks<'a>,
+    versions: Versions,
+    /// By the prefix of its row, and its id.
+    directory: BTreeMap<(u8, [u8; 16]), Named>,
+    found: Found,
+}
+
+/// One version of a document, as `index.ndjson` and `versions.ndjson` list it.
+struct Document<'a> {
+    folder: &'a str,
+    id: [u8; 16],
+    patient: PatientId,
+    kind: &'a str,
+    version: u32,
+}
+
+/// Who made a version, when and why.
+struct Change<'a> {
+    at: ClusterTime,
+    by: ActorId,
+    /// With the version to which its frame is bound.
+    reason: Option<(u32, &'a Sealed)>,
+}
+
+impl<'a> Walk<'a> {
+    pub(super) fn new(plain: Plaintext<'a>, out: Output, chunks: Chunks<'a>, versions: Versions) -> Self {
+        Self { plain, out, chunks, versions, directory: BTreeMap::new(), found: Found::default() }
+    }
+
+    pub(super) fn run(mut self) -> Result<Found> {
+        self.each(prefix::UNIT, Self::unit)?;
+        self.each(prefix::PRACTITIONER, Self::practitioner)?;
+        self.each(prefix::ROOM, Self::room)?;
+        self.found.counts.patients = self.each(prefix::PATIENT, Self::patient)?;
+        self.found.counts.bookings = self.each(prefix::APPOINTMENT, Self::booking)?;
+        self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
+        self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
+        self.found.counts.images = self.each(prefix::IMAGE, Self::image)? - self.found.incomplete_images.len() as u64;
+        self.out.finish()?;
+        Ok(self.found)
+    }
+
+    /// Writes the items of one kind, apart from those of erased patients, and counts them.
+    fn each<T: for<'b> Decode<'b, ()>>(
+        &mut self,
+        kind: u8,
+        write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
+    ) -> Result<u64> {
+        let (mut count, progress) = (0, Progress::new());
+        for item in scan(self.plain.view(), kind) {
+            let (id, row) = item?;
+            match write(self, id, &row) {
+                Ok(()) => count += 1,
+                Err(error) if matches!(error.downcast_ref(), Some(Error::Erased)) => {
+                    self.found.erased_patients += u64::from(kind == prefix::PATIENT)
+                }
+                Err(error) => return Err(error.context(format!("{} cannot be written out", uuid(id)))),
+            }
+            progress.show(format_args!("{}, and {count} more", self.found.counts));
+        }
+        Ok(count)
+    }
+
+    fn named(&self, kind: u8, id: &[u8; 16]) -> Result<Named> {
+        self.directory.get(&(kind, *id)).cloned().context("it refers to something that is not in the directory")
+    }
+
+    fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
+        let content = self.plain.directory(UnitId::from_bytes(id), &id, &row.content)?;
+        self.out.line("organizations.ndjson", fhir::organization(&row.slug, &content))?;
+        self.directory.insert((prefix::UNIT, id), Named { fhir_id: row.slug.clone(), name: content.name });
+        Ok(())
+    }
+
+    fn practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
+        let content = self.plain.directory(row.unit, &id, &row.content)?;
+        // An import takes a professional's unit from the beginning of the id.
+        let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id + "-";
+        let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).filter(|label| label.starts_with(&unit));
+        let fhir_id = fhir_id.unwrap_or_else(|| unit + &HEXLOWER.encode(&digest::of_bytes(&id)[..12]));
+        self.out.line("practitioners.ndjson", fhir::practitioner(&fhir_id, &content))?;
+        self.directory.insert((prefix::PRACTITIONER, id), Named { fhir_id, name: content.name });
+        Ok(())
+    }
+
+    fn room(&mut self, id: [u8; 16], row: &RoomRow) -> Result<()> {
+        let (content, unit) =
+            (self.plain.directory(row.unit, &id, &row.content)?, self.named(prefix::UNIT, row.unit.as_bytes())?);
+        let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
+        self.out.line("locations.ndjson", fhir::location(&fhir_id, &unit.fhir_id, &content))?;
+        self.directory.insert((prefix::ROOM, id), Named { fhir_id, name: content.name });
+        Ok(())
+    }
+
+    fn person(&self, patient: PatientId, version: u32) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
+        let stored = rows::patient_version(self.plain.view(), patient, version)?.context("a version is missing")?;
+        Ok((self.plain.demographics(patient, version, &stored.content)?, stored))
+    }
+
+    fn patient(&mut self, id: [u8; 16], row: &PatientRow) -> Result<()> {
+        let (patient, unit) = (PatientId::from_bytes(id), self.named(prefix::UNIT, row.unit.as_bytes())?);
+        let document = Document { folder: "patients", id, patient, kind: "Patient", version: row.version };
+        let (person, _) = self.person(patient, row.version)?;
+        let resource = fhir::patient(patient, &unit.fhir_id, &person).to_string();
+        self.current(&document, if person.document.is_empty() { resource.as_bytes() } else { &person.document })?;
+        self.out.line("patients.ndjson", resource)?;
+        let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
+        self.out.row(PATIENTS_TABLE, &[name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id)])?;
+        for version in self.history(row.version) {
+            let (person, stored) = self.person(patient, version)?;
+            let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
+            self.version(
+                &Document { version, ..document },
+                &change,
+                fhir::patient(patient, &unit.fhir_id, &person).to_string().as_bytes(),
+            )?;
+        }
+        Ok(())
+    }
+
+    fn booking(&mut self, id: [u8; 16], row: &AppointmentRow) -> Result<()> {
+        let (view, patient, slot, appointment) =
+            (self.plain.view(), row.patient, row.slot, AppointmentId::from_bytes(id));
+        let (person, _) =
+            self.person(patient, rows::patient(view, patient)?.context("the patient is missing")?.version)?;
+        let stored = self.plain.of_patient(patient, &id, 1, Kind::Appointment, &row.content)?;
+        let resource = |walk: &Self, slot: Slot, state| {
+            let practitioner = &walk.named(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
+            let room = &walk.named(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
+            let booking =
+                fhir::Booking { patient, practitioner, room, interval: slot.interval, state, document: &stored };
+            anyhow::Ok(fhir::appointment(&uuid(id), &booking).to_string())
+        };
+        let (document, now) = (
+            Document { folder: "appointments", id, patient, kind: "Appointment", version: row.version },
+            resource(self, slot, row.state)?,
+        );
+        self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
+        self.out.line("appointments.ndjson", now)?;
+        let encaixe =
+            row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
+        let cells: [&str; 10] = [
+            &self.out.local_time(slot.interval.start),
+            &self.out.local_time(slot.interval.end),
+            &self.named(prefix::UNIT, slot.unit.as_bytes())?.name,
+            &self.named(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.name,
+            &self.named(prefix::ROOM, slot.room.as_bytes())?.name,
+            &person.name,
+            &person.phones.join(" "),
+            state_in_portuguese(row.state),
+            &String::from_utf8_lossy(encaixe.as_deref().map_or(&[], Vec::as_slice)),
+            &uuid(id),
+        ];
+        self.out.row(AGENDA_TABLE, &cells)?;
+        for version in self.history(row.version) {
+            // Networks below format level 3 kept none.
+            let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
+            let change =
+                Change { at: then.at, by: then.by, reason: Some(then.reason_version).zip(then.reason.as_ref()) };
+            self.version(
+                &Document { version, ..document },
+                &change,
+                resource(self, then.slot, then.state)?.as_bytes(),
+            )?;
+        }
+        Ok(())
+    }
+
+    fn consent(&mut self, id: [u8; 16], row: &ConsentRow) -> Result<()> {
+        let stored = rows::consent_version(self.plain.view(), ConsentId::from_bytes(id), 1)?
+            .context("its document is missing")?;
+        let bytes = self.plain.of_patient(row.patient, &id, 1, Kind::Consent, &stored.content)?;
+        self.current(
+            &Document { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
+            &bytes,
+        )?;
+        Ok(self.out.line("records.ndjson", fhir::consent(&uuid(id), row))?)
+    }
+
+    fn record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {
+        let open = |plain: &Plaintext<'_>, version| {
+            let stored = rows::record_version(plain.view(), RecordId::from_bytes(id), version)?
+                .context("a version is missing")?;
+            anyhow::Ok((plain.of_patient(row.patient, &id, version, Kind::Record, &stored.content)?, stored))
+        };
+        let document = Document { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
+        let (bytes, _) = open(&self.plain, row.version)?;
+        self.current(&document, &bytes)?;
+        self.out.line("records.ndjson", fhir::record(&uuid(id), row, &bytes))?;
+        for version in self.history(row.version) {
+            let (bytes, stored) = open(&self.plain, version)?;
+            let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
+            self.version(&Document { version, ..document }, &change, &bytes)?;
+        }
+        Ok(())
+    }
+
+    fn image(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
+        let (image, media_type) = (ImageId::from_bytes(id), content_type(row.media_type).as_str());
+        let about = self.plain.image(image, row)?;
+        let path = format!(
+            "images/{image}.{}",
+            plantao_client::images::named(media_type).map_or("bin", plantao_client::images::ending)
+        );
+        let mut file = File::create_new(self.out.path(&path))?;
+        for (chunk, _) in chunks_of_image(self.plain.view(), row)?.into_iter().zip(0..images::chunk_count(row.bytes)) {
+            let Some(sealed) = (self.chunks)(chunk)? else {
+                self.found.incomplete_images.push(image);
+                return Ok(std::fs::remove_file(self.out.path(&path))?);
+            };
+            file.write_all(&self.plain.chunk(row.patient, sealed)?)?;
+        }
+        let (patient, consent, bytes) = (row.patient.to_string(), row.consent.to_string(), row.bytes.to_string());
+        let (sha256, taken_at) = (HEXLOWER.encode(&about.sha256), fhir::time(row.taken_at));
+        Ok(self.out.image_row(&[
+            &path,
+            &patient,
+            &row.kind,
+            media_type,
+            &bytes,
+            &sha256,
+            &taken_at,
+            &uuid(id),
+            &consent,
+            &about.name,
+            &about.remarks,
+        ])?)
+    }
+
+    /// All versions of an item that was changed, if they are wanted.
+    fn history(&self, current: u32) -> std::ops::RangeInclusive<u32> {
+        1..=if self.versions == Versions::All && current > 1 { current } else { 0 }
+    }
+
+    fn current(&mut self, document: &Document<'_>, bytes: &[u8]) -> Result<()> {
+        let line = self.store(document, format!("{}/{}", document.folder, uuid(document.id)), bytes)?;
+        Ok(self.out.line("index.ndjson", line)?)
+    }
+
+    fn version(&mut self, document: &Document<'_>, change: &Change<'_>, bytes: &[u8]) -> Result<()> {
+        let mut line =
+            self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
+        (line["at"], line["by"]) = (fhir::time(change.at).into(), change.by.to_string().into());
+        if let Some((version, frame)) = change.reason {
+            let reason = self.plain.of_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
+            line["reason"] = String::from_utf8_lossy(&reason).into();
+        }
+        Ok(self.out.line("versions.ndjson", line)?)
+    }
+
+    fn store(&self, document: &Document<'_>, path: String, bytes: &[u8]) -> Result<Value> {
+        std::fs::write(self.out.path(&path), bytes)?;
+        let Document { patient, kind, version, .. } = document;
+        Ok(
+            json!({ "path": path, "patient": patient.to_string(), "kind": kind, "version": version, "bytes": bytes.len() }),
+        )
+    }
+}
+
+fn uuid(id: [u8; 16]) -> String {
+    plantao_client::Id::from_bytes(id).to_string()
+}
+
+/// The label, if an import derives this id from it.
+fn label_of(kind: LabelKind, id: [u8; 16], label: &str) -> Option<String> {
+    (*id_for_label(kind, label).as_bytes() == id).then(|| label.to_owned())
+}
+
+const fn state_in_portuguese(state: AppointmentState) -> &'static str {
+    match state {
+        AppointmentState::Booked => "agendado",
+        AppointmentState::Arrived => "chegou",
+        AppointmentState::Closed => "atendido",
+        AppointmentState::Cancelled => "cancelado",
+        AppointmentState::NoShow => "faltou",
+    }
+}

@@ -1,0 +1,82 @@
+//! A data directory during a restore. Its folder `restoring` says that everything beside it is ours to remove.
+
+use crate::storage::fs::{DataDir, create_dir_durably, sync_dir};
+use crate::storage::identity::NodeIdentity;
+use crate::storage::lock::DirectoryLock;
+use anyhow::{Context, bail, ensure};
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Locked, and emptied again unless it is finished.
+pub(super) struct Unfinished {
+    data: DataDir,
+    _lock: DirectoryLock,
+}
+
+impl Unfinished {
+    /// Takes an empty directory, or one that an interrupted restore left.
+    pub(super) fn begin(data: DataDir) -> anyhow::Result<Self> {
+        let root = data.root().display();
+        create_dir_durably(data.root())?;
+        let lock = data
+            .lock()
+            .with_context(|| format!("a node or another restore uses {root}: restore on an empty machine"))?;
+        ensure!(
+            !data.identity().exists(),
+            "{root} is a node's directory: move it away and keep it, or choose another node.data_dir"
+        );
+        if data.restoring().exists() {
+            clear(&data).context("what an interrupted restore left cannot be removed")?;
+        }
+        let of_a_node = [data.recovery(), data.superseded(), data.starts(), data.peers(), data.journal()];
+        if let Some(found) = written(&data).iter().chain(&of_a_node).find(|path| has_content(path)) {
+            bail!("{} is left of another node: move it away, or choose another node.data_dir", found.display());
+        }
+        create_dir_durably(&data.restoring())?;
+        data.create()?;
+        Ok(Self { data, _lock: lock })
+    }
+
+    pub(super) fn data(&self) -> &DataDir {
+        &self.data
+    }
+
+    /// For files that the node does not need.
+    pub(super) fn scratch(&self) -> PathBuf {
+        self.data.restoring().join("newest")
+    }
+
+    /// The one step that makes it a node.
+    pub(super) fn finish(self, identity: &NodeIdentity) -> anyhow::Result<()> {
+        identity.create(&self.data.identity()).context("the identity cannot be written")?;
+        fs::remove_dir_all(self.data.restoring())?;
+        Ok(sync_dir(self.data.root())?)
+    }
+}
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        if !self.data.identity().exists() {
+            // If this fails, the mark stays and the next restore removes the rest.
+            let _ = clear(&self.data);
+        }
+    }
+}
+
+/// What a restore writes, apart from chunks: those are verified by their names, and spare the next try hours.
+fn written(data: &DataDir) -> [PathBuf; 5] {
+    [data.slots(), data.state(), data.snapshots(), data.log(), data.watermark()]
+}
+
+fn has_content(path: &Path) -> bool {
+    fs::read_dir(path).map_or(path.exists(), |mut entries| entries.next().is_some())
+}
+
+fn clear(data: &DataDir) -> io::Result<()> {
+    for path in written(data).iter().filter(|path| path.exists()) {
+        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
+    }
+    sync_dir(data.root()).map_err(io::Error::other)?;
+    fs::remove_dir_all(data.restoring())
+}

@@ -1,0 +1,45 @@
+//! The chunks of restored images, into the new node's chunk directory.
+
+use crate::app::Platform;
+use crate::archive::{Sources, chunks_of_image};
+use crate::chunks::{ChunkDirectory, DirectoryOptions};
+use crate::cmd::archived::Progress;
+use crate::config::Config;
+use crate::storage::scan::scan;
+use anyhow::Context;
+use plantao_client::archive::chunk_path;
+use plantao_domain::rows::{self, ImageRow, prefix};
+use plantao_domain::{ImageId, View};
+
+/// Gives the bytes of the wanted images. Missing chunks are noted in `sources`.
+pub(in crate::cmd) fn put_chunks(
+    config: &Config,
+    sources: &Sources,
+    view: &dyn View,
+    is_wanted: impl Fn(ImageId) -> bool,
+) -> anyhow::Result<u64> {
+    let Platform { clock, entropy, .. } = Platform::default();
+    let options = DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
+    let directory = ChunkDirectory::open(options, clock, entropy).context("the chunk directory cannot be made")?;
+    let (progress, total, mut bytes) = (Progress::new(), rows::images_head(view)?.image_bytes, 0);
+    for image in scan::<ImageRow>(view, prefix::IMAGE) {
+        let (id, row) = image.map(|(id, row)| (ImageId::from_bytes(id), row))?;
+        if !is_wanted(id) {
+            continue;
+        }
+        for chunk in chunks_of_image(view, &row)? {
+            if directory.held(&chunk).is_some() && directory.get(chunk).is_ok() {
+                continue;
+            }
+            match sources.chunk(chunk)? {
+                Some(sealed) => {
+                    directory.put(chunk, &sealed).context("an image cannot be stored: check the free space")?;
+                }
+                None => sources.note_loss([format!("{} of image {id}", chunk_path(chunk.as_bytes()))]),
+            }
+        }
+        bytes += row.bytes;
+        progress.show(format_args!("images: {} of {} MiB", bytes >> 20, total >> 20));
+    }
+    Ok(bytes)
+}

@@ -1,0 +1,113 @@
+//! The first entries of a restored network: this node alone, and each revocation that the restored time lacks.
+//!
+//! They are applied before the node ever runs. So it knows no other member and calls none: trying a restore on a spare
+//! machine cannot disturb a network that still works.
+
+use crate::app::Platform;
+use crate::archive::{Replayed, Sources, replay, scratch_state};
+use crate::cmd::archived::Progress;
+use crate::cmd::init::first_node;
+use crate::config::Config;
+use crate::consensus::offline;
+use crate::requests::{node_actor, node_envelope};
+use crate::storage::identity::NodeIdentity;
+use crate::storage::scan::scan;
+use crate::storage::state::{Batch, EntryId, StateStore};
+use anyhow::{Context, ensure};
+use plantao_client::identity::Identity;
+use plantao_domain::archive::{FirstNode, prepare_restore};
+use plantao_domain::audit::{Action, Object};
+use plantao_domain::command::Tag;
+use plantao_domain::layout::{self, Standing};
+use plantao_domain::recovery::Recovery;
+use plantao_domain::rows::{self, ConsentRow, prefix};
+use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
+use std::path::Path;
+
+/// What happened after the restored time and must not be undone.
+#[derive(Default)]
+pub(super) struct Later {
+    revocations: Vec<(Actor, Command)>,
+    /// Certificates with lower numbers may exist.
+    next_node: u64,
+}
+
+impl Later {
+    /// Compares `restored` with the newest rows of the archive. Entries alone would not do: some were refused, and a gap hides others.
+    pub(super) fn find(
+        sources: &Sources,
+        scratch: &Path,
+        restored: &dyn View,
+        progress: &Progress,
+    ) -> anyhow::Result<Self> {
+        let newest = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        replay(sources, None, &*newest, &|files| progress.show(format_args!("later revocations: {files} files read")))?;
+        let mut later = Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.0), ..Self::default() };
+        for found in scan::<ConsentRow>(restored, prefix::CONSENT) {
+            let (consent, row) = found.map(|(id, row)| (ConsentId::from_bytes(id), row))?;
+            if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
+                let command = Command::RevokeConsent { consent, seen_version: row.version, reason: step.content };
+                later.revocations.push((revoker(&newest, row.patient, consent)?, command));
+            }
+        }
+        drop(newest);
+        std::fs::remove_dir_all(scratch)?;
+        Ok(later)
+    }
+}
+
+fn revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Actor> {
+    let (wanted, mut after) = ((Action::Revoke, Object::Consent(consent), 0), None);
+    loop {
+        let page = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
+        if let Some((_, entry)) = page.iter().find(|(_, entry)| (entry.action, entry.object, entry.refusal) == wanted) {
+            return Ok(entry.actor);
+        }
+        after = Some(page.last().context("the audit trail lacks a revocation")?.0);
+    }
+}
+
+/// Writes those entries into `state`, and gives the number of revocations.
+pub(super) fn begin(
+    config: &Config,
+    identity: &NodeIdentity,
+    state: &dyn StateStore,
+    replayed: Replayed,
+    later: Later,
+    platform: &Platform,
+) -> anyhow::Result<u64> {
+    let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
+    let voters =
+        layout::standings(&state)?.into_iter().filter(|(id, standing)| *standing == Standing::Voter && *id != node);
+    let recovery = Recovery {
+        incarnation: identity.incarnation,
+        kept: vec![node],
+        last_term: replayed.last.term,
+        last_index: replayed.last.index,
+        dropped_voters: voters.map(|(id, _)| id).collect(),
+        reason: Tag(digest::of_bytes(b"restored from an archive")),
+    };
+    let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
+    let (member, description) = first_node(config);
+    let cluster = rows::cluster(&state)?.context("the archive holds no network")?;
+    let mut rows = Overlay::new(state);
+    rows.write(prepare_restore(
+        &state,
+        cluster,
+        FirstNode { node, description, next_node: NodeId(later.next_node), at },
+    )?);
+
+    let revocations = later.revocations.len() as u64;
+    let mut applied =
+        EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
+    for (actor, command) in [(us, Command::NoteRecovery { recovery })].into_iter().chain(later.revocations) {
+        applied.index += 1;
+        let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
+        let done = plantao_domain::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;
+        ensure!(matches!(done.outcome, Outcome::Confirmed { .. }), "the restored rows refuse: {:?}", done.outcome);
+        rows.write(done.changes);
+    }
+    let (changes, membership) = (rows.into_changes(), Some(offline::state_alone(applied, &member)?));
+    state.apply(Batch { changes, applied, membership, chain: digest::CHAIN_START, last_time: at.millis() })?;
+    Ok(revocations)
+}

@@ -1,0 +1,183 @@
+//! `plantaod restore`: the first node of a network, from archives and the paper passphrase, on an empty machine.
+//!
+//! ```text
+//! verify heads ─► rows ─► new incarnation, alone ─► chunks ─► snapshot, log, slots ─► identity
+//! ```
+//! A directory without its identity is no node, so a power cut leaves nothing that runs, and the same command begins again.
+
+mod directory;
+mod images;
+mod incarnation;
+
+use super::archived::{ArchiveArguments, Progress};
+use super::inspect::Output;
+use super::ownership::KeepOwner;
+use super::{ConfigArguments, init};
+use crate::app::{Platform, certificates, log_identity, owner};
+use crate::archive::{Replayed, Sources, replay};
+use crate::config::Config;
+use crate::storage::fs::DataDir;
+use crate::storage::identity::{NodeIdentity, Raised};
+use crate::storage::level::{LEVEL_FIRST, PROGRAM};
+use crate::storage::rebuild;
+use crate::storage::scan::Counts;
+use crate::storage::seal::PayloadSeal;
+use crate::storage::snapshot::Snapshots;
+use crate::storage::state::StateStore;
+use crate::storage::wal::{Ballot, EntryId, Wal, WalOptions};
+use crate::transport::{TlsReloader, error_chain};
+use anyhow::{Context, bail};
+use directory::Unfinished;
+pub(super) use images::put_chunks;
+use incarnation::Later;
+use plantao_client::identity::Identity;
+use plantao_client::time::format_rfc3339;
+use plantao_domain::{NodeId, upgrade};
+use serde_json::json;
+use std::io::Write;
+use std::sync::Arc;
+use tokio::runtime::Handle;
+
+/// Makes the first node of a network from its archive.
+#[derive(Debug, clap::Args)]
+#[command(mut_arg("from", |from| from.required(true)))]
+pub struct Restore {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[command(flatten)]
+    archive: ArchiveArguments,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    output: Output,
+}
+
+/// Runs it.
+///
+/// # Errors
+/// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
+pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
+    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    let config = arguments.config.load()?;
+    let _owner = KeepOwner::of(&DataDir::new(&config.node.data_dir));
+    let sources = arguments.archive.open(runtime)?;
+    let node = NewNode::from_archive(&config, &sources, arguments.archive.at)?;
+    put_chunks(&config, &sources, &node.state, |_| true)?;
+    let revoked = sources.revoked_certificates()?;
+    let lost = sources.check_loss()?;
+    let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
+    let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
+    let identity = node.finish(runtime)?;
+
+    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout().lock());
+    if arguments.output == Output::Json {
+        let report = json!({
+            "schema_version": 1, "kind": "restored",
+            "cluster": identity.cluster_name, "incarnation": identity.incarnation, "node": identity.node.0,
+            "last_change_at": time, "last_index": replayed.last.index, "counts": counts,
+            "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
+            "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
+        });
+        return Ok(writeln!(out, "{report:#}")?);
+    }
+    let NodeIdentity { cluster_name, incarnation, node, name, .. } = identity;
+    writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
+    writeln!(out, "{counts}")?;
+    for (count, what) in [
+        (consents, "consents revoked since then stay revoked"),
+        (replayed.erased_patients, "patients have no key and are unreadable"),
+    ] {
+        if count > 0 {
+            writeln!(out, "{count} {what}")?;
+        }
+    }
+    match revoked {
+        Some(Ok(count)) => writeln!(out, "{count} revoked certificates stay revoked")?,
+        Some(Err(error)) => writeln!(
+            out,
+            "the archived list of revoked certificates was not installed: {}\n\
+             if you kept the old authority, run `plantao pki push` after the start",
+            error_chain(&error)
+        )?,
+        None => {}
+    }
+    sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
+    lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
+    writeln!(out, "this is node {node} ({name}), the only member of incarnation {incarnation}")?;
+    writeln!(out, "next: plantaod run; then plantao token create and plantaod join for each other computer")?;
+    Ok(())
+}
+
+/// A node whose rows are restored. Dropping it before [`Self::finish`] removes them.
+pub(super) struct NewNode {
+    pub(super) state: Arc<dyn StateStore>,
+    pub(super) replayed: Replayed,
+    consents_revoked: u64,
+    identity: NodeIdentity,
+    snapshots: Snapshots,
+    seal: Arc<dyn PayloadSeal>,
+    tls: Arc<TlsReloader>,
+    /// The last field, so that the store is closed before its files go.
+    directory: Unfinished,
+}
+
+impl NewNode {
+    /// The rows at `at_ms`, or the newest ones, in the data directory of `config`.
+    pub(super) fn from_archive(config: &Config, sources: &Sources, at_ms: Option<i64>) -> anyhow::Result<Self> {
+        let (platform, head) = (Platform::default(), sources.newest());
+        let tls = certificates(config, &platform.clock)?;
+        let node = match tls.identity() {
+            Identity::Node { cluster, id } if cluster.as_str() == head.grant.network => NodeId(id),
+            other => bail!(
+                "the certificate says {other}, and this node needs one such as spiffe://{}/node/1",
+                head.grant.network
+            ),
+        };
+        let mut identity = NodeIdentity {
+            cluster: sources.cluster(),
+            cluster_name: head.grant.network.clone(),
+            node,
+            name: config.node.name.clone(),
+            incarnation: head.incarnation.checked_add(1).context("there are no more incarnations")?,
+            keyed: true,
+            raised: None,
+        };
+        let directory = Unfinished::begin(DataDir::new(&config.node.data_dir))?;
+        let data = directory.data();
+        let seal = init::make_slots(config, &identity, sources.root(), &*platform.entropy)?;
+        let snapshots = Snapshots::open(&data.snapshots(), seal.clone())?;
+        let options = rebuild::Options {
+            dir: data.state(),
+            owner: owner(&identity),
+            engine: config.storage.engine,
+            seal: seal.clone(),
+        };
+        let state = rebuild::open(&options, &snapshots).context("the state cannot be made")?.store;
+
+        let progress = Progress::new();
+        let replayed =
+            replay(sources, at_ms, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
+        let later = match at_ms {
+            Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
+            None => Later::default(),
+        };
+        let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, &platform)?;
+        let level = upgrade::level(&state)?;
+        identity.raised = (level > LEVEL_FIRST).then(|| Raised { level, program: PROGRAM.to_owned() });
+        Ok(Self { state, replayed, consents_revoked, identity, snapshots, seal, tls, directory })
+    }
+
+    /// Makes it a node that starts: as after a snapshot from a leader, its log begins behind its rows.
+    pub(super) fn finish(self, runtime: &Handle) -> anyhow::Result<NodeIdentity> {
+        self.snapshots.build(&mut *self.state.freeze()?).context("the snapshot cannot be written")?;
+        let applied = self.state.checkpoint()?.applied.unwrap_or_default();
+        let wal = Wal::create(self.directory.data(), log_identity(&self.identity), self.seal, WalOptions::default())?;
+        runtime.block_on(async {
+            wal.save_vote(Ballot { term: applied.term, node: applied.node, committed: true }).await?;
+            wal.purge(EntryId { term: applied.term, node: applied.node, index: applied.index }).await?;
+            wal.close().await
+        })?;
+        drop((wal, self.state));
+        self.directory.finish(&self.identity)?;
+        Ok(self.identity)
+    }
+}

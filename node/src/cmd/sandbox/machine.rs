@@ -1,0 +1,75 @@
+//! The "new computer" of a drill. It listens on loopback and has an authority of its own, so it and the real network cannot
+//! talk to each other. The secret of its slots ends with the process, so what a power cut leaves of it is unreadable.
+
+use crate::config::{self, Config};
+use crate::crypto::SlotSource;
+use plantao_client::config::Context;
+use plantao_client::identity::{Identity, Kind, Scope, Slug};
+use plantao_client::pki::{Authority, Issued, Request};
+use plantao_client::{Cluster, ConnectOptions};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::SystemTime;
+
+/// The paths and the slots are set afterwards. The real node watches the disk, so this one keeps no reserve.
+const SETTINGS: &str = r#"
+node = { data_dir = "/data", name = "drill", site = "drill", country = "BR", medium = "drill", peer_address = "127.0.0.1:1" }
+listen = { public = "127.0.0.1:0", admin = "127.0.0.1:0", peer = "127.0.0.1:0" }
+tls = { certificate = "/tls/node.crt", key = "/tls/node.key", roots = "/tls/ca.crt" }
+slots = { storage = { credential = "storage" } }
+storage = { reserve = "0 B" }
+chunks = { reserve = "0 B" }
+raft = { timers = "lan" }
+archive = { enabled = false }
+drills = { monthly = false }
+"#;
+
+pub(super) struct Machine {
+    pub(super) config: Config,
+    network: Slug,
+    client: Issued,
+}
+
+impl Machine {
+    pub(super) fn create(directory: &Path, network: &str) -> anyhow::Result<Self> {
+        let (network, now): (Slug, _) = (network.parse()?, SystemTime::now());
+        let authority = Authority::create(&network, &directory.join("authority"), now)?;
+        let issue = |identity, file: &str| {
+            let request = Request { identity, names: Vec::new(), lifetime: None };
+            anyhow::Ok(authority.issue(&request, &directory.join("tls"), &file.parse()?, now)?)
+        };
+        let node = issue(Identity::Node { cluster: network.clone(), id: 1 }, "node")?;
+        let client = Identity::Unit {
+            cluster: network.clone(),
+            unit: Scope::Network,
+            kind: Kind::Integration,
+            name: "drill".parse()?,
+        };
+        let client = issue(client, "client")?;
+        let file = directory.join("plantaod.toml");
+        std::fs::write(&file, SETTINGS)?;
+        let mut config = config::load(&config::Sources { file: &file, environment: &BTreeMap::new(), flags: &[] })?;
+        config.node.data_dir = directory.join("data");
+        (config.tls.certificate, config.tls.key, config.tls.roots) = (node.certificate, node.key, node.roots);
+        (config.slots.storage, config.slots.root) = (SlotSource::Process, Some(SlotSource::Process));
+        config.listen.metrics = None;
+        Ok(Self { config, network, client })
+    }
+
+    /// As clinic software does.
+    pub(super) fn connect(&self, address: SocketAddr) -> anyhow::Result<Cluster> {
+        let context = Context {
+            cluster: self.network.to_string(),
+            label: String::new(),
+            endpoints: vec![address.to_string()],
+            admin_endpoints: Vec::new(),
+            ca: self.client.roots.clone(),
+            cert: self.client.certificate.clone(),
+            key: self.client.key.clone(),
+            admin_cert: None,
+            admin_key: None,
+        };
+        Ok(Cluster::open(&context, &ConnectOptions::default())?)
+    }
+}

@@ -1,0 +1,128 @@
+//! `plantaod drill-sandbox`, which a node starts for a drill (`drill::child`): the restore of `plantaod restore`, a real node
+//! on its result, and a client that reads from it.
+
+mod client;
+mod machine;
+
+use super::restore::{NewNode, put_chunks};
+use crate::app::{App, Platform};
+use crate::archive::{Loss, ReadError, Secret, Sources, chunks_of_image};
+use crate::crypto::RootKey;
+use crate::crypto::keys::KEY_BYTES;
+use crate::drill::{Findings, Order, Samples, Served};
+use crate::storage::scan::{Counts, scan};
+use anyhow::Context;
+use machine::Machine;
+use plantao_client::archive::{DAY_MS, chunk_path};
+use plantao_domain::command::AppointmentState;
+use plantao_domain::rows::{self, AppointmentRow, AuditPlace, ImageRow, prefix};
+use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
+use std::collections::BTreeMap;
+use std::io::{BufRead as _, Read as _};
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+use zeroize::Zeroizing;
+
+/// Reads its order, and prints its answer.
+pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
+    // If memory runs out faster than the node notices, the kernel takes this process first. Some containers refuse it.
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
+    std::io::stdin().read_exact(&mut *root).context("a node starts this command: use `plantao drill run`")?;
+    std::io::stdin().lock().read_line(&mut order)?;
+    let order = serde_json::from_str(&order)?;
+    std::thread::spawn(|| {
+        // Returns when the node is gone.
+        let _ = std::io::stdin().read_exact(&mut [0]);
+        std::process::exit(super::exit::FAILED.into());
+    });
+    let answer = rehearse(order, RootKey::from_bytes(&root), runtime).map_err(|error| match error.downcast_ref() {
+        Some(ReadError::Loss(lost) | ReadError::NoSnapshot(lost)) => format!("missing or damaged: {}", lost.join(", ")),
+        _ => format!("{error:#}"),
+    });
+    Ok(serde_json::to_writer(std::io::stdout(), &answer)?)
+}
+
+fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result<Findings> {
+    let began = Instant::now();
+    let sources = Sources::open(runtime.clone(), &order.places, Secret::Root(root.into()), Loss::Refuse)?;
+    let machine = Machine::create(&order.directory, &sources.newest().grant.network)?;
+    let node = NewNode::from_archive(&machine.config, &sources, None)?;
+    let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
+    let restored_ms = node.replayed.time.millis();
+    keep_restored(&mut order.samples, view);
+
+    let chunks_began = Instant::now();
+    let is_sample = |id: ImageId| order.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
+    let sample_bytes = put_chunks(&machine.config, &sources, view, is_sample)?;
+    let chunks_time = chunks_began.elapsed();
+    if order.has_all_images {
+        note_missing_chunks(&sources, view)?;
+    }
+    sources.check_loss()?;
+    let last = rows::audit_newest(view, Some(AuditPlace { index: last_index + 1, ordinal: 0 }), 1)?.pop();
+    let (_, last) = last.context("the restored audit trail is empty")?;
+    let (counts, image_bytes) = (Counts::of(view)?, rows::images_head(view)?.image_bytes);
+    let day = if order.undoes_a_day { busiest_day(view)? } else { None };
+    node.finish(runtime)?;
+
+    let served = |count| Served { count, after_ms: millis(began.elapsed() - chunks_time) };
+    runtime.block_on(async {
+        let app = App::start(&machine.config, &Platform::default()).await?;
+        let cluster = machine.connect(app.addresses().public)?;
+        if let Some((unit, from_ms)) = day {
+            Box::pin(client::cancel_and_undo(&cluster, unit, from_ms..from_ms + DAY_MS, restored_ms)).await?;
+        }
+        let findings = Findings {
+            bookings: served(client::read_bookings(&cluster, &order.samples.bookings).await?),
+            records: served(client::read_records(&cluster, &order.samples.records).await?),
+            images: served(client::read_images(&cluster, &order.samples.images).await?),
+            trail: (last.sequence, digest::of_bytes(&codec::encode_row(&last))),
+            damaged_files: sources.damaged().len(),
+            chunks_ms: millis(chunks_time),
+            last_index,
+            counts,
+            sample_bytes,
+            image_bytes,
+        };
+        drop(cluster);
+        app.stop().await;
+        Ok(findings)
+    })
+}
+
+/// Drops samples that are newer than the archive: they show in the RPO.
+fn keep_restored(samples: &mut Samples, view: &dyn View) {
+    let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
+    samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
+    samples.records.retain(|one| has(rows::record_version_key(RecordId::from_bytes(one.id), one.version)));
+    samples.images.retain(|one| has(rows::image_key(ImageId::from_bytes(one.id))));
+}
+
+fn note_missing_chunks(sources: &Sources, view: &dyn View) -> Result<(), ReadError> {
+    let listed = sources.listed_chunks()?;
+    for image in scan::<ImageRow>(view, prefix::IMAGE) {
+        let missing = chunks_of_image(view, &image?.1)?.into_iter().filter(|chunk| !listed.contains(chunk));
+        sources.note_loss(missing.map(|chunk| chunk_path(chunk.as_bytes())));
+    }
+    Ok(())
+}
+
+/// The unit and the start of the day with the most open bookings.
+fn busiest_day(view: &dyn View) -> Result<Option<([u8; 16], i64)>, ViewFault> {
+    let mut days = BTreeMap::<_, u64>::new();
+    for booking in scan::<AppointmentRow>(view, prefix::APPOINTMENT) {
+        let (_, AppointmentRow { slot, state, .. }) = booking?;
+        if state == AppointmentState::Booked {
+            *days
+                .entry((*slot.unit.as_bytes(), slot.interval.start.millis().div_euclid(DAY_MS) * DAY_MS))
+                .or_default() += 1;
+        }
+    }
+    Ok(days.into_iter().max_by_key(|(_, bookings)| *bookings).map(|(day, _)| day))
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,71 @@
+//! The sandbox as a process of its own, so that neither its memory nor its failure can hurt this node.
+//!
+//! ```text
+//! stdin:  root key[36] | Order as a line of JSON | stays open; the child ends with it
+//! stdout: Findings or a sentence, as JSON
+//! ```
+
+use super::Setback;
+use super::samples::Samples;
+use crate::crypto::Keyring;
+use crate::storage::scan::Counts;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+use std::process::Stdio;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::process::{Child, Command};
+
+/// What the sandbox is to do.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Order {
+    pub(crate) directory: PathBuf,
+    pub(crate) places: Vec<String>,
+    pub(crate) samples: Samples,
+    /// Whether the places must have a file for each chunk of every image.
+    pub(crate) has_all_images: bool,
+    /// Whether it cancels a day of the restored agenda and undoes that.
+    pub(crate) undoes_a_day: bool,
+}
+
+/// Samples of one kind that came back unchanged.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Served {
+    pub(crate) count: u64,
+    /// Since the sandbox began, without the time for chunks.
+    pub(crate) after_ms: u64,
+}
+
+/// What the sandbox restored.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Findings {
+    pub(crate) last_index: u64,
+    /// Sequence and digest of the last entry of the audit trail, which depends on all before it.
+    pub(crate) trail: (u64, [u8; 32]),
+    pub(crate) counts: Counts,
+    /// Files that another place had to replace.
+    pub(crate) damaged_files: usize,
+    pub(crate) bookings: Served,
+    pub(crate) records: Served,
+    pub(crate) images: Served,
+    /// How long the chunks of the samples took, their bytes, and those of all images.
+    pub(crate) chunks_ms: u64,
+    pub(crate) sample_bytes: u64,
+    pub(crate) image_bytes: u64,
+}
+
+/// Runs the sandbox. It stays in `slot`, so that a caller who drops this future can wait for its end.
+pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Child>) -> Result<Findings, Setback> {
+    // This very program, even if a package has replaced its file.
+    let mut command = Command::new("/proc/self/exe");
+    command.arg0("plantaod").arg("drill-sandbox").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+    let child = slot.insert(command.kill_on_drop(true).spawn()?);
+    let (mut stdin, mut stdout) = child.stdin.take().zip(child.stdout.take()).expect("both were piped");
+    stdin.write_all(&*keyring.root_for_handover()?).await?;
+    stdin.write_all((serde_json::to_string(order)? + "\n").as_bytes()).await?;
+    let mut answer = Vec::new();
+    stdout.read_to_end(&mut answer).await?;
+    match serde_json::from_slice::<Result<Findings, String>>(&answer) {
+        Ok(answer) => answer.map_err(Setback::Failed),
+        Err(_) => Err(Setback::Stopped("the sandbox was killed")),
+    }
+}

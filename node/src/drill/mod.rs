@@ -1,0 +1,38 @@
+//! Recovery drills: a real restore in a sandbox, with a stopwatch. A backup is what a drill restored.
+//!
+//! ```text
+//! BeginDrill in the log ─► scene: what the disaster leaves ─► child process: restore, start a node, read samples
+//!                       ─► judge: compare with the network ─► EndDrill in the log           schedule: monthly, by itself
+//! ```
+//! The log lets one drill run at a time. The clinic comes first: a drill stops when disk or memory run short.
+
+mod child;
+mod judge;
+mod report;
+mod runner;
+mod samples;
+mod scene;
+mod schedule;
+mod settings;
+
+pub(crate) use child::{Findings, Order, Served};
+pub use report::{module_name, signed_report};
+pub use runner::Drills;
+pub(crate) use samples::{Sample, Samples};
+pub use schedule::{DRILLS_READ_MAX, Record};
+pub use settings::DrillSettings;
+
+/// Why a drill has no measurements, for the operator.
+#[derive(Debug)]
+enum Setback {
+    /// The data would not have come back.
+    Failed(String),
+    /// The drill shows nothing about the archive.
+    Stopped(&'static str),
+}
+
+impl<E: std::error::Error> From<E> for Setback {
+    fn from(error: E) -> Self {
+        Self::Failed(crate::transport::error_chain(&error))
+    }
+}

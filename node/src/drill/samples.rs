@@ -1,0 +1,95 @@
+//! Items that the restored node must serve exactly as the network has them, drawn anew for each drill.
+
+use crate::archive::chunks_of_image;
+use crate::crypto::Kind;
+use crate::entropy::{Entropy, random};
+use crate::requests::{Error, Plaintext};
+use crate::storage::scan::scan;
+use minicbor::Decode;
+use plantao_client::archive::{Digest, sha256};
+use plantao_domain::rows::{self, AppointmentRow, ImageRow, RecordRow, prefix};
+use plantao_domain::{ChunkId, ClusterTime, ImageId, RecordId, View, ViewFault, images};
+use serde::{Deserialize, Serialize};
+
+/// Of each kind. Digests cover all rows; samples show that keys open them and that a client gets them.
+const SAMPLES_MAX: usize = 50;
+/// Ten minutes of a line of 1 Mbit/s. The last image may lead past it.
+const IMAGE_BYTES: u64 = 64 << 20;
+
+/// One version of one item.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Sample {
+    pub(crate) id: [u8; 16],
+    pub(crate) version: u32,
+    /// Of its document or image.
+    pub(crate) sha256: Digest,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Samples {
+    pub(crate) bookings: Vec<Sample>,
+    pub(crate) records: Vec<Sample>,
+    pub(crate) images: Vec<Sample>,
+}
+
+impl Samples {
+    /// Also gives the chunks of the images, which are among those whose chunks `is_reachable` accepts. Blocks.
+    pub(super) fn draw(
+        plain: &Plaintext<'_>,
+        now: ClusterTime,
+        is_reachable: impl Fn(&ChunkId) -> bool,
+        entropy: &dyn Entropy,
+    ) -> Result<(Self, Vec<ChunkId>), Error> {
+        let (view, mut samples, mut chunks, mut bytes) = (plain.view(), Self::default(), Vec::new(), 0);
+        for (id, row) in reservoir::<AppointmentRow>(view, prefix::APPOINTMENT, entropy)? {
+            let document = unless_erased(plain.of_patient(row.patient, &id, 1, Kind::Appointment, &row.content))?;
+            samples.bookings.extend(document.map(|document| Sample { id, version: 1, sha256: sha256(&document) }));
+        }
+        for (id, RecordRow { patient, version, .. }) in reservoir(view, prefix::RECORD, entropy)? {
+            let stored = rows::record_version(view, RecordId::from_bytes(id), version)?.ok_or(Error::Damaged)?;
+            let document = unless_erased(plain.of_patient(patient, &id, version, Kind::Record, &stored.content))?;
+            samples.records.extend(document.map(|document| Sample { id, version, sha256: sha256(&document) }));
+        }
+        for (id, row) in reservoir::<ImageRow>(view, prefix::IMAGE, entropy)? {
+            let of_image = chunks_of_image(view, &row)?;
+            if bytes < IMAGE_BYTES
+                && of_image.iter().all(&is_reachable)
+                && images::read_block(view, &row, now)?.is_none()
+                && let Some(image) = unless_erased(plain.image(ImageId::from_bytes(id), &row))?
+            {
+                samples.images.push(Sample {
+                    id,
+                    version: 1,
+                    sha256: image.sha256.try_into().map_err(|_| Error::Damaged)?,
+                });
+                chunks.extend(of_image);
+                bytes += row.bytes;
+            }
+        }
+        Ok((samples, chunks))
+    }
+}
+
+fn unless_erased<T>(opened: Result<T, Error>) -> Result<Option<T>, Error> {
+    match opened {
+        Err(Error::Erased) => Ok(None),
+        other => other.map(Some),
+    }
+}
+
+/// Each row has the same chance. Random ids would not give that: many programs count theirs up.
+fn reservoir<T: for<'b> Decode<'b, ()>>(
+    view: &dyn View,
+    prefix: u8,
+    entropy: &dyn Entropy,
+) -> Result<Vec<([u8; 16], T)>, ViewFault> {
+    let (key, mut drawn) = (random(entropy), std::collections::BTreeMap::new());
+    for row in scan(view, prefix) {
+        let row = row?;
+        drawn.insert(*blake3::keyed_hash(&key, &row.0).as_bytes(), row);
+        if drawn.len() > SAMPLES_MAX {
+            drawn.pop_last();
+        }
+    }
+    Ok(drawn.into_values().collect())
+}

@@ -1,0 +1,73 @@
+//! All rows of one kind, read page by page, so that memory does not grow with the clinic. Blocks.
+
+use minicbor::Decode;
+use plantao_domain::rows::{KeyRange, prefix};
+use plantao_domain::view::Order;
+use plantao_domain::{View, ViewFault, codec};
+use serde::{Deserialize, Serialize};
+
+/// A running node applies nothing while a page is read.
+const PAGE_ROWS: usize = 200;
+
+/// The rows whose key is `prefix | id[16]`, in the order of their ids. It ends after an error.
+pub fn scan<T: for<'b> Decode<'b, ()>>(
+    view: &dyn View,
+    prefix: u8,
+) -> impl Iterator<Item = Result<([u8; 16], T), ViewFault>> {
+    let mut range = Some(KeyRange::with_start(vec![prefix]));
+    let pages = std::iter::from_fn(move || {
+        let rest = range.take()?;
+        let page = match view.range(&rest.from, &rest.to, Order::Ascending, PAGE_ROWS) {
+            Ok(page) => page,
+            Err(fault) => return Some(vec![Err(fault)]),
+        };
+        range = Some(rest.after(&page.last()?.0));
+        let decoded = page.iter().map(|(key, value)| key.last_chunk().copied().zip(codec::decode_row(value).ok()));
+        Some(decoded.map(|row| row.ok_or(ViewFault::Row { prefix })).collect())
+    });
+    pages.flatten()
+}
+
+/// How much a state holds.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names say it")]
+pub struct Counts {
+    pub patients: u64,
+    pub bookings: u64,
+    pub records: u64,
+    pub consents: u64,
+    pub images: u64,
+}
+
+impl Counts {
+    /// Reads a row of each item.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn of(view: &dyn View) -> Result<Self, ViewFault> {
+        let count = |prefix| scan::<Any>(view, prefix).try_fold(0, |count, row| row.map(|_| count + 1));
+        Ok(Self {
+            patients: count(prefix::PATIENT)?,
+            bookings: count(prefix::APPOINTMENT)?,
+            records: count(prefix::RECORD)?,
+            consents: count(prefix::CONSENT)?,
+            images: count(prefix::IMAGE)?,
+        })
+    }
+}
+
+impl std::fmt::Display for Counts {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { patients, bookings, records, consents, images } = self;
+        write!(f, "{patients} patients, {bookings} bookings, {records} records, {consents} consents, {images} images")
+    }
+}
+
+/// A row whose fields do not matter.
+struct Any;
+
+impl<'b> Decode<'b, ()> for Any {
+    fn decode(decoder: &mut minicbor::Decoder<'b>, (): &mut ()) -> Result<Self, minicbor::decode::Error> {
+        decoder.skip().map(|()| Self)
+    }
+}

@@ -1,0 +1,52 @@
+//! The entries of a log that may be damaged, or a copy made while it was written. For reading only: no node votes with it.
+
+use super::survey::{Step, read_steps};
+use super::{EntryId, LogEntry, Mark, PayloadSeal};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+/// What is left of a log from one index on.
+#[derive(Default)]
+pub struct Salvage {
+    /// Whole entries by index.
+    pub entries: BTreeMap<u64, LogEntry>,
+    /// Entries below this index were committed.
+    pub committed_end: u64,
+    /// The node had entries below this index.
+    pub end: u64,
+}
+
+impl Salvage {
+    /// Reads every file of the log, and keeps the entries from `from` on. Blocking.
+    ///
+    /// # Errors
+    /// The files cannot be read.
+    pub fn of(directory: &Path, mark: Option<Mark>, from: u64, seal: &dyn PayloadSeal) -> io::Result<Self> {
+        let (mut log, after) = (Self::default(), |id: Option<EntryId>| id.map_or(0, |id| id.index.saturating_add(1)));
+        read_steps(directory, seal, &mut |step| match step {
+            Step::Append { first, end, entries } => {
+                log.cut(first.index);
+                log.entries.extend(
+                    entries
+                        .into_iter()
+                        .flatten()
+                        .map(|entry| (entry.id.index, entry))
+                        .filter(|(index, _)| *index >= from),
+                );
+                log.end = end;
+            }
+            Step::TruncateAfter(keep) => log.cut(after(keep)),
+            Step::PurgeUpTo(id) | Step::Commit(id) => log.committed_end = log.committed_end.max(after(Some(id))),
+            Step::Checkpoint { purged, .. } => log.committed_end = log.committed_end.max(after(purged)),
+            Step::Nothing => {}
+        })?;
+        log.end = log.end.max(after(mark.and_then(|mark| mark.last)));
+        Ok(log)
+    }
+
+    fn cut(&mut self, end: u64) {
+        self.entries.split_off(&end);
+        self.end = end;
+    }
+}

@@ -1,0 +1,102 @@
+//! `plantao archive` with disks.
+
+use super::{Clinic, RECORD_TEXT};
+use crate::machine::{Disk, skip};
+use crate::quorum::commands;
+use crate::world::PEOPLE;
+use plantao_client::archive::Files as _;
+use plantao_tests::network::text;
+use plantao_tests::scan::Scanner;
+use plantao_tests::wait::until;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+/// With `sha256sum`, `openssl` and all five drills.
+pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
+    let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
+    for command in commands(include_str!("../../../docs/operations/archive.md")) {
+        if command.contains("openssl") && !has_openssl {
+            skip("openssl is not on this machine");
+        } else {
+            clinic.output(0, &command);
+        }
+    }
+    let drills = clinic.json(0, "plantao drill list");
+    assert_eq!(drills["drills"].as_array().unwrap().len(), 5);
+    for drill in drills["drills"].as_array().unwrap() {
+        let figures = |key: &str| [0, 1, 2].map(|module| drill["measures"][module][key].as_u64().unwrap());
+        assert_eq!((figures("restored"), figures("compared")), (figures("live"), [6, 50, 1]), "{drill}");
+    }
+    clinic.output(0, "test ! -e centro/data/drill -a ! -e jardins/data/drill");
+}
+
+pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic: &Clinic) {
+    clinic.output(0, "plantao archive attach disco");
+    let second = clinic.json(0, "plantao archive attach disco");
+    assert!(second["written_bytes"].as_u64().unwrap() * 100 < second["copy"]["bytes"].as_u64().unwrap(), "{second}");
+    let mut scanner = Scanner::default();
+    PEOPLE
+        .iter()
+        .flat_map(|(name, cpf, phone, _)| [name, cpf, phone])
+        .chain([&RECORD_TEXT])
+        .for_each(|text| scanner.add(text));
+    let (found, bytes) = scanner.find_in_files(&clinic.path("disco"));
+    assert!(found.is_empty() && bytes > 2 << 20, "{found:?} in {bytes} bytes");
+    clinic.output(0, &format!("plantao archive forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
+    clinic.says(0, "plantao archive status", "Nenhuma cópia fora da rede");
+}
+
+pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clinic: &Clinic) {
+    let (certificate, key) = clinic.world.network.credentials("rede/manager/dona");
+    let manager = |words| format!("plantao --cert {} --key {} {words}", certificate.display(), key.display());
+    clinic.output(0, &manager("archive status"));
+    clinic.output(8, &manager("archive attach dela"));
+    clinic.output(8, &manager("drill run deletion"));
+    clinic.says(1, "plantao archive attach cofre/data", "é o diretório de dados de um nó");
+    clinic.says(1, "plantao archive attach sem/disco", "PLT-9080");
+    let node = clinic.world.network.admin("centro");
+    let series = node.flush_archive(Default::default()).await.unwrap().series;
+    assert!(node.read(&format!("{series}/grant.txt")).await.unwrap().is_some());
+    for path in ["identity".to_owned(), format!("{series}/../../identity")] {
+        assert_eq!(node.read(&path).await.unwrap(), None, "{path}");
+    }
+}
+
+pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
+    clinic.output(0, "mkdir pequeno");
+    let disk = match Disk::over(&clinic.path("pequeno")) {
+        Ok(disk) => disk,
+        Err(why) => return skip(&why),
+    };
+    clinic.output(0, "plantao archive attach pequeno");
+    let (before, filler) = (clinic.json(0, "plantao archive verify pequeno"), disk.fill());
+    clinic.add_records(20).await;
+    clinic.says(1, "plantao archive attach pequeno --lang en", "No space left");
+    clinic.says(1, &clinic.restore("pequeno/dados", "--from disco"), "No space left");
+    assert_eq!(clinic.json(0, "plantao archive verify pequeno"), before);
+    std::fs::remove_file(filler).unwrap();
+    clinic.output(0, "plantao archive attach pequeno");
+    clinic.output(0, &clinic.restore("pequeno/dados", "--from disco --set 'chunks.reserve=0 B'"));
+}
+
+pub(crate) fn a_node_replaces_a_file_that_rotted(clinic: &Clinic) {
+    clinic.damage("jardins/data/archive/*/snapshots/*");
+    clinic.output(0, "plantao archive attach disco --node jardins");
+    clinic.output(0, "plantao drill run ransomware");
+}
+
+pub(crate) async fn a_capped_copy_takes_its_time_and_survives_a_pulled_disk(clinic: &mut Clinic) {
+    clinic.restart("centro", &["links.bulk=archive = else 4 Mbit/s"]).await;
+    let (attach, began) = ("plantao archive attach lento --node centro", Instant::now());
+    let running = clinic.desk.shell(&clinic.world, attach).stderr(Stdio::piped()).spawn().unwrap();
+    until("the first file", || async { clinic.path("lento/archive").metadata() }).await;
+    clinic.says(11, "plantao archive detach lento", "PLT-9084");
+    clinic.output(0, "mv lento puxado");
+    let said = text(&running.wait_with_output().unwrap());
+    assert!(said.contains("o disco foi desconectado") && !clinic.path("lento").exists(), "{said}");
+    clinic.output(0, "mv puxado lento");
+    clinic.says(7, "plantao archive detach lento", "PLT-9083");
+    clinic.output(0, attach);
+    assert!(began.elapsed() > Duration::from_secs(4), "2 MiB of images at 4 Mbit/s");
+    clinic.output(0, "plantao archive verify lento");
+}

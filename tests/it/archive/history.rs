@@ -1,0 +1,117 @@
+//! What a node's own archive holds.
+
+use super::{Clinic, START};
+use crate::undo::{cancel, now, shift};
+use crate::world::{DAY, MINUTE, PEOPLE, id};
+use plantao_client::archive::{Catalog, FileKind, Grant, Head, Place, Signer, Survey};
+use plantao_client::time::parse_rfc3339;
+use plantao_domain::{AppointmentId, rows};
+use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
+use plantao_node::crypto::RecoveryPhrase;
+use plantao_node::crypto::archive_seal::ArchiveKeys;
+use plantao_proto::public::v1::{Demographics, RegisterPatientRequest};
+use plantao_tests::wait::until;
+use tokio::task::block_in_place;
+
+fn sources(clinic: &Clinic, place: &str) -> Sources {
+    let paper = RecoveryPhrase::parse(std::fs::read_to_string(clinic.path("papel.txt")).unwrap().trim()).unwrap();
+    let places = [clinic.path(place).display().to_string()];
+    block_in_place(|| Sources::open(tokio::runtime::Handle::current(), &places, Secret::Paper(paper), Loss::Refuse))
+        .unwrap()
+}
+
+/// On the node without the root key, whose log is purged long before the interval of its archive is over.
+pub(crate) async fn each_moment_is_rebuilt_as_the_nodes_and_the_versions_had_it(clinic: &Clinic) {
+    let (world, software, mut moments) = (&clinic.world, clinic.world.through("centro"), Vec::new());
+    for (nth, version) in (0..20).zip(1..) {
+        clinic.add_records(80).await;
+        match nth {
+            19 => cancel(&software, clinic.bookings[0], version).await,
+            _ => {
+                shift(&software, clinic.bookings[0], version, world.centro.slot(0, START + DAY + nth * MINUTE, 30))
+                    .await
+            }
+        }
+        moments.push((world.network.digests_agree().await, parse_rfc3339(&now(world).await).unwrap()));
+    }
+    assert!(world.network.status("cofre").await.unwrap().purged_index > moments[0].0.applied_index);
+    clinic.flush().await;
+    let sources = sources(clinic, "cofre/data");
+    let rebuild = |at_ms| {
+        let scratch = tempfile::tempdir().unwrap();
+        let state = scratch_state(scratch.path(), sources.cluster()).unwrap();
+        (block_in_place(|| replay(&sources, at_ms, &*state, &|_| ())).unwrap(), state, scratch)
+    };
+    let (newest, booking) = (rebuild(None), AppointmentId::from_bytes(*clinic.bookings[0].as_bytes()));
+    let mut compared = 0;
+    for (digest, at_ms) in moments {
+        let (replayed, state, _) = &rebuild(Some(at_ms));
+        // A node may have written something of its own between the two looks.
+        if replayed.last.index == digest.applied_index {
+            assert_eq!(state.meta().content.as_slice(), digest.content);
+            compared += 1;
+        }
+        let versions = (1..).map_while(|version| rows::appointment_version(&newest.1, booking, version).unwrap());
+        let version = versions.take_while(|version| version.at.millis() <= at_ms).last().unwrap();
+        let then = rows::appointment(state, booking).unwrap().unwrap();
+        assert_eq!((then.slot, then.state), (version.slot, version.state));
+    }
+    assert!(compared >= 10 && sources.check_loss().unwrap().is_empty(), "{compared}");
+}
+
+/// A head without one key file, as an erasure would leave it.
+pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &Clinic) {
+    let (world, patient) = (&clinic.world, id());
+    let demographics = Some(Demographics { name: "Esquecida Para Sempre".into(), ..Default::default() });
+    let request = RegisterPatientRequest {
+        header: None,
+        patient_id: patient.to_wire(),
+        unit_id: world.centro.unit.to_wire(),
+        demographics,
+    };
+    world.through("centro").register_patient(request).await.unwrap();
+    world.through("centro").add_record(world.record(id(), patient)).await.unwrap();
+    clinic.output(0, "plantao archive attach apagado");
+    let (place, sources) = (Place::private(&clinic.path("apagado")).unwrap(), sources(clinic, "apagado"));
+    let mut old = Survey::of(&place).await.unwrap().catalogs.remove(0);
+    let newest_keys = *old.files.keys().rfind(|name| name.kind == FileKind::Keys).unwrap();
+    old.files.remove(&newest_keys);
+    let signer = Signer::from_seed(&[7; 32]);
+    let grant = Grant { node_key: signer.public(), ..Grant::clone(&old.head.grant) };
+    let head =
+        Head { grant: grant.sign(ArchiveKeys::of(sources.root(), sources.cluster()).signer()), ..old.head.clone() };
+    clinic
+        .output(0, &format!("cd apagado && rm -r {0}/heads {0}/spare && mv {0} {1}", old.head.series(), head.series()));
+    for (path, bytes) in Catalog::sign(head, old.files, &signer).index_files() {
+        place.write(&path, bytes).await.unwrap();
+    }
+    clinic.says(0, "plantaod extract --from apagado --recovery-file papel.txt --out sem-uma", "1 patients have no key");
+    clinic.output(1, &format!("grep -r -e Esquecida -e {patient} sem-uma"));
+    PEOPLE.iter().for_each(|(name, ..)| clinic.says(0, "cat sem-uma/pacientes.csv", name));
+}
+
+pub(crate) async fn a_pause_is_told_and_other_nodes_fill_its_gap(clinic: &mut Clinic) {
+    // More is free than the reserve, and less than twice as much.
+    let disk = rustix::fs::statvfs(clinic.path("")).unwrap();
+    clinic
+        .restart("centro", &[&format!("storage.reserve={} MiB", (disk.f_bavail * disk.f_frsize * 2 / 3) >> 20)])
+        .await;
+    clinic.status_says("o backup deste nó está pausado").await;
+    clinic.says(1, "plantao archive attach disco --node centro", "PLT-9085");
+    clinic.says(1, "plantao drill run deletion --node centro", "a clínica precisa do espaço em disco");
+    let in_gap = now(&clinic.world).await;
+    until("the log to go on without the archive", || async {
+        clinic.add_records(200).await;
+        let purged = clinic.world.network.status("centro").await.unwrap().purged_index;
+        if purged > 200 { Ok(()) } else { Err(purged) }
+    })
+    .await;
+    clinic.restart("centro", &[]).await;
+    clinic.flush().await;
+    clinic.says(0, "plantao archive status", "O backup de centro tem uma lacuna");
+    clinic.says(0, "cat centro/data/archive/*/heads/*.sha256; true", "# gap ");
+    clinic.says(2, &clinic.restore("novo", &format!("--from centro/data --at {in_gap}")), "the archive does not hold");
+    let restored =
+        clinic.json(0, &clinic.restore("novo", &format!("--from centro/data --from cofre/data --at {in_gap}")));
+    assert_eq!(restored["counts"]["records"], 1, "{restored}");
+}

@@ -1,0 +1,140 @@
+//! Yesterday comes back: from a node's archive, a disk or a bucket, in a drill and for real.
+
+pub(crate) mod bucket;
+pub(crate) mod copies;
+pub(crate) mod drills;
+pub(crate) mod extract;
+pub(crate) mod history;
+pub(crate) mod restore;
+
+use crate::gallery::{self, MIB};
+use crate::quorum::Desk;
+use crate::undo::book_day;
+use crate::world::{DAY, NOON, World, id};
+use bytes::Bytes;
+use plantao_client::Id;
+use plantao_proto::public::v1::MediaType;
+use plantao_tests::json_tables::told;
+use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::wait::until;
+use serde_json::Value;
+use std::path::PathBuf;
+use std::process::{Child, Output};
+
+const START: i64 = NOON + 400 * DAY;
+const RECORD_TEXT: &str = "evolução sigilosa da paciente";
+
+/// A network with a day of bookings, a record and an image, and an operator's shell.
+pub(crate) struct Clinic {
+    world: World,
+    desk: Desk,
+    bookings: Vec<Id>,
+    record: Id,
+    image: (Id, Bytes),
+}
+
+/// A process that ends with the test.
+struct Process(Child);
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+impl Clinic {
+    pub(crate) async fn start(settings: &[&str]) -> Self {
+        let world = World::start(settings).await;
+        let mut desk = Desk::new(&world);
+        ["centro", "jardins", "cofre"].iter().for_each(|name| desk.place(&world, name));
+        let (bookings, record, patient) = (book_day(&world, START, 6).await, id(), world.patients[0]);
+        let mut request = world.record(record, patient);
+        request.document = RECORD_TEXT.into();
+        world.through("centro").add_record(request).await.unwrap();
+        let image = gallery::image(&world, patient, gallery::consent(&world, patient).await, MediaType::Dicom);
+        let bytes = gallery::dicom(1, 2 * MIB + 5);
+        gallery::put(&world.through("centro"), &image, &bytes).await.unwrap();
+        gallery::protected(&world, image.image_id).await;
+        let clinic = Self { world, desk, bookings, record, image: (image.image_id, bytes) };
+        clinic.flush().await;
+        clinic
+    }
+
+    /// Every node has archived everything.
+    async fn flush(&self) {
+        for name in ["centro", "jardins", "cofre"] {
+            until("an archive to be up to date", || async {
+                let flushed = self.world.network.admin(name).flush_archive(Default::default()).await;
+                if flushed.as_ref().is_ok_and(|flushed| flushed.complete) { Ok(()) } else { Err(flushed) }
+            })
+            .await;
+        }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.desk.directory.join(name)
+    }
+
+    #[track_caller]
+    fn output(&self, code: i32, command: &str) -> Output {
+        let command = command.replace("/media/cofre", "disco").replace("estetica-sul", CLUSTER);
+        let output = self.desk.run(&self.world, &command);
+        assert_eq!(output.status.code(), Some(code), "{command}: {}", text(&output));
+        output
+    }
+
+    /// Runs a command that must end with `code` and print `words`.
+    #[track_caller]
+    fn says(&self, code: i32, command: &str, words: &str) {
+        let said = text(&self.output(code, command));
+        assert!(said.contains(words), "{command}: {said}");
+    }
+
+    #[track_caller]
+    fn json(&self, code: i32, command: &str) -> Value {
+        told(&self.output(code, &format!("{command} -o json")))
+    }
+
+    /// The command that restores into a directory of the desk.
+    fn restore(&self, into: &str, flags: &str) -> String {
+        let data = self.path(into);
+        format!(
+            "plantaod restore --config centro/plantaod.toml --set node.data_dir={} --recovery-file papel.txt {flags}",
+            data.display()
+        )
+    }
+
+    /// Flips a bit in the last file that a pattern of the shell names, and gives the file's name.
+    fn damage(&self, pattern: &str) -> String {
+        let path = self.path(text(&self.output(0, &format!("ls {pattern} | tail -n 1"))).trim());
+        let mut bytes = std::fs::read(&path).unwrap();
+        let middle = bytes.len() / 2;
+        bytes[middle] ^= 1;
+        std::fs::write(&path, bytes).unwrap();
+        path.file_name().unwrap().to_str().unwrap().to_owned()
+    }
+
+    async fn add_records(&self, count: usize) {
+        let software = self.world.through("jardins");
+        for _ in 0..count / 20 {
+            let writes = (0..20).map(|_| software.add_record(self.world.record(id(), self.world.patients[1])));
+            futures_util::future::try_join_all(writes).await.unwrap();
+        }
+    }
+
+    async fn restart(&mut self, name: &str, settings: &[&str]) {
+        self.world.network.stop(name).await;
+        self.world.network.set(&[&["raft.snapshot_entries=100", "archive.interval=1s"], settings].concat());
+        self.world.network.run_node(name).await;
+        self.world.network.digests_agree().await;
+    }
+
+    async fn status_says(&self, words: &str) {
+        until(words, || async {
+            let said = text(&self.desk.run(&self.world, "plantao status"));
+            if said.contains(words) { Ok(()) } else { Err(said) }
+        })
+        .await;
+    }
+}

@@ -1,0 +1,176 @@
+//! `plantaod restore`: a network from one disk and the paper.
+
+use super::{Clinic, Process, RECORD_TEXT, START};
+use crate::gallery;
+use crate::quorum::commands;
+use crate::undo::{agenda, amend, cancel, now, record};
+use crate::world::PEOPLE;
+use futures_util::TryStreamExt as _;
+use plantao_client::archive::{Catalog, Grant, Head, Place, Signer, Survey};
+use plantao_client::services::LINEARIZABLE;
+use plantao_node::crypto::RecoveryPhrase;
+use plantao_node::entropy::SystemEntropy;
+use plantao_node::local_network::NodeSpec;
+use plantao_proto::public::v1 as wire;
+use plantao_tests::wait::until;
+use std::process::Stdio;
+use std::time::Duration;
+
+pub(crate) fn what_cannot_be_restored_is_refused_and_leaves_nothing(clinic: &Clinic) {
+    std::fs::write(clinic.path("outro.txt"), RecoveryPhrase::generate(&SystemEntropy).to_text().as_bytes()).unwrap();
+    clinic.output(0, "cp -r disco forjado && mkdir vazio");
+    // Anybody can encrypt to the network and sign with keys of their own.
+    let forge = async {
+        let (place, forger) = (Place::private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
+        let real = Survey::of(&place).await.unwrap().catalogs.remove(0);
+        let grant = Grant { network_key: forger.public(), node_key: forger.public(), ..Grant::clone(&real.head.grant) };
+        for (path, bytes) in
+            Catalog::sign(Head { grant: grant.sign(&forger), ..real.head }, real.files, &forger).index_files()
+        {
+            place.write(&path, bytes).await.unwrap();
+        }
+    };
+    tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(forge));
+    for (code, flags, words) in [
+        (2, "--from disco --at '2999-01-01 08:00'", "in the future"),
+        (2, "--from disco --at '2020-01-01 08:00:30'", "the archive does not hold 2020-01-01T11:00:30Z"),
+        (1, "--from vazio", "no finished archive"),
+        (9, "--from forjado --accept-loss", "foreign or was replaced"),
+    ] {
+        clinic.says(code, &clinic.restore("nada", flags), words);
+    }
+    clinic.says(
+        1,
+        &clinic.restore("nada", "--from disco").replace("papel.txt", "outro.txt"),
+        "does not open this archive",
+    );
+    clinic.output(1, "find nada -type f | grep -v lock");
+    clinic.says(1, &clinic.restore("centro/data", "--from disco"), "a node or another restore uses");
+}
+
+pub(crate) fn damage_is_replaced_or_listed(clinic: &Clinic) {
+    clinic.output(0, "plantao archive attach disco");
+    for (nth, files) in
+        ["archive/*/log/*", "archive/*/keys/*", "chunks/??/*", "archive/*/heads/*.sha256"].iter().enumerate()
+    {
+        clinic.output(0, "rm -rf ferido && cp -r disco ferido && rm -r ferido/archive/*/spare");
+        let file = clinic.damage(&format!("ferido/{files}"));
+        clinic.says(9, &clinic.restore(&format!("parte-{nth}"), "--from ferido"), &file);
+        let rest = clinic.json(0, &clinic.restore(&format!("parte-{nth}"), "--from ferido --accept-loss"));
+        assert!(rest["lost"].to_string().contains(&file) && rest["counts"]["bookings"] == 6, "{rest}");
+        let whole = clinic.json(0, &clinic.restore(&format!("todo-{nth}"), "--from ferido --from disco"));
+        assert!(whole["damaged"].to_string().contains(&file) && whole["erased_patients"] == 0, "{whole}");
+    }
+}
+
+pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &Clinic) {
+    let command = clinic.restore("morto", "--from disco");
+    for step in ["restoring", "state/CHECKPOINT", "chunks/incarnation", "watermark"] {
+        let mut shell = clinic.desk.shell(&clinic.world, &format!("exec {command}"));
+        let mut running = Process(shell.stdout(Stdio::null()).spawn().unwrap());
+        while !clinic.path("morto").join(step).exists() {
+            assert!(running.0.try_wait().unwrap().is_none_or(|status| status.success()), "before {step}");
+            std::thread::sleep(Duration::from_millis(1));
+        }
+    }
+    // The last one may have got to its end.
+    if !clinic.path("morto/identity").exists() {
+        clinic.output(0, &command);
+    }
+    clinic.says(1, &command, "is a node's directory");
+    clinic.output(
+        0,
+        &format!(
+            "plantaod verify --config centro/plantaod.toml --set node.data_dir={}",
+            clinic.path("morto").display()
+        ),
+    );
+}
+
+pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &mut Clinic) {
+    let (world, patient) = (&clinic.world, clinic.world.patients[1]);
+    let consent = gallery::consent(world, patient).await;
+    let (before, at) = (agenda(world, START).await, now(world).await);
+    let attacker = world.network.client("rede/integration/invasor", &["centro"]);
+    cancel(&attacker, clinic.bookings[1], 1).await;
+    amend(&attacker, clinic.record).await;
+    let revocation = wire::RevokeConsentRequest {
+        header: None,
+        consent_id: consent.to_wire(),
+        seen_version: 1,
+        reason: "não".into(),
+    };
+    world.through("centro").revoke_consent(revocation).await.unwrap();
+    clinic.output(
+        0,
+        "plantao pki revoke --dir autoridade unit/rede/integration/invasor --reason key-compromise --push --yes",
+    );
+    clinic.output(0, "plantao archive attach disco");
+    clinic.world.network.kill_all().await;
+    clinic.output(
+        0,
+        "rm -r centro/data jardins/data cofre/data centro/tls/revoked.pem jardins/tls/node.* cofre/tls/node.*",
+    );
+
+    let restored = clinic.json(0, &clinic.restore("centro/data", &format!("--from disco --at {at}")));
+    assert_eq!(
+        ["incarnation", "consents_revoked_again", "revoked_certificates"].map(|key| &restored[key]),
+        [2, 1, 1],
+        "{restored}"
+    );
+    clinic.world.network.run_node("centro").await;
+    for name in ["jardins", "cofre"] {
+        let network = &mut clinic.world.network;
+        let (at, token) = (
+            network.nodes().iter().position(|node| node.name() == name).unwrap(),
+            network.token(name == "jardins").await,
+        );
+        network.join(at, &token).await.unwrap();
+        network.run_node(name).await;
+    }
+    let world = &clinic.world;
+    world.network.digests_agree().await;
+    until("the root key", || async { world.network.status("jardins").await.unwrap().unsealed.then_some(()).ok_or(()) })
+        .await;
+    assert_eq!((agenda(world, START).await, record(world, clinic.record).await), (before, RECORD_TEXT.into()));
+    gallery::reads_back(world, clinic.image.0, &clinic.image.1, &["centro", "jardins"]).await;
+    gallery::protected(world, clinic.image.0).await;
+    let request = wire::ListConsentsRequest { read: Some(LINEARIZABLE), patient_id: patient.to_wire(), page: None };
+    let consents: Vec<_> = world.through("jardins").consents(request).try_collect().await.unwrap();
+    assert!(consents.len() == 1 && consents[0].revoked, "{consents:?}");
+    clinic.add_records(20).await;
+}
+
+pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic) {
+    let at = now(&clinic.world).await;
+    clinic.output(0, "plantao archive attach disco");
+    clinic.world.network.kill_all().await;
+    clinic.output(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
+    clinic.output(0, "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done");
+    let pages = [
+        include_str!("../../../docs/operations/ransomware.md"),
+        include_str!("../../../docs/operations/tudo-perdido.md"),
+    ];
+    for command in pages.into_iter().flat_map(commands) {
+        match command.as_str() {
+            "plantaod run --config centro/plantaod.toml" => clinic.world.network.run_node("centro").await,
+            _ => drop(clinic.output(0, &command.replace("2026-12-22 17:55", &at))),
+        }
+    }
+    clinic.says(0, "cat documentos/agenda.csv", PEOPLE[0].0);
+    let tool = "plantao --ca operador/ca.crt --cert operador/plantonista.crt --key operador/plantonista.key";
+    let at = clinic.world.network.prepare(NodeSpec::unit("nova"));
+    let (centro, config) = (clinic.world.network.node("centro"), clinic.world.network.nodes()[at].directory());
+    let token = clinic.desk.asks_until_done(&clinic.world, &format!("{tool} token create --yes -o json")).await;
+    std::fs::write(clinic.path("token"), token.stdout).unwrap();
+    clinic.output(
+        0,
+        &format!(
+            "plantao pki issue --dir autoridade --out nova --new-node nova && cp nova/ca.crt {}/tls",
+            config.display()
+        ),
+    );
+    let join =
+        format!("plantaod join --config {}/config.toml --peer {} --token-file token", config.display(), centro.peer());
+    clinic.says(0, &format!("{join} --certificate nova/nova.crt --key nova/nova.key"), "node 6 (nova)");
+}

@@ -1,0 +1,192 @@
+//! What is said of the archive, its copies and the drills. In Portuguese the archive is the *backup*: *arquivo* is a file.
+
+use super::{Lang, size, span};
+
+/// A column or a state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum ArchiveWord {
+    Place,
+    Since,
+    Age,
+    Starting,
+    Paused,
+    Failing,
+    Disabled,
+    Stored,
+    Overdue,
+    Incomplete,
+    Scenario,
+    Restored,
+    Live,
+    Compared,
+    Rpo,
+    Rto,
+    LastRestore,
+    Never,
+    Running,
+    Passed,
+    GoalMissed,
+    Failed,
+    Stopped,
+}
+
+impl ArchiveWord {
+    /// In a language.
+    pub const fn say(self, lang: Lang) -> &'static str {
+        let (pt_br, en) = match self {
+            Self::Place => ("onde", "place"),
+            Self::Since => ("desde", "from"),
+            Self::Age => ("idade", "age"),
+            Self::Starting => ("iniciando", "starting"),
+            Self::Paused => ("pausado: disco quase cheio", "paused: disk nearly full"),
+            Self::Failing => ("com erro", "failing"),
+            Self::Disabled => ("desativado", "disabled"),
+            Self::Stored => ("cópia externa", "external copy"),
+            Self::Overdue => ("mais de 31 dias sem atualizar", "not attached for 31 days"),
+            Self::Incomplete => ("faltam imagens", "images are missing"),
+            Self::Scenario => ("cenário", "scenario"),
+            Self::Restored => ("restaurados", "restored"),
+            Self::Live => ("na rede", "in the network"),
+            Self::Compared => ("conferidos", "compared"),
+            Self::Rpo => ("perda (RPO)", "loss (RPO)"),
+            Self::Rto => ("tempo (RTO)", "time (RTO)"),
+            Self::LastRestore => ("última restauração", "last restore"),
+            Self::Never => ("nunca", "never"),
+            Self::Running => ("em andamento", "running"),
+            Self::Passed => ("aprovado", "passed"),
+            Self::GoalMissed => ("fora da meta", "goal missed"),
+            Self::Failed => ("reprovado", "failed"),
+            Self::Stopped => ("interrompido", "stopped"),
+        };
+        match lang {
+            Lang::PtBr => pt_br,
+            Lang::En => en,
+        }
+    }
+}
+
+/// A sentence. Times arrive as text in the reader's zone.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum ArchiveSay<'a> {
+    Gap { node: &'a str, from: &'a str, to: &'a str },
+    ImageBacklog { node: &'a str, bytes: u64, ms: Option<u64> },
+    NoCopies,
+    Preparing { node: &'a str },
+    Attached { files: u64, bytes: u64 },
+    MissingChunks(u64),
+    NotNoted { why: &'a str },
+    DetachNext { place: &'a str },
+    SafeToUnplug,
+    Intact { files: u64 },
+    Damaged { files: usize, place: &'a str },
+    Forgotten,
+    DrillBegun { number: u32, node: &'a str },
+    DrillTitle { number: u32, scenario: &'a str, node: &'a str, verdict: ArchiveWord },
+    Goals { rpo_ms: u64, rto_ms: u64 },
+    Estimated,
+    ReportNext { number: u32 },
+    RunNext { scenario: &'a str },
+    NoneOverdue,
+    VerifyWith { command: &'a str },
+}
+
+impl ArchiveSay<'_> {
+    /// In a language.
+    pub fn say(self, lang: Lang) -> String {
+        let (pt_br, en) = match self {
+            Self::Gap { node, from, to } => (
+                format!("O backup de {node} tem uma lacuna de {from} a {to}. Para esse intervalo, use o de outro nó."),
+                format!("The archive of {node} has a gap from {from} to {to}. Use another node's for that time."),
+            ),
+            Self::ImageBacklog { node, bytes, ms } => {
+                let (bytes, left) =
+                    (size(lang, bytes), |words| ms.map(|ms| format!("{words} {}", span(ms))).unwrap_or_default());
+                (
+                    format!("{node} ainda vai receber {bytes} de imagens{}.", left(", em cerca de")),
+                    format!("{node} has yet to receive {bytes} of images{}.", left(", in about")),
+                )
+            }
+            Self::NoCopies => (
+                "Nenhuma cópia fora da rede. Conecte um disco e execute: plantao archive attach DIR".into(),
+                "No copy outside the network. Plug in a disk and run: plantao archive attach DIR".into(),
+            ),
+            Self::Preparing { node } => {
+                (format!("{node} ainda está preparando o backup…"), format!("{node} is still preparing its archive…"))
+            }
+            Self::Attached { files, bytes } => (
+                format!("A cópia está em dia. Arquivos gravados: {files} ({}).", size(lang, bytes)),
+                format!("The copy is up to date. Files written: {files} ({}).", size(lang, bytes)),
+            ),
+            Self::MissingChunks(count) => (
+                format!(
+                    "Blocos de imagens que nenhum nó entregou: {count}. Ligue os nós que estão fora do ar e repita."
+                ),
+                format!("Chunks of images that no node gave: {count}. Start the nodes that are down, and repeat."),
+            ),
+            Self::NotNoted { why } => (
+                format!("A cópia pode ser restaurada, mas a rede não a registrou:\n{why}"),
+                format!("The copy can be restored, but the network did not record it:\n{why}"),
+            ),
+            Self::DetachNext { place } => (
+                format!("Antes de desconectar o disco: plantao archive detach {place}"),
+                format!("Before you unplug the disk: plantao archive detach {place}"),
+            ),
+            Self::SafeToUnplug => (
+                "Tudo está gravado. Pode ejetar o disco. Guarde-o longe da senha de papel.".into(),
+                "Everything is on the disk. You can eject it. Keep it apart from the paper passphrase.".into(),
+            ),
+            Self::Intact { files } => {
+                (format!("Os {files} arquivos estão íntegros."), format!("All {files} files are intact."))
+            }
+            Self::Damaged { files, place } => (
+                format!(
+                    "Arquivos ausentes ou danificados: {files}. Para reparar: plantao archive attach --verify {place}"
+                ),
+                format!(
+                    "Files that are missing or damaged: {files}. To repair them: plantao archive attach --verify {place}"
+                ),
+            ),
+            Self::Forgotten => (
+                "A rede não acompanha mais esta cópia. Nenhum arquivo foi apagado.".into(),
+                "The network has stopped tracking this copy. No file was removed.".into(),
+            ),
+            Self::DrillBegun { number, node } => (
+                format!(
+                    "O simulado {number} começou em {node}. Os dados da clínica não são alterados. Aguardando o resultado…"
+                ),
+                format!(
+                    "Drill {number} has begun on {node}. It changes none of the clinic's data. Waiting for its result…"
+                ),
+            ),
+            Self::DrillTitle { number, scenario, node, verdict } => (
+                format!("Simulado {number} ({scenario}) em {node}: {}", verdict.say(lang)),
+                format!("Drill {number} ({scenario}) on {node}: {}", verdict.say(lang)),
+            ),
+            Self::Goals { rpo_ms, rto_ms } => (
+                format!("Metas: perder no máximo {} de trabalho e voltar em até {}.", span(rpo_ms), span(rto_ms)),
+                format!("Goals: lose at most {} of work, and be back within {}.", span(rpo_ms), span(rto_ms)),
+            ),
+            Self::Estimated => (
+                "≈ O tempo para copiar todas as imagens foi estimado por amostra.".into(),
+                "≈ The time to copy all images is extrapolated from a sample.".into(),
+            ),
+            Self::ReportNext { number } => (
+                format!("Relatório assinado: plantao drill report {number} --out simulado-{number}.json"),
+                format!("Signed report: plantao drill report {number} --out drill-{number}.json"),
+            ),
+            Self::RunNext { scenario } => {
+                (format!("Próximo passo: plantao drill run {scenario}"), format!("Next: plantao drill run {scenario}"))
+            }
+            Self::NoneOverdue => ("Todos os simulados estão em dia.".into(), "No drill is overdue.".into()),
+            Self::VerifyWith { command } => {
+                (format!("Para conferir a assinatura: {command}"), format!("To verify the signature: {command}"))
+            }
+        };
+        match lang {
+            Lang::PtBr => pt_br,
+            Lang::En => en,
+        }
+    }
+}
