@@ -57,14 +57,13 @@ Exit codes: 0 each entry is whole somewhere, 1 failed, 2 usage, 9 an entry is wh
 /// Of `plantaod extract`.
 pub const EXTRACT: &str = "Examples:
   plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --out documentos
-  plantaod extract --recovery-file /run/papel.txt --out /srv/documentos --set node.data_dir=/mnt/cofre
-  plantaod extract --from /media/cofre --recovery-file papel.txt --at '2026-12-22 17:55' --versions --out documentos
+  plantaod extract --from /media/cofre --recovery-file papel.txt --at \"2026-12-22 17:55\" --versions --out documentos
 Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 something is damaged or missing";
 
 /// Of `plantaod restore`.
 pub const RESTORE: &str = "Examples:
   plantaod restore --from /media/cofre --recovery-file papel.txt
-  plantaod restore --from /media/cofre --from s3://clinica/plantao --recovery-file papel.txt --at '2026-12-22 17:55'
+  plantaod restore --from /media/cofre --from s3://clinica/plantao --recovery-file papel.txt --at \"2026-12-22 17:55\"
 Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the archive, 9 damaged or foreign files";
 
 /// Of `plantaod unseal`.

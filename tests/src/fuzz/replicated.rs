@@ -14,7 +14,6 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../domain/tests/lead.golden"),
         include_str!("../../../domain/tests/members.golden"),
         include_str!("../../../domain/tests/upgrade.golden"),
-        include_str!("../../../domain/tests/restore.golden"),
         include_str!("../../../domain/tests/archive.golden"),
     ];
     let bytes = |text: &str| -> Vec<u8> {
@@ -131,6 +130,8 @@ pub(super) mod row {
             prefix::CHUNK => check!(rows::ChunkRow),
             prefix::TOMBSTONE => check!(rows::TombstoneRow),
             prefix::EXPECTED => check!(rows::ExpectedRow),
+            prefix::ARCHIVE_COPY => check!(rows::CopyRow),
+            prefix::DRILL => check!(rows::DrillRow),
             _ => check!(command::ReadNote),
         }
     }
