@@ -28,6 +28,9 @@ while True:
                 incarnation, index = event.started.incarnation, event.started.from_index
             else:
                 sys.exit("Changes are missing: read all lists again and delete the position file.")
-            position.write_text(f"{incarnation} {index}")
+            # Renamed into place: a program that is killed here must not leave an empty file.
+            draft = position.with_suffix(".new")
+            draft.write_text(f"{incarnation} {index}")
+            draft.replace(position)
     except grpc.RpcError:
         pass  # The node stopped, or the call's 20 seconds are over. Continue from `index`.
