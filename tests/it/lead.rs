@@ -516,3 +516,19 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
     assert!(set(&world.network, Change::Resume(Nothing {})).await.unwrap());
     world.network.digests_agree().await;
 }
+
+pub(crate) async fn in_a_pause_a_power_cut_ends_with_a_leader(world: &mut World) {
+    let now_ms = world.network.status("cofre").await.unwrap().now_ms;
+    // The commit index reaches the disks with later entries. Without them the nodes would start before the pause.
+    for hours in 1..=8 {
+        assert!(set(&world.network, Change::PauseUntilMs(now_ms + hours * 3_600_000)).await.unwrap());
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+    world.network.kill_all().await;
+    for node in NODES {
+        world.network.run_node(node).await;
+    }
+    world.network.leader().await;
+    assert!(set(&world.network, Change::Resume(Nothing {})).await.unwrap(), "the pause still held");
+    world.network.digests_agree().await;
+}

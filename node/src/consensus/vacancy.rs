@@ -81,7 +81,9 @@ impl Consensus {
     pub fn is_lead_open(&self) -> bool {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
-        is_open(&metrics.vote, self.0.vacancy.open_in.load(Ordering::Relaxed))
+        // After a start openraft takes a leader's own vote back in memory only; its metrics show the one on the disk.
+        let has_led = metrics.vote.leader_id.node_id == metrics.id && metrics.state != ServerState::Leader;
+        has_led || is_open(&metrics.vote, self.0.vacancy.open_in.load(Ordering::Relaxed))
     }
 
     /// The leader of this term asks `to` to take over. It asks every voter, so that each knows.
