@@ -28,6 +28,9 @@ async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
     for _ in 0..10 {
         cluster.lead(1).await;
         settled(&cluster, 1).await;
+        // A longer log counts before keys do.
+        let last = |node: u64| cluster.nodes[&node].consensus.status().last_index;
+        eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
         let died = Instant::now();
         cluster.stop(1).await;
         let next = cluster.leader().await;
