@@ -135,6 +135,9 @@ pub(crate) enum Command {
 impl Command {
     /// Does it.
     pub(crate) async fn run(self, session: &Session) -> Result<Exit, Failure> {
+        if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
+            crate::context::follow_members(&session.global).await;
+        }
         match self {
             Self::Status(args) => cmd::status::run(args, session).await,
             Self::Top => cmd::top::run(session).await,
@@ -173,7 +176,7 @@ impl Command {
             Self::Member(command) => cmd::member::run(command, session).await,
             Self::Token(command) => cmd::token::run(command, session).await,
             Self::Upgrade(command) => cmd::upgrade::run(command, session).await,
-            Self::Context(command) => cmd::context::run(command, session),
+            Self::Context(command) => cmd::context::run(command, session).await,
             Self::Completion(args) => cmd::completion::run(&args, session),
             Self::Runbook(args) => cmd::runbook::run(args, session).await,
             Self::Man(args) => cmd::man::run(&args, session),

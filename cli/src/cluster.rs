@@ -127,6 +127,12 @@ macro_rules! writes {
 }
 
 writes! {
+    /// Adds a unit.
+    register_unit(RegisterUnitRequest);
+    /// Adds a professional.
+    register_practitioner(RegisterPractitionerRequest);
+    /// Adds a room.
+    register_room(RegisterRoomRequest);
     /// Registers a patient.
     register_patient(RegisterPatientRequest);
     /// Makes a new version of a patient's data.

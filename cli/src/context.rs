@@ -2,8 +2,15 @@
 
 use crate::failure::{Failure, chain};
 use crate::options::Global;
+use plantao_client::config::Ports;
 use plantao_client::config::{Context, Contexts, Error};
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_proto::admin::v1::Member;
 use std::path::PathBuf;
+use std::time::Duration;
+
+/// A network that answers more slowly keeps the addresses that the file has.
+const LEARN_TIME_MAX: Duration = Duration::from_millis(700);
 
 /// What the command line, the environment and the contexts file say together.
 #[derive(Clone, Debug)]
@@ -40,6 +47,7 @@ pub(crate) fn resolve(global: &Global) -> Result<Settings, Failure> {
             key: global.key.clone().ok_or(Failure::NoContext { missing: "--key" })?,
             admin_cert: None,
             admin_key: None,
+            ..Context::default()
         },
     };
     // An identity of the flags holds on both planes: a leftover of the context on one of them would surprise.
@@ -58,6 +66,44 @@ pub(crate) fn resolve(global: &Global) -> Result<Settings, Failure> {
     }
     context.check().map_err(|fault| Failure::ContextFile { why: fault.to_string() })?;
     Ok(Settings { context })
+}
+
+/// Writes the members' addresses into a context that follows them. `None` if it stays as it is, for whatever reason.
+pub(crate) async fn follow_members(global: &Global) -> Option<()> {
+    let path = path(global).ok().filter(|_| global.admin_endpoint.is_empty())?;
+    let (name, context) = Contexts::load(&path).ok()?.get(global.context.as_deref(), &path).ok()?;
+    if !context.follow_members || context.admin_endpoints.is_empty() {
+        return None;
+    }
+    let cluster = Cluster::open(&context, &ConnectOptions::default()).ok()?;
+    let asked = cluster.admin_nodes().iter().map(|node| {
+        Box::pin(async move {
+            let status = node.get_status().await.map_err(drop)?;
+            // A node without a leader may be one that was replaced.
+            if status.leader_id == 0 || status.applied_index < status.committed_index { Err(()) } else { Ok(status) }
+        })
+    });
+    let (status, _) = tokio::time::timeout(LEARN_TIME_MAX, futures_util::future::select_ok(asked)).await.ok()?.ok()?;
+    let mut members: Vec<&Member> = status.members.iter().collect();
+    members.sort_by_key(|member| !member.keyed);
+    let mut ports: Vec<Ports> = Vec::new();
+    for found in members.iter().filter_map(|member| Ports::of_peer(&member.peer_address)) {
+        if !ports.contains(&found) {
+            ports.push(found);
+        }
+    }
+    let mut contexts = Contexts::load(&path).ok()?;
+    let kept = contexts.contexts.get_mut(&name)?;
+    kept.endpoints = ports.iter().map(Ports::public).collect();
+    kept.admin_endpoints = ports.iter().map(Ports::admin).collect();
+    if kept.admin_endpoints == context.admin_endpoints {
+        return None;
+    }
+    // Behind a router, this computer may reach none of the addresses that the nodes use among themselves.
+    let learnt = Cluster::open(&contexts.get(Some(&name), &path).ok()?.1, &ConnectOptions::default()).ok()?;
+    let asked = learnt.admin_nodes().iter().map(|node| Box::pin(node.get_status()));
+    tokio::time::timeout(LEARN_TIME_MAX, futures_util::future::select_ok(asked)).await.ok()?.ok()?;
+    contexts.save(&path).ok()
 }
 
 fn over<T: Clone>(setting: &mut T, flag: Option<&T>) {

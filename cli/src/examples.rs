@@ -405,9 +405,9 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     ),
     of(
         "pki issue",
-        "plantao pki issue --dir ./autoridade --out ./centro --node 1 --host 10.0.0.1",
-        "plantao pki issue --dir ./autoridade --out ./balcao --name balcao-1 --role reception --unit centro",
-        LOCAL,
+        "plantao pki issue --name agenda --role integration --request agenda.csr --out agenda",
+        "plantao pki issue --dir autoridade --out centro --node 1 --host centro.example",
+        POLICY,
     ),
     of(
         "pki renew",
@@ -424,8 +424,8 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of("pki list", "plantao pki list --dir ./autoridade", "plantao pki list --dir ./autoridade --due -o json", LOCAL),
     of(
         "pki revoke",
-        "plantao pki revoke --dir ./autoridade unit/centro/reception/balcao-1 --reason key-compromise --push",
-        "plantao pki revoke --dir ./autoridade 4f3a91c2 --reason superseded --yes",
+        "plantao pki revoke agenda --yes",
+        "plantao pki revoke --dir autoridade unit/centro/reception/balcao-1 --push --yes",
         PUSH,
     ),
     of(
@@ -463,8 +463,8 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of("member show", "plantao member show moema", "plantao member show 4 -o json", MEMBERS),
     of(
         "member add",
-        "plantao member add --voter",
-        "plantao member add --off-site --hours 24 --yes -o json",
+        "plantao member add jardins",
+        "plantao member add cofre --off-site --dir /media/autoridade",
         MEMBERS_CHANGE,
     ),
     of("member stage", "plantao member stage promote moema", "plantao member stage remove jardins", MEMBERS_CHANGE),
@@ -503,8 +503,8 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     ),
     of(
         "member replace",
-        "plantao member replace jardins --with moema --reason 'disco queimado'",
-        "plantao member replace jardins --reason 'disco queimado' --confirm jardins",
+        "plantao member replace jardins --invite --reason 'fogo na unidade'",
+        "plantao member replace jardins --with moema --reason 'fogo na unidade' --confirm jardins",
         MEMBERS_CHANGE,
     ),
     of(
@@ -561,4 +561,29 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of("man", "plantao man --out ./man", "plantao man --out ./man --force --lang en", LOCAL),
     of("explain", "plantao explain PLT-1204", "plantao explain PlantaoNoLeader --lang en", LOCAL),
     of("version", "plantao version", "plantao version -o json", LOCAL),
+    of(
+        "context setup",
+        "plantao context setup centro.example --dir /media/autoridade",
+        "plantao context setup 10.0.0.3 --dir /media/autoridade --name notebook",
+        POLICY,
+    ),
+    of("pki admit", "plantao pki admit agenda", "plantao pki admit 4f2a9c01 -o json", POLICY),
+    of(
+        "unit add",
+        "plantao unit add centro --name 'Unidade Centro'",
+        "plantao unit add jardins --name Jardins -o json",
+        WRITE,
+    ),
+    of(
+        "room add",
+        "plantao room add centro-sala-1 --unit centro --name 'Sala 1'",
+        "plantao room add centro-laser --unit centro --name Laser -o json",
+        WRITE,
+    ),
+    of(
+        "practitioner add",
+        "plantao practitioner add centro-prof-1 --unit centro --name 'Eduardo Rocha'",
+        "plantao practitioner add centro-prof-2 --unit centro --name 'Ana Lima' -o json",
+        WRITE,
+    ),
 ];

@@ -89,7 +89,7 @@ impl Exit {
     /// What a code (`PLT-nnnn`) means for a script: what a command ends with that meets it.
     pub(crate) const fn of_code(code: u32) -> Self {
         match code {
-            1001 | 1002 | 1502 => Self::Denied,
+            1001..=1003 | 1502 => Self::Denied,
             1102 | 1203 | 1209 | 1210 | 1301 | 1302 | 1501 | 1601..=1607 | 1609 | 1620..=1627 | 1701 | 1703 | 1704 => {
                 Self::Refused
             }
@@ -102,11 +102,11 @@ impl Exit {
             1202 | 1204 | 1211 | 1608 | 2402 | 2403 => Self::Busy,
             2104 => Self::Unknown,
             2301..=2305 | 2311 | 2321..=2323 | 2331..=2335 | 2661 | 2662 => Self::Degraded,
-            1742 | 2671..=2675 | 9082 => Self::Refused,
+            1742 | 1751 | 1752 | 2671..=2675 | 9082 => Self::Refused,
             9001..=9003 | 9005 | 9007 | 9010..=9012 | 9018 | 9029 | 9033 | 9040 | 9060 => Self::Usage,
             9006 | 9032 => Self::Interrupted,
             9008 | 9009 => Self::NotFound,
-            9013 | 9022 | 9037 | 9051 | 9052 | 9090 | 9092 => Self::Refused,
+            9013 | 9022 | 9037 | 9051 | 9052 | 9054 | 9090 | 9092 => Self::Refused,
             9004 | 9015 => Self::Connect,
             9016 => Self::Denied,
             9017 | 9023 => Self::NoLeader,

@@ -311,6 +311,9 @@ pub(crate) enum Failure {
     /// Ctrl-C.
     #[error("interrupted")]
     Interrupted,
+    /// No machine was confirmed in time.
+    #[error("the invitation has expired")]
+    InvitationOver,
 }
 
 impl Failure {
@@ -369,6 +372,7 @@ impl Failure {
             Self::OtherName { .. } => 9051,
             Self::OtherNetwork { .. } => 9052,
             Self::RecoveryUnderWay => 9053,
+            Self::InvitationOver => 9054,
             Self::NotNow { .. } => 9090,
             Self::NotAllNodes { .. } => 9091,
             Self::NotThisStep { .. } => 9092,

@@ -48,13 +48,17 @@ pub(crate) fn text(bytes_max: u64) -> Result<String, Failure> {
 
 /// Asks on the terminal; only an explicit yes is one.
 pub(crate) fn ask(question: &str) -> Result<bool, Failure> {
-    Ok(matches!(line(question)?.to_lowercase().as_str(), "s" | "sim" | "y" | "yes"))
+    Ok(is_yes(&line(question)?))
+}
+
+pub(crate) fn is_yes(answer: &str) -> bool {
+    matches!(answer.to_lowercase().as_str(), "s" | "sim" | "y" | "yes")
 }
 
 /// A line from the terminal, without blanks around it.
 pub(crate) fn line(question: &str) -> Result<String, Failure> {
     let fail = |source| Failure::ReadFile { path: PathBuf::from("-"), source };
-    let mut stderr = io::stderr().lock();
+    let mut stderr = io::stderr();
     write!(stderr, "{question} ").and_then(|()| stderr.flush()).map_err(Failure::Output)?;
     let mut answer = String::new();
     io::stdin().lock().take(VALUE_BYTES_MAX).read_line(&mut answer).map_err(fail)?;
@@ -64,6 +68,11 @@ pub(crate) fn line(question: &str) -> Result<String, Failure> {
 /// Whether there is somebody to ask.
 pub(crate) fn interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Asks without showing what is typed.
+pub(crate) fn secret(question: &str) -> Result<String, Failure> {
+    rpassword::prompt_password(question).map_err(|source| Failure::ReadFile { path: PathBuf::from("-"), source })
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@
 //! ```
 
 mod args;
+mod authority;
 mod cluster;
 mod cmd;
 mod context;

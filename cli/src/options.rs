@@ -5,8 +5,14 @@ use crate::output::{Colour, Format};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args};
 use plantao_client::id::Id;
+use plantao_client::identity::Kind;
 use plantao_text::Lang;
 use std::path::PathBuf;
+
+/// Lists the roles in the help and in errors.
+pub(crate) fn role() -> impl TypedValueParser<Value = Kind> {
+    PossibleValuesParser::new(Kind::ALL.map(Kind::as_str)).try_map(|name| name.parse::<Kind>())
+}
 
 /// Takes the name of a language.
 fn lang() -> impl TypedValueParser<Value = Lang> {

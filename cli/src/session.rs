@@ -92,7 +92,7 @@ impl Session {
         cluster.admin_nodes().to_vec()
     }
 
-    fn options(&self) -> ConnectOptions {
+    pub(crate) fn options(&self) -> ConnectOptions {
         let patience = Duration::from_secs(self.global.timeout);
         let default = RetryPolicy::default();
         let retry = RetryPolicy {
@@ -157,12 +157,16 @@ impl Session {
         }
     }
 
+    pub(crate) fn may_ask(&self) -> bool {
+        !self.global.no_input && input::interactive()
+    }
+
     /// Goes on only with a yes: from `--yes`, or from a person at a terminal.
     pub(crate) fn confirm(&self, yes: bool, question: &Say) -> Result<(), Failure> {
         if yes {
             return Ok(());
         }
-        if self.global.no_input || !input::interactive() {
+        if !self.may_ask() {
             return Err(Failure::NeedsConfirmation { flag: "--yes" });
         }
         if input::ask(&self.out.lang.say(question))? { Ok(()) } else { Err(Failure::Declined) }
@@ -172,7 +176,7 @@ impl Session {
     pub(crate) fn confirm_name(&self, given: Option<&str>, of: Named, name: &str, label: &str) -> Result<(), Failure> {
         let typed = match given {
             Some(given) => given.to_owned(),
-            None if self.global.no_input || !input::interactive() => {
+            None if !self.may_ask() => {
                 return Err(Failure::NeedsConfirmation { flag: "--confirm" });
             }
             None => {

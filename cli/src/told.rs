@@ -108,6 +108,7 @@ impl Told {
             Failure::Output(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
             Failure::NoArchive
+            | Failure::InvitationOver
             | Failure::Declined
             | Failure::NeedsReason
             | Failure::RecoveryUnderWay

@@ -121,7 +121,7 @@ pub enum ContextFault {
 }
 
 /// One cluster as one identity sees it.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 pub struct Context {
     /// Short name of the cluster; the certificate must be of it.
@@ -146,6 +146,12 @@ pub struct Context {
     /// Key for the admin plane; none: the same.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admin_key: Option<PathBuf>,
+    /// Where the authority's medium is mounted; the default of `--dir`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authority: Option<PathBuf>,
+    /// The tool replaces both lists of endpoints with the [`Ports`] of the network's members.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub follow_members: bool,
 }
 
 impl Context {
@@ -185,8 +191,53 @@ impl Context {
             key: anchor(&self.key),
             admin_cert: self.admin_cert.as_ref().map(anchor),
             admin_key: self.admin_key.as_ref().map(anchor),
+            authority: self.authority.as_ref().map(anchor),
             ..self.clone()
         }
+    }
+}
+
+/// The addresses of a node that `plantaod setup` or an invitation configured: three ports in a row on one host.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Ports {
+    /// A name or an IP address, without brackets.
+    pub host: String,
+    /// The public port.
+    pub first: u16,
+}
+
+impl Ports {
+    /// The usual public port.
+    pub const FIRST: u16 = 7400;
+
+    /// From a node's peer address.
+    #[must_use]
+    pub fn of_peer(address: &str) -> Option<Self> {
+        let (host, port) = address.rsplit_once(':')?;
+        Some(Self { host: host.trim_matches(['[', ']']).to_owned(), first: port.parse::<u16>().ok()?.checked_sub(2)? })
+    }
+
+    /// For programs.
+    #[must_use]
+    pub fn public(&self) -> String {
+        self.nth(0)
+    }
+
+    /// For operators.
+    #[must_use]
+    pub fn admin(&self) -> String {
+        self.nth(1)
+    }
+
+    /// For other nodes.
+    #[must_use]
+    pub fn peer(&self) -> String {
+        self.nth(2)
+    }
+
+    fn nth(&self, offset: u16) -> String {
+        let (host, port) = (&self.host, self.first.saturating_add(offset));
+        if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
     }
 }
 
@@ -320,6 +371,7 @@ mod tests {
             key: "/secure/a.key".into(),
             admin_cert: None,
             admin_key: None,
+            ..Context::default()
         }
     }
 

@@ -237,6 +237,21 @@ impl Cluster {
         Self { shared: Arc::new(shared), current: Arc::clone(&self.current), lane: self.lane }
     }
 
+    /// The admin endpoints with retries and failover, for calls that are harmless when repeated.
+    pub(crate) fn admin_plane(&self) -> Result<Self, crate::Error> {
+        let endpoints: Vec<Endpoint> = self.shared.admin.iter().map(|node| node.endpoint.clone()).collect();
+        if endpoints.is_empty() {
+            return Err(crate::Error::Protocol("the context has no admin endpoint"));
+        }
+        let shared = Shared {
+            endpoints,
+            admin: Vec::new(),
+            policy: self.shared.policy.clone(),
+            clock: self.shared.clock.clone(),
+        };
+        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0 })
+    }
+
     /// The same connections, beginning where this one is, with a choice of its own: what holds on to one node for a
     /// while must not be moved by others' failures.
     pub(crate) fn apart(&self) -> Self {

@@ -4,18 +4,17 @@
 //! is [`Sealed`], and no rule opens it. The CBOR indexes below are a replicated format (`docs/formats.md`): a number is
 //! never reused, a new field is optional.
 
+mod areas;
+
 use crate::id::*;
 use crate::images::{ChunkEntry, ChunkEpoch, ManifestPart, NewImage, Receipt};
 use crate::lead::{LeadCause, LeadChange, Leadership};
 use crate::members::cluster::NodeDescription;
 use crate::members::layout::MemberChange;
 use crate::members::recovery::Recovery;
-use crate::outcome::Rejection;
-use crate::rule::{Case, Right, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
-use crate::view::{View, ViewFault};
-use crate::{agenda, archive, audit, consents, directory, images, lead, members, patients, records, upgrade};
+use crate::{archive, certificates};
 use minicbor::{Decode, Encode};
 
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
@@ -624,131 +623,13 @@ pub enum Command {
     /// It ends.
     #[n(43)]
     EndDrill(#[n(0)] archive::EndDrill),
-}
-
-impl Command {
-    /// Hands the command to its area.
-    fn ask<T>(&self, ask: impl FnOnce(&dyn Rule) -> T) -> T {
-        match self {
-            Self::CreateCluster {
-                cluster_id,
-                name,
-                recovery_slot,
-                epoch_key,
-                search_key,
-                tag_key,
-                first_node,
-                level,
-            } => ask(&members::CreateCluster {
-                cluster_id,
-                name,
-                recovery_slot,
-                epoch_key,
-                search_key,
-                tag_key,
-                first_node,
-                level,
-            }),
-            Self::CreateJoinToken { token, not_after, keyed, voter } => {
-                ask(&members::CreateJoinToken { token, not_after, keyed, voter })
-            }
-            Self::RedeemJoinToken { token, node, level } => ask(&members::RedeemJoinToken { token, node, level }),
-            Self::NoteRootHanded { node } => ask(&members::NoteRootHanded { node }),
-            Self::RegisterUnit { unit, slug, key, content } => {
-                ask(&directory::RegisterUnit { unit, slug, key, content })
-            }
-            Self::RegisterPractitioner { practitioner, unit, content } => {
-                ask(&directory::RegisterPractitioner { practitioner, unit, content })
-            }
-            Self::RegisterRoom { room, unit, content } => ask(&directory::RegisterRoom { room, unit, content }),
-            Self::RegisterPatient { patient, unit, key, tokens, content } => {
-                ask(&patients::RegisterPatient { patient, unit, key, tokens, content })
-            }
-            Self::AmendPatient { patient, seen_version, tokens, content, reason } => {
-                ask(&patients::AmendPatient { patient, seen_version, tokens, content, reason })
-            }
-            Self::Book { appointment, patient, slot, overlap, content } => {
-                ask(&agenda::Book { appointment, patient, slot, overlap, content })
-            }
-            Self::MoveAppointment { appointment, seen_version, slot, overlap } => {
-                ask(&agenda::MoveAppointment { appointment, seen_version, slot, overlap })
-            }
-            Self::ChangeAppointmentState { appointment, seen_version, state, reason } => {
-                ask(&agenda::ChangeAppointmentState { appointment, seen_version, state, reason })
-            }
-            Self::AddRecord { record, patient, unit, kind, authored_at, content } => {
-                ask(&records::AddRecord { record, patient, unit, kind, authored_at, content })
-            }
-            Self::AmendRecord { record, seen_version, reason, content } => {
-                ask(&records::AmendRecord { record, seen_version, reason, content })
-            }
-            Self::GrantConsent { consent, patient, unit, purposes, valid_from, valid_until, content } => {
-                ask(&consents::GrantConsent { consent, patient, unit, purposes, valid_from, valid_until, content })
-            }
-            Self::RevokeConsent { consent, seen_version, reason } => {
-                ask(&consents::RevokeConsent { consent, seen_version, reason })
-            }
-            Self::NoteReads { node, journal, reads } => ask(&audit::NoteReads { node, journal, reads }),
-            Self::RegisterStore { node, incarnation, disk, medium } => {
-                ask(&members::RegisterStore { node, incarnation, disk, medium })
-            }
-            Self::RetireStore { node, incarnation } => ask(&members::RetireStore { node, incarnation }),
-            Self::OpenUpload { upload, image, placement, lease_ms } => {
-                ask(&images::OpenUpload { upload, image, placement, lease_ms })
-            }
-            Self::RenewIntent { upload, lease_ms } => ask(&images::RenewIntent { upload, lease_ms }),
-            Self::RePlace { upload, placement } => ask(&images::RePlace { upload, placement }),
-            Self::PutManifestPart { upload, part, chunks } => ask(&images::PutManifestPart { upload, part, chunks }),
-            Self::PutReceipts { receipts } => ask(&images::PutReceipts { receipts }),
-            Self::CommitUpload { upload, found, parts, receipts } => {
-                ask(&images::CommitUpload { upload, found, parts, receipts })
-            }
-            Self::AbandonUpload { upload } => ask(&images::AbandonUpload { upload }),
-            Self::ExpireIntents => ask(&images::ExpireIntents),
-            Self::DropPart { upload, part } => ask(&images::DropPart { upload, part }),
-            Self::PutTombstones { node, chunks } => ask(&images::PutTombstones { node, chunks }),
-            Self::FinishGc { node, chunks } => ask(&images::FinishGc { node, chunks }),
-            Self::NoteLeadership(told) => ask(told),
-            Self::BeginHandover { to, term, cause, reason } => ask(&lead::BeginHandover { to, term, cause, reason }),
-            Self::SetLead { change, reason } => ask(&lead::SetLead { change, reason }),
-            Self::ChangeMembers { changes, version, reason, allow_fewer_voters } => {
-                ask(&members::ChangeMembers { changes, version, reason, allow_fewer_voters })
-            }
-            Self::StageLayout { seen_version, changes } => ask(&members::StageLayout { seen_version, changes }),
-            Self::PlanReplacement { token, not_after, node, reason } => {
-                ask(&members::PlanReplacement { token, not_after, node, reason })
-            }
-            Self::SucceedMember { old, new, keep_old } => ask(&members::SucceedMember { old, new, keep_old }),
-            Self::NoteRecovery { recovery } => ask(recovery),
-            Self::RaiseLevel { seen, to, programs, reason } => ask(&upgrade::RaiseLevel { seen, to, programs, reason }),
-            Self::ReturnAppointments { restore, unit, reason, at, items } => {
-                ask(&agenda::ReturnAppointments { restore, unit, reason, at, items })
-            }
-            Self::NoteCopy(note) => ask(note),
-            Self::BeginDrill(begin) => ask(begin),
-            Self::EndDrill(end) => ask(end),
-        }
-    }
-}
-
-impl Rule for Command {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.ask(|command| command.right(view))
-    }
-
-    fn level(&self) -> u32 {
-        self.ask(|command| command.level())
-    }
-
-    fn level_to_write(&self) -> u32 {
-        self.ask(|command| command.level_to_write())
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        self.ask(|command| command.check_limits())
-    }
-
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        self.ask(|command| command.decide(case))
-    }
+    /// An operator admits a certificate.
+    #[n(44)]
+    AdmitCertificate(#[n(0)] certificates::Admit),
+    /// An operator ends certificates for good.
+    #[n(45)]
+    RevokeCertificates(#[n(0)] certificates::Revoke),
+    /// A node reports certificates that are in use.
+    #[n(46)]
+    NoteCertificateUse(#[n(0)] certificates::NoteUse),
 }

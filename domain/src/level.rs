@@ -6,7 +6,7 @@
 //! level 1   commands 0 to 38
 //! level 2   RaiseLevel (39); RedeemJoinToken says what the program of the node that joins can read
 //! level 3   versions of bookings; ReturnAppointments (40); AmendPatient has a reason; CreateCluster has a level;
-//!           copies and drills (41 to 43)
+//!           copies and drills (41 to 43); leases of certificates (44 to 46)
 //! ```
 
 use crate::id::ActorId;

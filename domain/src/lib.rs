@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
+//! certificates, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
 //! How a command is added: `docs/add-a-command.md`.
@@ -26,6 +26,7 @@ pub mod archive;
 pub mod audit;
 pub mod bounds;
 mod cbor;
+pub mod certificates;
 pub mod codec;
 pub mod command;
 pub mod consents;

@@ -298,6 +298,14 @@ pub enum Rejection {
     #[n(48)]
     #[error("the network knows 100 copies of the archive already")]
     TooManyCopies,
+    /// A revoked certificate never works again, nor does that of a node whose lease ended.
+    #[n(49)]
+    #[error("this certificate has ended for good")]
+    CertificateEnded,
+    /// The table of certificates is full.
+    #[n(50)]
+    #[error("the network knows 10,000 certificates already")]
+    TooManyCertificates,
 }
 
 /// Kinds of objects, for messages.
@@ -461,6 +469,8 @@ impl Rejection {
             Self::ProgramTooOld { .. } => 1733,
             Self::DrillUnderWay => 1741,
             Self::TooManyCopies => 1742,
+            Self::CertificateEnded => 1751,
+            Self::TooManyCertificates => 1752,
         }
     }
 
@@ -504,6 +514,8 @@ impl Rejection {
             Self::NodeRemoved => "let the machine join anew, under a fresh number",
             Self::NothingStaged => "stage a change first, then look at it and apply it",
             Self::ReplacementUnderWay => "wait until it has caught up, or remove it before you plan another",
+            Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
+            Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {

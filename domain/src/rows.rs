@@ -5,7 +5,7 @@
 //! nothing that names a person. Prefixes below 0x10 and above 0xEF belong to the storage below.
 //! ```text
 //! 10 to 1b  members, keys, lead, level      40 to 44  agenda                60, 61    answers
-//! 1c, 1d    archive
+//! 1c, 1d    archive                         1e, 1f    certificates
 //! 20 to 25  directory                       50 to 52  records               70 to 73  audit
 //! 30 to 32  patients                        58 to 5a  consents              80 to 8f  images; 81, 82: members
 //! ```
@@ -18,6 +18,7 @@ pub use crate::agenda::rows::*;
 pub use crate::answers::*;
 pub use crate::archive::rows::*;
 pub use crate::audit::rows::*;
+pub use crate::certificates::rows::*;
 pub use crate::consents::rows::*;
 pub use crate::directory::rows::*;
 pub use crate::images::rows::*;
@@ -35,6 +36,7 @@ pub mod prefix {
     pub use crate::answers::prefix::*;
     pub use crate::archive::rows::prefix::*;
     pub use crate::audit::rows::prefix::*;
+    pub use crate::certificates::rows::prefix::*;
     pub use crate::consents::rows::prefix::*;
     pub use crate::directory::rows::prefix::*;
     pub use crate::images::rows::prefix::*;

@@ -35,9 +35,11 @@ use crate::entropy::random;
 use crate::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use crate::images::keeping::{Keeper, KeepingOptions};
 use crate::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts};
+use crate::join::Invitations;
 use crate::join::JoinServer;
 use crate::journal::{Journal, Options as JournalOptions};
 use crate::lead::Forced;
+use crate::leases::Leases;
 use crate::members::Members;
 use crate::peer::{Gate, PeerChunkService, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use crate::proof::evidence::convert::PeerEvidenceService;
@@ -58,6 +60,7 @@ use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
 use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
 use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use plantao_proto::admin::v1::health_service_server::HealthServiceServer;
+use plantao_proto::admin::v1::invitation_service_server::InvitationServiceServer;
 use plantao_proto::admin::v1::lead_service_server::LeadServiceServer;
 use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
 use plantao_proto::admin::v1::proof_service_server::ProofServiceServer;
@@ -257,9 +260,19 @@ impl App {
             forced: Forced::default(),
             orders,
         };
+        let leases = Leases::new(app.requests.clone(), Arc::clone(&app.core.tls));
+        leases.load(None).context("the leases of certificates cannot be read from the state")?;
+        app.tasks.keep(Task::Leases, move || leases.clone().run());
+        let join = JoinServer::new(
+            app.gate(),
+            app.requests.clone(),
+            app.core.forwarder.clone(),
+            Arc::clone(&app.core.identity),
+            Invitations::new(Arc::clone(&app.core.tls)),
+        );
         let public = app.serve_public(health)?;
-        app.serve_admin(survivors, config, started)?;
-        app.serve_peer(public);
+        app.serve_admin(survivors, join.clone(), config, started)?;
+        app.serve_peer(public, join);
         drop(early);
         app.start_tasks(config, started)?;
         info!(
@@ -337,6 +350,10 @@ impl App {
         Prover::new(Arc::clone(&self.core.state), Arc::new(witnesses), evidence)
     }
 
+    fn gate(&self) -> Gate {
+        Gate::new(self.core.affiliation(), self.core.consensus.clone()).with_rows(Arc::clone(&self.core.state))
+    }
+
     fn layer(&self, plane: Plane) -> PlaneLayer {
         PlaneLayer::new(plane, self.core.tls.server(), self.core.clock.clone())
     }
@@ -368,6 +385,7 @@ impl App {
     fn serve_admin(
         &mut self,
         survivors: Survivors,
+        join: JoinServer,
         config: &Config,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
@@ -408,6 +426,7 @@ impl App {
             .routes()
             .add_service(ClusterServiceServer::new(services))
             .add_service(MembersServiceServer::new(members))
+            .add_service(InvitationServiceServer::new(join))
             .add_service(ProofServiceServer::new(proofs))
             .add_service(ArchiveServiceServer::new(archive))
             .add_service(UpgradeServiceServer::new(upgrades))
@@ -446,9 +465,8 @@ impl App {
         })
     }
 
-    fn serve_peer(&mut self, public: Routes) {
-        let gate =
-            Gate::new(self.core.affiliation(), self.core.consensus.clone()).with_rows(Arc::clone(&self.core.state));
+    fn serve_peer(&mut self, public: Routes, join: JoinServer) {
+        let gate = self.gate();
         let succession = self.core.succession.clone();
         let raft = PeerRaftService::new(
             gate.clone(),
@@ -464,13 +482,6 @@ impl App {
         let chunks = PeerChunkService::new(gate.clone(), self.images.chunks().clone(), clock, bandwidth);
         let evidence = PeerEvidenceService::new(gate.clone(), self.evidence.clone());
         let archive = PeerArchiveService::new(gate.clone(), self.archive_peers.clone(), self.giver.clone());
-        let join = JoinServer::new(
-            gate.clone(),
-            self.requests.clone(),
-            self.core.forwarder.clone(),
-            Arc::clone(&self.core.identity),
-            self.core.tls.identity(),
-        );
         let limit = plantao_client::transport::MESSAGE_BYTES_MAX;
         let routes = Routes::new(RaftServiceServer::new(raft).max_decoding_message_size(limit))
             .add_service(SuccessionServiceServer::new(succession))

@@ -190,6 +190,7 @@ impl LocalNetwork {
             key: identities.join(format!("{identity}.key")),
             admin_cert: Some(identities.join("operador.crt")),
             admin_key: Some(identities.join("operador.key")),
+            ..Context::default()
         }
     }
 

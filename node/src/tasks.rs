@@ -98,6 +98,7 @@ tasks! {
     PlaceAnew = "place_anew", Restart, "places images on further nodes";
     EndUploads = "end_uploads", Restart, "ends uploads whose time is over";
     Tls = "tls", Restart, "takes new certificates and revocation lists";
+    Leases = "leases", Restart, "extends and enforces the leases of certificates";
     Unseal = "unseal", Report, "fetches the root key";
     DiskSpace = "disk_space", Restart, "watches the space on the disk";
     Events = "events", Restart, "records events";

@@ -26,6 +26,7 @@ async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
         key,
         admin_cert: Some(admin_cert),
         admin_key: Some(admin_key),
+        ..Context::default()
     };
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("config.toml");

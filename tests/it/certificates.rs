@@ -5,6 +5,7 @@ use crate::world::{SOFTWARE, TOOL, World, id};
 use futures_util::future::join_all;
 use plantao_client::Id;
 use plantao_client::identity::Identity;
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, RenewWhen, Request};
 use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
 use plantao_proto::public::v1::{Demographics, ListPatientsRequest, Page, RegisterPatientRequest};
@@ -304,7 +305,7 @@ pub(crate) async fn the_root_is_changed_under_load(world: &World) {
 fn put_in_place(world: &World, node: &str, lifetime: Option<Duration>) -> i64 {
     let identity: Identity = format!("spiffe://{CLUSTER}/node/{}", world.network.node(node).id()).parse().unwrap();
     let into = world.network.directory().join("by-hand").join(id().to_string());
-    let request = Request { identity, names: Vec::new(), lifetime };
+    let request = Request { identity, names: Vec::new(), terms: Terms { lifetime, ..Terms::default() } };
     let issued = authority(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
     let tls = world.network.node(node).tls_dir();
     for (from, to) in [(&issued.key, "node.key"), (&issued.certificate, "node.crt")] {

@@ -3,6 +3,7 @@
 
 use crate::tidy::root;
 use crate::world::PROGRAM;
+use plantao_client::pki::Terms;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -96,7 +97,8 @@ fn a_key_that_others_can_read_opens_nothing() {
     fs::write(&file, good(directory.path())).unwrap();
     let now = std::time::SystemTime::now();
     let authority = Authority::create(&"rede".parse().unwrap(), &directory.path().join("ca"), now).unwrap();
-    let request = Request { identity: "spiffe://rede/node/1".parse().unwrap(), names: Vec::new(), lifetime: None };
+    let request =
+        Request { identity: "spiffe://rede/node/1".parse().unwrap(), names: Vec::new(), terms: Terms::default() };
     authority.issue(&request, directory.path(), &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
         plantao_tests::network::write_key(&directory.path().join(key));

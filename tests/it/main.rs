@@ -20,6 +20,7 @@ mod damaged_log;
 mod deploy;
 mod disk_space;
 mod faults;
+mod first_day;
 mod fuzz;
 mod gallery;
 mod image_faults;
@@ -247,7 +248,7 @@ async fn a_network_in_trouble_keeps_its_promises() {
 async fn a_network_that_lost_its_majority_goes_on_by_the_runbook() {
     let mut world = World::start(&[]).await;
     let lost = quorum::two_units_burn_with_what_only_they_had(&mut world).await;
-    quorum::the_runbook_as_written_brings_the_network_back(&mut world, &lost).await;
+    quorum::a_script_with_tokens_brings_the_network_back(&mut world, &lost).await;
     quorum::members_of_the_past_are_refused_and_stop(&mut world).await;
     world.network.digests_agree().await;
 }
@@ -272,7 +273,7 @@ async fn a_network_changes_its_members() {
     members::it_shrinks_to_three_and_a_follower_falls_on_the_way(&mut world).await;
     members::never_two_leaders_in_a_term(&world);
     members::who_was_removed_gets_nowhere(&mut world).await;
-    let started = members::the_runbook_as_written_replaces_a_unit_that_burned(&mut world, &load).await;
+    let started = members::a_script_with_tokens_replaces_a_unit_that_burned(&mut world, &load).await;
     members::nothing_was_lost(&world, load, &images, started).await;
 }
 

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::time::SystemTime;
 
-const RUNBOOK: &str = include_str!("../../docs/operations/quorum-lost.md");
+const RUNBOOK: &str = include_str!("scripts/recover-quorum.md");
 const START: i64 = NOON + 200 * DAY;
 /// What only the lost units had acknowledged, and what everybody had.
 pub(crate) struct Lost {
@@ -155,7 +155,7 @@ pub(crate) async fn two_units_burn_with_what_only_they_had(world: &mut World) ->
     Lost { kept, lost, last, since }
 }
 
-pub(crate) async fn the_runbook_as_written_brings_the_network_back(world: &mut World, lost: &Lost) {
+pub(crate) async fn a_script_with_tokens_brings_the_network_back(world: &mut World, lost: &Lost) {
     let mut desk = Desk::new(world);
     desk.place(world, "cofre");
     for name in ["centro2", "jardins2"] {

@@ -168,7 +168,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("raft_log", &["node/src/storage/wal.rs", "node/src/storage/wal/"]),
     ("openraft", &["node/src/consensus/"]),
     ("aes_gcm", &["node/src/crypto/"]),
-    ("ring", &["node/src/crypto/aead.rs", "client/src/archive/signature.rs", "/transport/"]),
+    ("ring", &["node/src/crypto/aead.rs", "client/src/archive/signature.rs", "client/src/pki/vault.rs", "/transport/"]),
     ("x25519_dalek", &["node/src/crypto/"]),
     ("object_store", &["client/src/archive/bucket.rs"]),
     ("reqwest", &["client/src/archive/bucket.rs"]),
@@ -225,7 +225,7 @@ fn arrows_between_crates_are_those_of_the_architecture() {
         ("text", &[]),
         ("client", &["proto"]),
         // To the client: docs/decisions/crates.md.
-        ("node", &["client", "domain", "proto"]),
+        ("node", &["client", "domain", "proto", "text"]),
         ("cli", &["client", "proto", "text"]),
         // To the wire: docs/decisions/crates.md.
         ("chaos", &["client", "domain", "node", "proto"]),
@@ -577,7 +577,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("proto/src/strict.rs", "=>"),
     ("node/src/admin/cluster.rs", "warn("),
     ("node/src/admin/archive/warnings.rs", "warn("),
-    ("node/src/admin/certificates.rs", "warn("),
+    ("node/src/admin/certificates/mod.rs", "warn("),
     ("node/src/transport/install.rs", "=>"),
     ("node/src/admin/copies.rs", "u32 ="),
     ("node/src/join/convert.rs", "u16 ="),
@@ -590,6 +590,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("cli/src/cmd/bench.rs", "code:"),
     ("cli/src/cmd/restore/mod.rs", "u32 ="),
     ("cli/src/exit.rs", "u32 ="),
+    ("node/src/transport/plane.rs", "to_owned(),"),
 ];
 
 #[test]

@@ -5,6 +5,7 @@ use crate::links::{Links, Relay, address};
 use crate::wait::{PATIENCE, until};
 use plantao_client::config::Context;
 use plantao_client::connect::ConnectOptions;
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::{AdminNode, Cluster};
 use plantao_node::local_network::{Endpoints, Error, LocalNetwork, NetworkOptions, Node, NodeDigest, NodeSpec, Timers};
@@ -247,7 +248,7 @@ impl Network {
     /// Issues a certificate for `spiffe://CLUSTER/<path>` as `<name>.crt` and `<name>.key` in `into`.
     pub fn issue(&self, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
         let identity = format!("spiffe://{CLUSTER}/{path}").parse().unwrap();
-        let request = Request { identity, names: Vec::new(), lifetime: None };
+        let request = Request { identity, names: Vec::new(), terms: Terms::default() };
         let issued = self.authority.issue(&request, into, &name.parse().unwrap(), SystemTime::now()).unwrap();
         (issued.certificate, issued.key)
     }
@@ -275,6 +276,7 @@ impl Network {
             key,
             admin_cert: None,
             admin_key: None,
+            ..Context::default()
         };
         let mut options = ConnectOptions::default();
         options.retry.read_deadline = PATIENCE;

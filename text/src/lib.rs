@@ -20,6 +20,7 @@ mod en;
 pub mod exits;
 pub mod faults;
 pub mod help;
+pub mod install;
 mod lead;
 pub mod members;
 mod pairs;
@@ -30,6 +31,7 @@ pub mod restore;
 pub mod runbook;
 mod say;
 pub mod see;
+mod sentences;
 pub mod upgrade;
 mod word;
 

@@ -143,8 +143,8 @@ mod tests {
                  00:00 (UTC): se o relógio está certo, renove aquele certificado",
             ),
             (
-                "the revocation list expired at Unix second 1709164800",
-                "a lista de certificados revogados venceu em 29/02/2024",
+                "the revocation list is valid only from Unix second 1709164800 on",
+                "a lista de certificados revogados só vale a partir de 29/02/2024",
             ),
         ] {
             assert_eq!(portuguese(english), told);

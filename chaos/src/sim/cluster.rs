@@ -11,6 +11,7 @@ use crate::rot;
 use crate::seed::Chance;
 use anyhow::Context;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
 use plantao_client::{Cluster as Way, ConnectOptions};
@@ -351,7 +352,7 @@ impl Cluster {
     }
 
     pub(super) fn issue(&self, identity: Identity, into: &str, file: &Slug) -> anyhow::Result<()> {
-        let request = Request { identity, names: Vec::new(), lifetime: None };
+        let request = Request { identity, names: Vec::new(), terms: Terms::default() };
         self.authority.issue(&request, &self.options.directory.join(into), file, issued_at())?;
         Ok(())
     }

@@ -1,15 +1,23 @@
-//! `plantao context list|use|add|rm|show`: the networks that this tool knows. Files hold paths, never keys.
+//! `plantao context list|use|setup|add|rm|show`: the networks that this tool knows. Files hold paths, never keys.
 
+use crate::authority::AuthorityArgs;
+use crate::context::follow_members;
 use crate::context::{file_failure, path};
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::failure::chain;
 use crate::options::Global;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use clap::{Args, Subcommand};
+use plantao_client::config::Ports;
 use plantao_client::config::{Context, Contexts};
+use plantao_client::identity::Slug;
+use plantao_client::pki::{AccessError, OperatorAccess, SubjectName};
+use plantao_text::install;
 use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, Value, json};
+use std::path::Path;
 use std::path::PathBuf;
 
 /// Networks that this tool knows.
@@ -24,6 +32,8 @@ pub(crate) enum ContextCommand {
     },
     /// Add a context from --cluster, --endpoint, --ca, --cert and --key
     Add(AddArgs),
+    /// Give this computer an operator's access, from the authority and one node's address
+    Setup(SetupArgs),
     /// Remove a context; certificates and keys stay
     Rm {
         /// The context
@@ -34,6 +44,21 @@ pub(crate) enum ContextCommand {
         /// The context
         name: Option<String>,
     },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SetupArgs {
+    /// Name or IP address of any node
+    #[arg(value_name = "HOST")]
+    host: SubjectName,
+    /// Its port for programs
+    #[arg(long, value_name = "N", default_value_t = Ports::FIRST)]
+    port: u16,
+    /// Name of this computer in the certificate
+    #[arg(long, default_value = "escritorio")]
+    name: Slug,
+    #[command(flatten)]
+    authority: AuthorityArgs,
 }
 
 /// What the global flags do not say.
@@ -56,11 +81,12 @@ pub(crate) struct AddArgs {
 }
 
 /// Runs one of them.
-pub(crate) fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
     let path = path(&session.global)?;
     let mut contexts = Contexts::load_or_empty(&path).map_err(|error| file_failure(&error))?;
     let unknown = |name: &str| Failure::UnknownContext { name: name.to_owned() };
     let said = match command {
+        ContextCommand::Setup(args) => return setup(args, &path, session).await,
         ContextCommand::List => return session.list(&list_view(&contexts)),
         ContextCommand::Show { name } => {
             let name = name.or_else(|| session.global.context.clone());
@@ -98,6 +124,24 @@ pub(crate) fn run(command: ContextCommand, session: &Session) -> Result<Exit, Fa
     if session.out.format.is_json() { session.list(&list_view(&contexts)) } else { Ok(Exit::Done) }
 }
 
+async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
+    let (authority, lang) = (args.authority.open(session)?, session.out.lang);
+    let node = Ports { host: args.host.to_string(), first: args.port };
+    match (OperatorAccess { name: args.name, node, contexts, options: session.options() }).grant(&authority).await {
+        Ok(()) => {}
+        Err(AccessError::NotAdmitted(error)) => {
+            // Without a majority the node still answers, and the operator needs this access most.
+            session.admin()?.0.certificates().await.map_err(|_| error)?;
+            session.out.remark(&install::access_for_a_month(lang));
+        }
+        Err(error) => return Err(Failure::Authority { why: chain(&error) }),
+    }
+    follow_members(&session.global).await;
+    session.out.remark(&install::access_ready(lang, authority.cluster()));
+    let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
+    if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }
+}
+
 fn made(args: AddArgs, global: &Global) -> Result<Context, Failure> {
     let missing = |missing| Failure::NoContext { missing };
     // Paths in the file are relative to the file; those of a command line to where it was typed.
@@ -115,6 +159,7 @@ fn made(args: AddArgs, global: &Global) -> Result<Context, Failure> {
         key: absolute(global.key.clone().ok_or(missing("--key"))?),
         admin_cert: args.admin_cert.map(absolute),
         admin_key: args.admin_key.map(absolute),
+        ..Context::default()
     })
 }
 

@@ -1,4 +1,6 @@
-//! `plantao unit|practitioner|room list`: the structure that bookings refer to.
+//! `plantao unit|practitioner|room list|add`: the structure that bookings refer to.
+
+mod add;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -17,6 +19,8 @@ use serde_json::json;
 pub(crate) enum UnitCommand {
     /// List units
     List,
+    /// Add a unit
+    Add(add::UnitArgs),
 }
 
 /// Professionals.
@@ -24,6 +28,8 @@ pub(crate) enum UnitCommand {
 pub(crate) enum PractitionerCommand {
     /// List professionals
     List(OfUnit),
+    /// Add a professional
+    Add(add::InUnitArgs),
 }
 
 /// Rooms.
@@ -31,6 +37,8 @@ pub(crate) enum PractitionerCommand {
 pub(crate) enum RoomCommand {
     /// List rooms
     List(OfUnit),
+    /// Add a room
+    Add(add::InUnitArgs),
 }
 
 /// Of which unit.
@@ -43,14 +51,19 @@ pub(crate) struct OfUnit {
 
 /// `unit list`.
 pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
-    let UnitCommand::List = command;
+    if let UnitCommand::Add(args) = command {
+        return add::unit(args, session).await;
+    }
     let (at, units) = session.cluster()?.units().await?;
     session.list(&unit_view(at.as_ref(), &units))
 }
 
 /// `practitioner list`.
 pub(crate) async fn practitioners(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
-    let PractitionerCommand::List(OfUnit { unit }) = command;
+    let unit = match command {
+        PractitionerCommand::List(OfUnit { unit }) => unit,
+        PractitionerCommand::Add(args) => return add::practitioner(args, session).await,
+    };
     let cluster = session.cluster()?;
     let unit = ids::unit_option(&cluster, unit.as_deref()).await?;
     let (at, practitioners) = cluster.practitioners(unit).await?;
@@ -61,7 +74,10 @@ pub(crate) async fn practitioners(command: PractitionerCommand, session: &Sessio
 
 /// `room list`.
 pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
-    let RoomCommand::List(OfUnit { unit }) = command;
+    let unit = match command {
+        RoomCommand::List(OfUnit { unit }) => unit,
+        RoomCommand::Add(args) => return add::room(args, session).await,
+    };
     let cluster = session.cluster()?;
     let unit = ids::unit_option(&cluster, unit.as_deref()).await?;
     let (at, rooms) = cluster.rooms(unit).await?;

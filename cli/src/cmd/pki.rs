@@ -1,28 +1,28 @@
 //! `plantao pki`: the built-in authority, for networks without one. The root's key stays in the authority's directory,
 //! which belongs on no node; nodes are reached from where it is kept.
 
+mod issue;
+mod leases;
 mod nodes;
 mod renew;
 mod revoke;
 mod rotate;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, chain};
+use crate::failure::Failure;
 use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
 use crate::when::{self, Zone};
-use clap::{Args, Subcommand};
-use plantao_client::identity::{Identity, Kind, Scope, Slug};
-use plantao_client::pki::{Authority, Issued, IssuedRecord, ReportKey, Request};
+use clap::Subcommand;
+use plantao_client::pki::{Authority, Issued, IssuedRecord, ReportKey};
 use plantao_client::transport::unix_seconds;
 use plantao_text::{Lang, Say, Word, audit as keys};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::time::{Duration, SystemTime};
-
-const DAY_SECONDS: u64 = 86_400;
+use std::time::SystemTime;
 
 /// Certificates of the built-in authority.
 #[derive(Debug, Subcommand)]
@@ -37,7 +37,9 @@ pub(crate) enum PkiCommand {
         network: String,
     },
     /// Issue a certificate for a node, a person or a program
-    Issue(IssueArgs),
+    Issue(issue::IssueArgs),
+    /// Let a certificate work again that lapsed for lack of use
+    Admit(leases::AdmitArgs),
     /// Renew certificates, from two thirds of their life on
     Renew(renew::RenewArgs),
     /// Take a certificate back before its end
@@ -55,52 +57,13 @@ pub(crate) enum PkiCommand {
     },
     /// List issued certificates
     List {
-        /// Directory of the authority
+        /// List what this authority issued; default: what the network knows
         #[arg(long, value_name = "DIR")]
-        dir: PathBuf,
+        dir: Option<PathBuf>,
         /// Only those in use whose renewal is due
         #[arg(long)]
         due: bool,
     },
-}
-
-/// For whom.
-#[derive(Debug, Args)]
-pub(crate) struct IssueArgs {
-    /// Directory of the authority
-    #[arg(long, value_name = "DIR")]
-    dir: PathBuf,
-    /// Directory for the certificate and its key
-    #[arg(long, value_name = "DIR")]
-    out: PathBuf,
-    #[command(flatten)]
-    whom: Whom,
-    /// Role: reception, clinician, finance, manager, operator, auditor, dpo or integration
-    #[arg(long, value_name = "ROLE", requires = "name")]
-    role: Option<String>,
-    /// Unit of the person or program, or rede for the whole network
-    #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede")]
-    unit: String,
-    /// Host name or address of a node; may be repeated
-    #[arg(long, value_name = "HOST", conflicts_with = "name")]
-    host: Vec<String>,
-    /// Days of validity (default: 90 for nodes, 30 for others)
-    #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=398))]
-    days: Option<u64>,
-}
-
-#[derive(Debug, Args)]
-#[group(required = true, multiple = false)]
-struct Whom {
-    /// A node, by its number
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    node: Option<u64>,
-    /// A node that is to join, by its name
-    #[arg(long, value_name = "NAME")]
-    new_node: Option<String>,
-    /// A person or program, by a name that is no personal datum, such as balcao-1
-    #[arg(long, requires = "role")]
-    name: Option<String>,
 }
 
 /// Runs one of them.
@@ -108,7 +71,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
     let now = SystemTime::now();
     match command {
         PkiCommand::Init { dir, network } => {
-            let authority = Authority::create(&parse("--network", &network)?, &dir, now).map_err(|e| refused(&e))?;
+            let authority = Authority::create(&parse("--network", &network)?, &dir, now)?;
             session.out.note(&Say::RootMade { directory: dir.display().to_string() });
             session.out.report(&Report {
                 kind: "authority",
@@ -126,18 +89,14 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                 ),
             })?;
         }
-        PkiCommand::Issue(args) => {
-            let authority = Authority::open(&args.dir).map_err(|error| refused(&error))?;
-            let (request, file) = request(&args, authority.cluster().clone())?;
-            let issued = authority.issue(&request, &args.out, &file, now).map_err(|error| refused(&error))?;
-            session.out.report(&issued_view(session.out.lang, &session.zone, &issued))?;
-        }
+        PkiCommand::Issue(args) => issue::run(&args, session).await?,
+        PkiCommand::Admit(args) => return leases::admit(&args, session).await,
         PkiCommand::Renew(args) => return renew::run(args, session).await,
         PkiCommand::Revoke(args) => return revoke::revoke(args, session).await,
         PkiCommand::Crl(args) => return revoke::crl(args, session).await,
         PkiCommand::RotateCa(command) => return rotate::run(command, session).await,
         PkiCommand::ReportKey { file } => {
-            let (_, public) = ReportKey::create(&file).map_err(|error| refused(&error))?;
+            let (_, public) = ReportKey::create(&file)?;
             session.out.report(&Report {
                 kind: "report_key",
                 head: Map::new(),
@@ -151,12 +110,19 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                 ),
             })?;
         }
-        PkiCommand::List { dir, due } => {
-            let authority = Authority::open(&dir).map_err(|error| refused(&error))?;
-            let mut issued = authority.list().map_err(|error| refused(&error))?;
+        PkiCommand::List { dir: None, due } => return leases::list(due, session).await,
+        PkiCommand::List { dir: Some(dir), due } => {
+            let authority = Authority::open(&dir)?;
+            let mut issued = authority.list()?;
             if due {
                 let now = unix_seconds(now);
-                issued.retain(|record| record.is_live(now) && record.renewal_due() <= now);
+                let newest: BTreeMap<String, String> =
+                    issued.iter().map(|record| (record.identity.clone(), record.serial.clone())).collect();
+                // One for joining serves once.
+                issued.retain(|record| {
+                    newest.get(&record.identity) == Some(&record.serial) && !record.identity.contains("/node/new/")
+                });
+                issued.retain(|record| record.revoked.is_none() && record.renewal_due() <= now);
             }
             return session.list(&list_view(session.out.lang, &session.zone, &issued));
         }
@@ -164,34 +130,8 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
     Ok(Exit::Done)
 }
 
-fn refused(error: &plantao_client::pki::Error) -> Failure {
-    Failure::Authority { why: chain(error) }
-}
-
 fn parse<T: FromStr<Err: fmt::Display>>(field: &'static str, text: &str) -> Result<T, Failure> {
     text.parse().map_err(|error: T::Err| Failure::BadValue { field, why: error.to_string() })
-}
-
-/// What to issue, and the name of its files.
-fn request(args: &IssueArgs, cluster: Slug) -> Result<(Request, Slug), Failure> {
-    let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {
-        (Some(id), ..) => (Identity::Node { cluster, id: *id }, format!("node-{id}")),
-        (_, Some(name), _) => (Identity::NewNode { cluster, name: parse("--new-node", name)? }, name.clone()),
-        (.., name) => {
-            let name = name.clone().unwrap_or_default();
-            let role = args.role.as_deref().unwrap_or_default();
-            let identity = Identity::Unit {
-                cluster,
-                unit: parse::<Scope>("--unit", &args.unit)?,
-                kind: parse::<Kind>("--role", role)?,
-                name: parse("--name", &name)?,
-            };
-            (identity, name)
-        }
-    };
-    let names = args.host.iter().map(|host| parse("--host", host)).collect::<Result<_, _>>()?;
-    let lifetime = args.days.map(|days| Duration::from_secs(days * DAY_SECONDS));
-    Ok((Request { identity, names, lifetime }, parse("--name", &file)?))
 }
 
 fn value(record: &IssuedRecord) -> Value {
@@ -272,6 +212,7 @@ pub(crate) mod samples {
 
     pub(crate) fn list(lang: Lang) -> Report {
         let record = IssuedRecord {
+            marks: String::new(),
             serial: "0f".repeat(16),
             identity: "spiffe://estetica-sul/node/1".into(),
             names: vec!["centro.example".into(), "10.0.0.1".into()],

@@ -146,8 +146,13 @@ impl Out {
 
     /// A sentence for people, on the standard error.
     pub(crate) fn note(&self, say: &Say) {
+        self.remark(&self.lang.say(say));
+    }
+
+    /// As [`Self::note`], for a finished sentence.
+    pub(crate) fn remark(&self, text: &str) {
         if !self.quiet {
-            self.line(&self.lang.say(say));
+            self.line(text);
         }
     }
 

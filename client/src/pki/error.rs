@@ -114,6 +114,15 @@ pub enum Error {
     /// The leaf to renew is not in the index.
     #[error("the certificate was not issued by this authority")]
     NotIssuedHere,
+    /// A protected authority was opened without its passphrase.
+    #[error("the authority is encrypted and needs the paper passphrase")]
+    Locked,
+    /// A typing error, another network's paper, or a damaged key file.
+    #[error("this paper passphrase does not open the authority")]
+    WrongPassphrase,
+    /// Cut off or mistyped.
+    #[error("this is no complete invitation: copy the whole line that `plantao member add` printed")]
+    Invitation,
 }
 
 impl Error {

@@ -6,6 +6,7 @@ use super::revocation::RevokedRecord;
 use crate::files::{self, Readers};
 use crate::identity::Slug;
 use crate::transport::Fingerprint;
+use crate::transport::{Marks, renewal_due};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -44,6 +45,9 @@ pub struct IssuedRecord {
     /// When and why it was taken back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<RevokedRecord>,
+    /// As the certificate has them.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub marks: String,
 }
 
 impl IssuedRecord {
@@ -54,8 +58,13 @@ impl IssuedRecord {
 
     /// When to replace it: at two thirds of its life, Unix seconds.
     pub fn renewal_due(&self) -> i64 {
-        let life = self.not_after.saturating_sub(self.not_before).max(0);
-        self.not_before.saturating_add(life / 3 * 2)
+        renewal_due(self.not_before, self.not_after)
+    }
+
+    /// What the certificate says beyond its identity.
+    #[must_use]
+    pub fn marks(&self) -> Marks {
+        Marks::parse(&self.marks)
     }
 }
 

@@ -1,10 +1,10 @@
-//! The built-in authority, for a network that has none of its own: an offline root that signs short-lived leaves.
+//! The built-in authority, for a network that has none of its own: an offline root that signs leaves.
 //!
 //! ```text
 //! <authority directory>            0700, on a machine that is no node
 //!   authority.json                 cluster, current root, every certificate issued       0600
 //!   ca.crt                         roots to trust: the current one first, then old ones
-//!   root-<fingerprint>.key         one per root                                          0600
+//!   root-<fingerprint>.key         one per root; encrypted if the authority is protected 0600
 //! <directory of a node or person>
 //!   <name>.crt  <name>.key  ca.crt                                                       key 0600
 //! ```
@@ -18,27 +18,37 @@
 
 mod error;
 mod index;
+mod invitation;
+mod operator;
 mod request;
 mod revocation;
+mod root;
 mod signing;
+mod vault;
 
 pub use error::Error;
 pub use index::IssuedRecord;
+pub use invitation::{Invitation, confirmation_code};
+pub use operator::{AccessError, OperatorAccess};
 pub use request::{Answered, KeyRequest};
 pub use revocation::{
     LIST_LIFETIME, LIST_LIFETIME_MAX, ParseReasonError, RevocationReason, RevokedRecord, SignedLists,
 };
+pub use root::roots_in;
 pub use signing::ReportKey;
+pub use vault::Passphrase;
 
 use crate::files::{self, Readers};
 use crate::identity::{Identity, Slug};
+use crate::transport::marks::{DESCRIPTION, Marks};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
 use index::Index;
 use rcgen::string::Ia5String;
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, SanType, SerialNumber,
+    CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    SanType, SerialNumber,
 };
+use root::{make_root, pem_blocks, root_key, roots_of, signing_root};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use std::fmt;
@@ -60,9 +70,6 @@ pub const PROGRAM_LIFETIME: Duration = Duration::from_secs(30 * DAY.as_secs());
 
 /// Longest life of a leaf: a lost key is useful no longer than that.
 pub const LIFETIME_MAX: Duration = Duration::from_secs(398 * DAY.as_secs());
-
-/// Life of a root: a rotation every ten years at the latest.
-const ROOT_LIFETIME: Duration = Duration::from_secs(3653 * DAY.as_secs());
 
 /// Certificates start this much before now, for machines whose clock is behind.
 const BACKDATED: Duration = Duration::from_secs(60 * 60);
@@ -116,8 +123,38 @@ pub struct Request {
     pub identity: Identity,
     /// For nodes: names and addresses of the machine. `localhost`, `127.0.0.1` and `::1` are in it only when asked for.
     pub names: Vec<SubjectName>,
-    /// At most [`LIFETIME_MAX`]; none takes [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`].
+    /// How long it lasts, and what else it says.
+    pub terms: Terms,
+}
+
+/// What the issuer decides.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Terms {
+    /// `None`: [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate ends with its root instead.
     pub lifetime: Option<Duration>,
+    /// What it says beyond the identity.
+    pub marks: Marks,
+}
+
+impl Terms {
+    /// For a certificate that needs no renewal.
+    #[must_use]
+    pub fn leased() -> Self {
+        Self { lifetime: None, marks: Marks { leased: true, may_name: Vec::new() } }
+    }
+}
+
+impl Request {
+    /// The same certificate once more.
+    pub fn like(record: &IssuedRecord) -> Result<Self, Error> {
+        let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);
+        let life = Duration::from_secs(life).saturating_sub(BACKDATED).clamp(Duration::from_secs(1), LIFETIME_MAX);
+        Ok(Self {
+            identity: record.identity.parse().map_err(|_| Error::Index)?,
+            names: record.names.iter().map(|name| name.parse()).collect::<Result<_, _>>()?,
+            terms: Terms { lifetime: Some(life), marks: record.marks() },
+        })
+    }
 }
 
 /// What was issued, and where it is.
@@ -213,10 +250,12 @@ pub struct Authority {
     directory: PathBuf,
     cluster: Slug,
     roots_pem: String,
-    issuer: Issuer<'static, KeyPair>,
+    /// `None` while a protected authority is locked.
+    issuer: Option<Issuer<'static, KeyPair>>,
     root: Fingerprint,
     next_root: Option<Fingerprint>,
     root_not_after: i64,
+    passphrase: Option<Passphrase>,
 }
 
 impl fmt::Debug for Authority {
@@ -231,21 +270,36 @@ impl Authority {
     /// # Errors
     /// [`Error::AlreadyExists`] when the directory holds one: a root is never overwritten.
     pub fn create(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Self, Error> {
+        Self::create_with(cluster, directory, None, now)
+    }
+
+    /// As [`Self::create`]. With a passphrase the authority is *protected*: no root key is ever written in clear.
+    pub fn create_with(
+        cluster: &Slug,
+        directory: &Path,
+        passphrase: Option<Passphrase>,
+        now: SystemTime,
+    ) -> Result<Self, Error> {
         files::create_directory(directory).map_err(Error::write(directory))?;
         let _lock = lock(directory)?;
         let index = directory.join(index::FILE);
         if index.try_exists().map_err(Error::read(&index))? {
             return Err(Error::AlreadyExists { path: index });
         }
-        let root = make_root(cluster, directory, now)?;
+        let root = make_root(cluster, directory, passphrase.as_ref(), now)?;
         let bundle = directory.join(BUNDLE);
         files::write(&bundle, root.pem.as_bytes(), Readers::Everybody).map_err(Error::write(&bundle))?;
         Index::new(cluster, root.fingerprint).write(directory)?;
-        Self::open(directory)
+        Self::open_with(directory, passphrase)
     }
 
     /// Opens the authority in `directory`.
     pub fn open(directory: &Path) -> Result<Self, Error> {
+        Self::open_with(directory, None)
+    }
+
+    /// As [`Self::open`]. A protected authority lists without its passphrase, and signs only with it.
+    pub fn open_with(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
         let index = Index::read(directory)?;
         let bundle_path = directory.join(BUNDLE);
         let bundle = files::read(&bundle_path, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle_path))?;
@@ -255,10 +309,13 @@ impl Authority {
             .ok_or(Error::RootMissing)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&current).map_err(|_| Error::RootMissing)?;
         let root_not_after = parsed.validity().not_after.timestamp();
-        let issuer = signing_root(directory, &current)?.ok_or_else(|| Error::Read {
-            path: root_key(directory, &index.root),
-            source: std::io::ErrorKind::NotFound.into(),
-        })?;
+        let issuer = match signing_root(directory, &current, passphrase.as_ref()) {
+            Err(Error::Locked) => None,
+            Ok(None) => {
+                return Err(Error::read(&root_key(directory, &index.root))(std::io::ErrorKind::NotFound.into()));
+            }
+            found => found?,
+        };
         let roots_pem = String::from_utf8(bundle).map_err(|_| Error::Bundle)?;
         Ok(Self {
             directory: directory.to_owned(),
@@ -268,7 +325,24 @@ impl Authority {
             root: index.root,
             next_root: index.next_root,
             root_not_after,
+            passphrase,
         })
+    }
+
+    /// Whether its root keys are encrypted.
+    #[must_use]
+    pub fn is_protected(&self) -> bool {
+        self.issuer.is_none() || self.passphrase.is_some()
+    }
+
+    fn issuer(&self) -> Result<&Issuer<'static, KeyPair>, Error> {
+        self.issuer.as_ref().ok_or(Error::Locked)
+    }
+
+    /// Where its files are.
+    #[must_use]
+    pub fn directory(&self) -> &Path {
+        &self.directory
     }
 
     /// Short name of the cluster it issues for.
@@ -326,33 +400,27 @@ impl Authority {
         if when == RenewWhen::Due && unix_seconds(now) < due_at {
             return Ok(Renewal::NotDue { due_at });
         }
-        let life = leaf.not_after.saturating_sub(leaf.not_before);
-        let life = Duration::from_secs(u64::try_from(life).unwrap_or(0)).saturating_sub(BACKDATED);
-        let request = Request {
-            identity: leaf.identity,
-            names: record.names.iter().map(|name| name.parse()).collect::<Result<_, _>>()?,
-            lifetime: Some(life.clamp(Duration::from_secs(1), LIFETIME_MAX)),
-        };
-        self.issue_over(&request, directory, name, now).map(Renewal::Renewed)
+        self.issue_over(&Request::like(&record)?, directory, name, now).map(Renewal::Renewed)
     }
 
     /// Makes a new root and trusts it beside the others; the one of before goes on signing until [`Self::switch_root`],
     /// because what a new one signs is refused where the new bundle has not arrived. Where one waits already, nothing
     /// changes.
     pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint, Error> {
+        self.issuer()?;
         let _lock = lock(&self.directory)?;
         let mut index = Index::read(&self.directory)?;
         if let Some(waiting) = index.next_root {
             return Ok(waiting);
         }
-        let root = make_root(&self.cluster, &self.directory, now)?;
+        let root = make_root(&self.cluster, &self.directory, self.passphrase.as_ref(), now)?;
         let bundle = self.directory.join(BUNDLE);
         let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
         let pem = [old.as_slice(), root.pem.as_bytes()].concat();
         files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
         index.next_root = Some(root.fingerprint);
         index.write(&self.directory)?;
-        *self = Self::open(&self.directory)?;
+        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
         Ok(root.fingerprint)
     }
 
@@ -376,7 +444,7 @@ impl Authority {
         files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
         index.root = root;
         index.write(&self.directory)?;
-        *self = Self::open(&self.directory)?;
+        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
         Ok(true)
     }
 
@@ -398,7 +466,7 @@ impl Authority {
             .find(|block| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == index.root))
             .ok_or(Error::RootMissing)?;
         files::write(&bundle, &current, Readers::Everybody).map_err(Error::write(&bundle))?;
-        *self = Self::open(&self.directory)?;
+        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
         Ok(())
     }
 
@@ -406,11 +474,15 @@ impl Authority {
     /// [`Authority::issue`] would never make.
     #[doc(hidden)]
     pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf, Error> {
+        self.sign(leaf, &Marks::default())
+    }
+
+    fn sign(&self, leaf: &UncheckedLeaf, marks: &Marks) -> Result<SignedLeaf, Error> {
         let serial = serial()?;
-        let params = params_of(leaf, &serial)?;
+        let params = params_of(leaf, marks, &serial)?;
         let key = KeyPair::generate().map_err(Error::Sign)?;
         let certificate = match leaf.signer {
-            Signer::Root => params.signed_by(&key, &self.issuer),
+            Signer::Root => params.signed_by(&key, self.issuer()?),
             Signer::Itself => params.self_signed(&key),
         }
         .map_err(Error::Sign)?;
@@ -424,7 +496,7 @@ impl Authority {
 
     fn issue_over(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Issued, Error> {
         let leaf = self.plan(request, now)?;
-        let signed = self.sign_unchecked(&leaf)?;
+        let signed = self.sign(&leaf, &request.terms.marks)?;
         let record = self.record(request, &leaf, signed.serial.clone(), signed.fingerprint);
         files::create_directory(into).map_err(Error::write(into))?;
         self.note(&record, now)?;
@@ -458,6 +530,7 @@ impl Authority {
             fingerprint: fingerprint.to_string(),
             root: Some(self.root.to_string()),
             revoked: None,
+            marks: request.terms.marks.to_string(),
         }
     }
 
@@ -481,12 +554,13 @@ impl Authority {
             return Err(Error::TooManyNames);
         }
         let default = if node { NODE_LIFETIME } else { PROGRAM_LIFETIME };
-        let lifetime = request.lifetime.unwrap_or(default);
+        let lifetime = request.terms.lifetime.unwrap_or(default);
         if lifetime < Duration::from_secs(1) || lifetime > LIFETIME_MAX {
             return Err(Error::Lifetime);
         }
         let now = unix_seconds(now);
-        let not_after = now.saturating_add(seconds(lifetime));
+        let not_after =
+            if request.terms.marks.leased { self.root_not_after } else { now.saturating_add(seconds(lifetime)) };
         if not_after > self.root_not_after {
             return Err(Error::OutlivesRoot { root_not_after: self.root_not_after });
         }
@@ -503,7 +577,7 @@ impl Authority {
 }
 
 /// A leaf as rcgen takes it.
-fn params_of(leaf: &UncheckedLeaf, serial: &[u8]) -> Result<CertificateParams, Error> {
+fn params_of(leaf: &UncheckedLeaf, marks: &Marks, serial: &[u8]) -> Result<CertificateParams, Error> {
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(serial));
     params.not_before = date(leaf.not_before)?;
@@ -514,6 +588,9 @@ fn params_of(leaf: &UncheckedLeaf, serial: &[u8]) -> Result<CertificateParams, E
     params.distinguished_name = DistinguishedName::new();
     if let Some(last) = leaf.uris.first().and_then(|uri| uri.rsplit('/').next()) {
         params.distinguished_name.push(DnType::CommonName, last);
+    }
+    if *marks != Marks::default() {
+        params.distinguished_name.push(DnType::CustomDnType(DESCRIPTION.to_vec()), marks.to_string());
     }
     for usage in &leaf.usages {
         params.extended_key_usages.push(match usage {
@@ -531,81 +608,6 @@ fn params_of(leaf: &UncheckedLeaf, serial: &[u8]) -> Result<CertificateParams, E
         });
     }
     Ok(params)
-}
-
-/// A root with its key, ready to sign; `None` when the key is not in the directory.
-fn signing_root(directory: &Path, root: &CertificateDer<'_>) -> Result<Option<Issuer<'static, KeyPair>>, Error> {
-    let key_path = root_key(directory, &Fingerprint::of(root));
-    if !key_path.try_exists().map_err(Error::read(&key_path))? {
-        return Ok(None);
-    }
-    let (_, parsed) = x509_parser::parse_x509_certificate(root).map_err(|_| Error::RootMissing)?;
-    let key = Zeroizing::new(files::read(&key_path, BUNDLE_BYTES_MAX).map_err(Error::read(&key_path))?);
-    let key = std::str::from_utf8(&key).map_err(|_| Error::RootKey)?;
-    let key = KeyPair::from_pem(key).map_err(|_| Error::RootKey)?;
-    if key.public_key_raw() != parsed.public_key().subject_public_key.data.as_ref() {
-        return Err(Error::RootKey);
-    }
-    Issuer::from_ca_cert_der(root, key).map(Some).map_err(Error::Sign)
-}
-
-struct Root {
-    pem: String,
-    fingerprint: Fingerprint,
-}
-
-/// Makes a root and writes its key. Until the bundle and the index name it, that key is a file nobody reads.
-fn make_root(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Root, Error> {
-    let now = unix_seconds(now);
-    let mut params = CertificateParams::default();
-    let serial = serial()?;
-    params.serial_number = Some(SerialNumber::from_slice(&serial));
-    params.not_before = date(now.saturating_sub(seconds(BACKDATED)))?;
-    params.not_after = date(now.saturating_add(seconds(ROOT_LIFETIME)))?;
-    // No authority below it: a leaf is never an issuer.
-    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(DnType::OrganizationName, "Plantao");
-    // Part of the serial, so that two roots of one cluster have different names.
-    let tag: String = hexadecimal(&serial).chars().take(8).collect();
-    params.distinguished_name.push(DnType::CommonName, format!("{cluster} root {tag}"));
-    let key = KeyPair::generate().map_err(Error::Sign)?;
-    let certificate = params.self_signed(&key).map_err(Error::Sign)?;
-    let fingerprint = Fingerprint::of(certificate.der());
-    let path = root_key(directory, &fingerprint);
-    let pem = Zeroizing::new(key.serialize_pem());
-    files::write(&path, pem.as_bytes(), Readers::Owner).map_err(Error::write(&path))?;
-    Ok(Root { pem: certificate.pem(), fingerprint })
-}
-
-fn root_key(directory: &Path, root: &Fingerprint) -> PathBuf {
-    let text: String = root.to_string().chars().take(16).collect();
-    directory.join(format!("root-{text}.key"))
-}
-
-/// The fingerprints of a bundle's roots, in its order.
-///
-/// # Errors
-/// [`Error::Bundle`] for what is no PEM.
-pub fn roots_in(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
-    Ok(roots_of(bundle)?.iter().map(|root| Fingerprint::of(root)).collect())
-}
-
-fn roots_of(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
-    CertificateDer::pem_slice_iter(bundle).collect::<Result<_, _>>().map_err(|_| Error::Bundle)
-}
-
-/// Each block with its markers, as text to be written again.
-fn pem_blocks(bundle: &[u8]) -> impl Iterator<Item = Vec<u8>> {
-    let mut block = Vec::new();
-    bundle.split_inclusive(|byte| *byte == b'\n').filter_map(move |line| {
-        if line.starts_with(b"-----BEGIN ") {
-            block.clear();
-        }
-        block.extend_from_slice(line);
-        line.starts_with(b"-----END ").then(|| std::mem::take(&mut block))
-    })
 }
 
 /// `ca.crt` is the bundle and `root-….key` the authority's: a leaf of such a name would overwrite them.

@@ -2,16 +2,19 @@
 //! answer. The key never leaves the machine that made it; the request carries its public half and proves that whoever
 //! asks has the other.
 
+use super::Issued;
 use super::index::IssuedRecord;
-use super::{
-    Authority, BACKDATED, Error, LIFETIME_MAX, NODE_LIFETIME, Request, SubjectName, hexadecimal, params_of, serial,
-};
+use super::{Authority, Error, Request, hexadecimal, params_of, serial};
+use crate::files::{self, Readers};
 use crate::identity::Identity;
+use crate::identity::Slug;
+use crate::transport::CredentialsPaths;
 use crate::transport::Fingerprint;
 use rcgen::string::Ia5String;
 use rcgen::{CertificateParams, CertificateSigningRequestParams, DistinguishedName, KeyPair, SanType};
 use std::fmt;
-use std::time::{Duration, SystemTime};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 use zeroize::Zeroizing;
 
 /// A request is below one KiB.
@@ -34,12 +37,14 @@ impl KeyRequest {
     ///
     /// # Errors
     /// The system gives no randomness.
-    pub fn new(identity: &Identity) -> Result<Self, Error> {
+    pub fn new(identity: Option<&Identity>) -> Result<Self, Error> {
         let key = KeyPair::generate().map_err(Error::Sign)?;
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
-        let uri = Ia5String::try_from(identity.to_string()).map_err(Error::Sign)?;
-        params.subject_alt_names.push(SanType::URI(uri));
+        if let Some(identity) = identity {
+            let uri = Ia5String::try_from(identity.to_string()).map_err(Error::Sign)?;
+            params.subject_alt_names.push(SanType::URI(uri));
+        }
         let request = params.serialize_request(&key).map_err(Error::Sign)?;
         let request_pem = request.pem().map_err(Error::Sign)?;
         Ok(Self { key_pem: Zeroizing::new(key.serialize_pem()), request_pem })
@@ -66,45 +71,46 @@ pub struct Answered {
 }
 
 impl Authority {
-    /// Signs a request for `identity`, which must be the only name in it: whoever carries requests decides nothing. Names
-    /// and length of life are those of `replaces` where this authority issued it, else none and [`NODE_LIFETIME`].
-    ///
-    /// # Errors
-    /// [`Error::Request`] for a request that is damaged, not signed by its own key, or for another identity.
-    pub fn answer(
-        &self,
-        request_pem: &str,
-        identity: &Identity,
-        replaces: &str,
-        now: SystemTime,
-    ) -> Result<Answered, Error> {
+    /// Signs the key of a request. `wanted` alone decides what the certificate says.
+    pub fn answer(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<Answered, Error> {
         if request_pem.len() > REQUEST_BYTES_MAX {
             return Err(Error::Request);
         }
         let mut asked = CertificateSigningRequestParams::from_pem(request_pem).map_err(|_| Error::Request)?;
-        match asked.params.subject_alt_names.as_slice() {
-            [SanType::URI(uri)] if uri.as_str() == identity.to_string() => {}
-            _ => return Err(Error::Request),
+        let identity = wanted.identity.to_string();
+        if asked
+            .params
+            .subject_alt_names
+            .iter()
+            .any(|name| matches!(name, SanType::URI(uri) if uri.as_str() != identity))
+        {
+            return Err(Error::Request);
         }
-        let old = self.list()?.into_iter().find(|record| record.serial == replaces);
-        let (names, lifetime) = match &old {
-            Some(record) => {
-                let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);
-                (record.names.clone(), Duration::from_secs(life).saturating_sub(BACKDATED))
-            }
-            None => (Vec::new(), NODE_LIFETIME),
-        };
-        let wanted = Request {
-            identity: identity.clone(),
-            names: names.iter().map(|name| name.parse::<SubjectName>()).collect::<Result<_, _>>()?,
-            lifetime: Some(lifetime.clamp(Duration::from_secs(1), LIFETIME_MAX)),
-        };
-        let leaf = self.plan(&wanted, now)?;
+        let leaf = self.plan(wanted, now)?;
         let number = serial()?;
-        asked.params = params_of(&leaf, &number)?;
-        let certificate = asked.signed_by(&self.issuer).map_err(Error::Sign)?;
-        let record = self.record(&wanted, &leaf, hexadecimal(&number), Fingerprint::of(certificate.der()));
+        asked.params = params_of(&leaf, &wanted.terms.marks, &number)?;
+        let certificate = asked.signed_by(self.issuer()?).map_err(Error::Sign)?;
+        let record = self.record(wanted, &leaf, hexadecimal(&number), Fingerprint::of(certificate.der()));
         self.note(&record, now)?;
         Ok(Answered { record, certificate_pem: certificate.pem() })
+    }
+
+    /// As [`Self::issue`], for a key that stays with its owner.
+    pub fn issue_for(
+        &self,
+        request_pem: &str,
+        wanted: &Request,
+        into: &Path,
+        name: &Slug,
+        now: SystemTime,
+    ) -> Result<Issued, Error> {
+        super::check_file_name(name)?;
+        files::create_directory(into).map_err(Error::write(into))?;
+        let Answered { record, certificate_pem } = self.answer(request_pem, wanted, now)?;
+        let CredentialsPaths { certificate, roots, .. } = CredentialsPaths::in_directory(into, name.as_str());
+        files::write(&roots, self.roots_pem.as_bytes(), Readers::Everybody).map_err(Error::write(&roots))?;
+        files::write(&certificate, certificate_pem.as_bytes(), Readers::Everybody)
+            .map_err(Error::write(&certificate))?;
+        Ok(Issued { record, certificate, key: PathBuf::new(), roots })
     }
 }

@@ -169,7 +169,7 @@ impl Authority {
         }
         let (mut pem, mut without_key) = (String::new(), Vec::new());
         for root in roots_of(&bundle)? {
-            let Some(issuer) = signing_root(&self.directory, &root)? else {
+            let Some(issuer) = signing_root(&self.directory, &root, self.passphrase.as_ref())? else {
                 without_key.push(Fingerprint::of(&root));
                 continue;
             };

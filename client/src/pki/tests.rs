@@ -24,7 +24,7 @@ fn what_is_issued_loads_is_listed_and_survives_a_reopening() {
     let now = SystemTime::now();
     let authority = Authority::create(&slug("clinica"), &pki, now).unwrap();
     let names = ["centro.clinica.example", "127.0.0.1", "::1"].map(|name| name.parse().unwrap()).to_vec();
-    let request = Request { identity: node("clinica", 1), names, lifetime: None };
+    let request = Request { identity: node("clinica", 1), names, terms: Terms::default() };
     let issued = authority.issue(&request, &into, &slug("centro"), now).unwrap();
     drop(authority);
 
@@ -47,7 +47,7 @@ fn what_is_issued_loads_is_listed_and_survives_a_reopening() {
 
     // A program of the default thirty days.
     let identity: Identity = "spiffe://clinica/unit/rede/operator/o".parse().unwrap();
-    let request = Request { identity, names: Vec::new(), lifetime: None };
+    let request = Request { identity, names: Vec::new(), terms: Terms::default() };
     authority.issue(&request, &into, &slug("operador"), now).unwrap();
     let credentials = Credentials::load(&CredentialsPaths::in_directory(&into, "operador"), now).unwrap();
     assert_eq!(credentials.leaf().not_after, unix_seconds(now) + 30 * 24 * 3600);
@@ -60,7 +60,8 @@ fn a_leaf_is_renewed_from_two_thirds_of_its_life_on() {
     let (pki, into) = (directory.path().join("pki"), directory.path().join("centro"));
     let now = SystemTime::now();
     let authority = Authority::create(&slug("clinica"), &pki, now).unwrap();
-    let request = Request { identity: node("clinica", 7), names: vec!["localhost".parse().unwrap()], lifetime: None };
+    let request =
+        Request { identity: node("clinica", 7), names: vec!["localhost".parse().unwrap()], terms: Terms::default() };
     let first = authority.issue(&request, &into, &slug("centro"), now).unwrap();
     let renew = |when, at| authority.renew(&into, &slug("centro"), when, at).unwrap();
     let Renewal::NotDue { due_at } = renew(RenewWhen::Due, now) else { panic!("renewed at once") };
@@ -90,7 +91,11 @@ fn what_must_not_be_issued_is_refused_and_leaves_nothing() {
     let authority = Authority::create(&slug("clinica"), &pki, now).unwrap();
     let program: Identity = "spiffe://clinica/unit/centro/integration/agenda".parse().unwrap();
     let localhost: SubjectName = "localhost".parse().unwrap();
-    let request = |identity: Identity, names: Vec<SubjectName>, lifetime| Request { identity, names, lifetime };
+    let request = |identity: Identity, names: Vec<SubjectName>, lifetime| Request {
+        identity,
+        names,
+        terms: Terms { lifetime, ..Terms::default() },
+    };
     let issue = |request: &Request, name: &str, at| authority.issue(request, &into, &slug(name), at).unwrap_err();
     let good = request(node("clinica", 1), Vec::new(), None);
     assert!(matches!(issue(&request(node("outra", 1), Vec::new(), None), "n", now), Error::OtherCluster));
@@ -103,7 +108,7 @@ fn what_must_not_be_issued_is_refused_and_leaves_nothing() {
     }
     assert!(matches!(issue(&good, "ca", now), Error::ReservedName));
     assert!(matches!(issue(&good, "root-1", now), Error::ReservedName));
-    assert!(matches!(issue(&good, "n", now + ROOT_LIFETIME), Error::OutlivesRoot { .. }));
+    assert!(matches!(issue(&good, "n", now + root::ROOT_LIFETIME), Error::OutlivesRoot { .. }));
     assert!(authority.list().unwrap().is_empty());
     assert!(!into.exists());
 
@@ -164,7 +169,7 @@ fn issuing_side_by_side_loses_no_entry() {
                 let authority = Authority::open(pki).unwrap();
                 for number in 0..4 {
                     let id = thread * 4 + number + 1;
-                    let request = Request { identity: node("clinica", id), names: Vec::new(), lifetime: None };
+                    let request = Request { identity: node("clinica", id), names: Vec::new(), terms: Terms::default() };
                     authority.issue(&request, &into.join(id.to_string()), &slug("n"), now).unwrap();
                 }
             });
@@ -180,7 +185,7 @@ fn a_list_that_says_only_a_part_brings_nobody_back() {
     let now = SystemTime::now();
     let authority = Authority::create(&slug("clinica"), directory.path(), now).unwrap();
     let roots = roots_of(authority.roots_pem().as_bytes()).unwrap();
-    let issuer = signing_root(directory.path(), &roots[0]).unwrap().unwrap();
+    let issuer = signing_root(directory.path(), &roots[0], None).unwrap().unwrap();
     let list = |part: Option<rcgen::CrlIssuingDistributionPoint>| {
         let list = rcgen::CertificateRevocationListParams {
             this_update: date(unix_seconds(now) - 60).unwrap(),
@@ -205,7 +210,7 @@ fn certificates_have_the_usages_that_spiffe_asks_for_and_an_authority_is_nobody(
     let now = SystemTime::now();
     let authority = Authority::create(&slug("clinica"), &directory.path().join("pki"), now).unwrap();
     for identity in [node("clinica", 1), "spiffe://clinica/unit/centro/integration/agenda".parse().unwrap()] {
-        let request = Request { identity, names: Vec::new(), lifetime: None };
+        let request = Request { identity, names: Vec::new(), terms: Terms::default() };
         let usages = authority.plan(&request, now).unwrap().usages;
         assert!(usages.contains(&Usage::Server) && usages.contains(&Usage::Client));
     }

@@ -1,7 +1,9 @@
 //! Certificates of nodes, roots and revocation lists: each call asks one node, once, and is harmless when repeated.
 
+use crate::Cluster;
 use crate::connect::AdminNode;
 use crate::error::Error;
+use crate::pki::IssuedRecord;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::certificate_service_client::CertificateServiceClient;
 use std::future::Future;
@@ -50,6 +52,44 @@ impl AdminNode {
             Ok(Ok(response)) => Ok(response.into_inner()),
             Ok(Err(status)) => Err(self.error(&status)),
             Err(_) => Err(self.error(&Status::deadline_exceeded("no answer in time"))),
+        }
+    }
+}
+
+impl Cluster {
+    /// Starts the lease of a certificate. Waits for a leader.
+    pub async fn admit(&self, certificate: v1::Certificate) -> Result<(), Error> {
+        let request = &v1::AdmitCertificateRequest { certificate: Some(certificate) };
+        let call =
+            |channel, _| async move { CertificateServiceClient::new(channel).admit_certificate(request.clone()).await };
+        self.admin_plane()?.read(call).await.map(drop)
+    }
+
+    /// Ends certificates on every node. Waits for a leader.
+    pub async fn revoke(&self, certificates: Vec<v1::Certificate>) -> Result<(), Error> {
+        let request = &v1::RevokeCertificatesRequest { certificates };
+        let call = |channel, _| async move {
+            CertificateServiceClient::new(channel).revoke_certificates(request.clone()).await
+        };
+        self.admin_plane()?.read(call).await.map(drop)
+    }
+
+    /// The certificates that the network knows, from the first node that answers.
+    pub async fn certificates(&self) -> Result<Vec<v1::KnownCertificate>, Error> {
+        let call = |channel, _| async move {
+            CertificateServiceClient::new(channel).list_certificates(v1::ListCertificatesRequest {}).await
+        };
+        Ok(self.admin_plane()?.read(call).await?.certificates)
+    }
+}
+
+impl From<&IssuedRecord> for v1::Certificate {
+    fn from(record: &IssuedRecord) -> Self {
+        Self {
+            serial: record.serial.clone(),
+            identity: record.identity.clone(),
+            not_after_ms: record.not_after.saturating_mul(1_000),
+            leased: record.marks().leased,
         }
     }
 }

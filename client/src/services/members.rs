@@ -3,6 +3,7 @@
 use crate::connect::AdminNode;
 use crate::error::Error;
 use plantao_proto::admin::v1;
+use plantao_proto::admin::v1::invitation_service_client::InvitationServiceClient;
 use plantao_proto::admin::v1::members_service_client::MembersServiceClient;
 use std::future::Future;
 use std::time::Duration;
@@ -49,6 +50,19 @@ impl AdminNode {
             client.plan_replacement(message).await
         })
         .await
+    }
+
+    /// Opens an invitation on this node, or keeps it open.
+    pub async fn invite(&self, request: v1::InviteRequest) -> Result<v1::InviteResponse, Error> {
+        self.once(self.policy().attempt_timeout, InvitationServiceClient::new(self.channel()).invite(request)).await
+    }
+
+    /// Makes the machine that answered an invitation a node.
+    pub async fn accept_applicant(
+        &self,
+        request: v1::AcceptApplicantRequest,
+    ) -> Result<v1::AcceptApplicantResponse, Error> {
+        self.once(DECISION_TIMEOUT, InvitationServiceClient::new(self.channel()).accept_applicant(request)).await
     }
 
     async fn about_members<M, T, F, Fut>(&self, message: M, patience: Duration, call: F) -> Result<T, Error>

@@ -1,6 +1,7 @@
 //! What a leaf certificate says: whom it speaks for and until when. It is read only after, or together with, a check of
 //! its chain; reading it proves nothing.
 
+use super::marks::{DESCRIPTION, Marks};
 use crate::identity::{Identity, ParseIdentityError};
 use sha2::{Digest, Sha256};
 use std::fmt;
@@ -35,6 +36,12 @@ impl Fingerprint {
     /// Of `der`.
     pub fn of(der: &[u8]) -> Self {
         Self(Sha256::digest(der).into())
+    }
+
+    /// From the wire; `None` for another length.
+    #[must_use]
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        bytes.try_into().ok().map(Self)
     }
 
     /// The 32 bytes.
@@ -87,6 +94,12 @@ pub struct Leaf {
     pub not_after: i64,
     /// Which certificate it is.
     pub fingerprint: Fingerprint,
+    /// Lowercase hexadecimal digits.
+    pub serial: String,
+    /// Of its public key.
+    pub key: Fingerprint,
+    /// What it says beyond the identity.
+    pub marks: Marks,
 }
 
 impl Leaf {
@@ -114,11 +127,16 @@ impl Leaf {
         }
         let identity = uri.parse().map_err(LeafError::Identity)?;
         let validity = certificate.validity();
+        let mut attributes = certificate.subject().iter_attributes();
+        let description = attributes.find(|it| it.attr_type().iter().is_some_and(|arcs| arcs.eq(DESCRIPTION)));
         Ok(Self {
             identity,
             not_before: validity.not_before.timestamp(),
             not_after: validity.not_after.timestamp(),
             fingerprint: Fingerprint::of(der),
+            serial: data_encoding::HEXLOWER.encode(&certificate.tbs_certificate.serial.to_bytes_be()),
+            key: Fingerprint::of(&certificate.public_key().subject_public_key.data),
+            marks: description.and_then(|it| it.as_str().ok()).map(Marks::parse).unwrap_or_default(),
         })
     }
 
@@ -129,7 +147,12 @@ impl Leaf {
 
     /// When to replace it: at two thirds of its life, Unix seconds.
     pub fn renewal_due(&self) -> i64 {
-        let life = self.not_after.saturating_sub(self.not_before).max(0);
-        self.not_before.saturating_add(life / 3 * 2)
+        renewal_due(self.not_before, self.not_after)
     }
+}
+
+/// The last third of a life, and no more than its last year.
+pub(crate) fn renewal_due(not_before: i64, not_after: i64) -> i64 {
+    let life = not_after.saturating_sub(not_before).max(0);
+    not_before.saturating_add(life / 3 * 2).max(not_after.saturating_sub(365 * 86_400))
 }

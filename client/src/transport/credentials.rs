@@ -214,6 +214,14 @@ impl Credentials {
         Ok(Self { leaf, certified: Arc::new(certified), roots, root_certificates, roots_digest })
     }
 
+    /// The self-signed certificate of an invitation. It trusts no root.
+    pub(crate) fn invited(certificate: CertificateDer<'static>, key: PrivateKeyDer<'static>) -> Option<Self> {
+        let leaf = Leaf::from_der(&certificate).ok()?;
+        let certified = Arc::new(CertifiedKey::from_der(vec![certificate], key, &provider()).ok()?);
+        let roots = Arc::new(RootCertStore::empty());
+        Some(Self { leaf, certified, roots, root_certificates: Vec::new(), roots_digest: [0; 32] })
+    }
+
     /// What the leaf says.
     pub fn leaf(&self) -> &Leaf {
         &self.leaf

@@ -14,6 +14,7 @@ mod clock;
 mod credentials;
 mod gather;
 mod guard;
+pub(crate) mod marks;
 mod revocation;
 mod verify;
 mod wire;
@@ -22,12 +23,14 @@ mod wire;
 #[allow(clippy::unwrap_used)]
 mod tests;
 
+pub(crate) use certificate::renewal_due;
 pub use certificate::{Fingerprint, Leaf, LeafError, ParseFingerprintError};
 pub use channel::{ChannelError, ChannelOptions, ClientConnection, ClientTls, ConnectError, Target, channel, connect};
 pub use clock::ClockFault;
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
 pub use gather::Gathered;
 pub use guard::Guarded;
+pub use marks::Marks;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};
 pub use verify::{ExpectedServer, ServerRefused};
 pub use wire::{Later, Listener, Network, Port, Socket, Sockets, Stream};

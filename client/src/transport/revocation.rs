@@ -55,12 +55,7 @@ pub enum RevocationError {
         /// Its first second.
         this_update: i64,
     },
-    /// Past its end: a newer one should be here.
-    #[error("the revocation list expired at Unix second {next_update}")]
-    Expired {
-        /// Its last second.
-        next_update: i64,
-    },
+
     /// An older list would bring revoked certificates back.
     #[error("revocation list {found} is not newer than list {in_use}, which is in use")]
     NotNewer {
@@ -188,14 +183,8 @@ impl RevocationList {
         Ok(())
     }
 
-    /// Whether it is of this time; `now` in Unix seconds.
-    ///
-    /// # Errors
-    /// [`RevocationError::Expired`] and [`RevocationError::NotYetValid`].
+    /// Refuses a list from the future. A list never ends: its number protects against an older one.
     pub fn check_time(&self, now: i64) -> Result<(), RevocationError> {
-        if now > self.next_update {
-            return Err(RevocationError::Expired { next_update: self.next_update });
-        }
         if now < self.this_update {
             return Err(RevocationError::NotYetValid { this_update: self.this_update });
         }
@@ -264,11 +253,24 @@ fn trusts(roots: &[CertificateDer<'_>], issuer: &[u8; 32]) -> bool {
 
 /// The list of now, shared by all that check certificates. Clones are the same handle.
 #[derive(Clone)]
-pub struct Revocations(Arc<watch::Sender<Arc<RevocationList>>>);
+pub struct Revocations(Arc<watch::Sender<Refused>>);
+
+#[derive(Default)]
+struct Refused {
+    list: Arc<RevocationList>,
+    /// Serial numbers that the network's rows have ended.
+    ended: BTreeSet<String>,
+}
+
+impl Refused {
+    fn has(&self, certificate: &CertificateId) -> bool {
+        self.list.has(certificate) || self.ended.contains(&certificate.serial())
+    }
+}
 
 impl Default for Revocations {
     fn default() -> Self {
-        Self(Arc::new(watch::Sender::new(Arc::default())))
+        Self(Arc::new(watch::Sender::default()))
     }
 }
 
@@ -281,19 +283,23 @@ impl fmt::Debug for Revocations {
 impl Revocations {
     /// The list of now; an empty one when there is none.
     pub fn current(&self) -> Arc<RevocationList> {
-        Arc::clone(&self.0.borrow())
+        Arc::clone(&self.0.borrow().list)
     }
 
     /// From now on `list` holds: for the next handshake, and at once for connections that are open.
     pub fn replace(&self, list: Arc<RevocationList>) {
-        self.0.send_replace(list);
+        self.0.send_modify(|refused| refused.list = list);
+    }
+
+    /// Refuses these serial numbers too, whatever the list says.
+    pub fn replace_ended(&self, ended: BTreeSet<String>) {
+        self.0.send_if_modified(|refused| std::mem::replace(&mut refused.ended, ended) != refused.ended);
     }
 
     /// Whether the certificate is taken back. What cannot be parsed is not known to any list; the check of its chain
     /// refuses it anyway.
     pub fn refuses(&self, certificate: &CertificateDer<'_>) -> bool {
-        let list = self.current();
-        !list.is_empty() && CertificateId::of(certificate).is_some_and(|id| list.has(&id))
+        CertificateId::of(certificate).is_some_and(|id| self.0.borrow().has(&id))
     }
 
     /// Ends when the certificate is taken back; never, if it is not.

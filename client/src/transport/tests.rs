@@ -91,7 +91,7 @@ fn what_does_not_fit_together_is_refused_with_its_reason() {
     let twice = format!("{key}{key}");
     let error = Credentials::from_pem(certificate.as_bytes(), twice.as_bytes(), roots.as_bytes(), SystemTime::now());
     assert!(matches!(error, Err(CredentialsError::TooManyBlocks(CredentialsFile::Key))));
-    let later = SystemTime::now() + Duration::from_secs(20 * 365 * 24 * 3600);
+    let later = SystemTime::now() + Duration::from_secs(40 * 365 * 24 * 3600);
     let error = Credentials::from_pem(certificate.as_bytes(), key.as_bytes(), roots.as_bytes(), later);
     assert!(matches!(error, Err(CredentialsError::RootsExpired { .. })));
 }

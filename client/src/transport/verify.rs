@@ -20,6 +20,8 @@ pub enum ExpectedServer {
     AnyNode,
     /// This node and no other.
     Node(u64),
+    /// The node whose certificate's fingerprint begins like this. For an invited machine, which has no root yet.
+    Pinned([u8; 16]),
 }
 
 /// Why a server with a good chain is still not the one that was called.
@@ -42,6 +44,9 @@ pub enum ServerRefused {
         /// The one that answered.
         found: u64,
     },
+    /// Somebody else answers at the address of an invitation.
+    #[error("the server is not the node that made the invitation")]
+    NotPinned,
 }
 
 /// Chain by webpki, then the identity.
@@ -76,7 +81,7 @@ impl NodeVerifier {
             ExpectedServer::Node(expected) if expected != id => {
                 Err(ServerRefused::UnexpectedNode { expected, found: id })
             }
-            ExpectedServer::Node(_) | ExpectedServer::AnyNode => Ok(()),
+            _ => Ok(()),
         }
     }
 }
@@ -90,13 +95,17 @@ impl ServerCertVerifier for NodeVerifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        let refuse = |refused| Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(refused))));
+        if let ExpectedServer::Pinned(pin) = self.expected {
+            let is_pinned = super::Fingerprint::of(end_entity).as_bytes().starts_with(&pin);
+            return is_pinned.then(ServerCertVerified::assertion).ok_or_else(|| refuse(ServerRefused::NotPinned));
+        }
         let parsed = ParsedCertificate::try_from(end_entity)?;
         verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, intermediates, now, self.algorithms.all)?;
         if self.revocations.refuses(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));
         }
-        self.identity(end_entity)
-            .map_err(|refused| Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(refused)))))?;
+        self.identity(end_entity).map_err(refuse)?;
         Ok(ServerCertVerified::assertion())
     }
 

@@ -2,6 +2,7 @@
 
 use crate::clinic::Clinic;
 use plantao_client::identity::Slug;
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::{ALPN_H2, ClientTls, Credentials, CredentialsPaths, TlsVersions, provider};
@@ -30,7 +31,7 @@ impl Network {
 
     fn credentials(&self, identity: &str, name: &str) -> Credentials {
         let into = self.directory.path().join(name);
-        let request = Request { identity: identity.parse().unwrap(), names: Vec::new(), lifetime: None };
+        let request = Request { identity: identity.parse().unwrap(), names: Vec::new(), terms: Terms::default() };
         self.authority.issue(&request, &into, &name.parse().unwrap(), SystemTime::now()).unwrap();
         Credentials::load(&CredentialsPaths::in_directory(&into, name), SystemTime::now()).unwrap()
     }

@@ -181,6 +181,8 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::EXPECTED => check::<ExpectedRow>(value),
         prefix::ARCHIVE_COPY => check::<CopyRow>(value),
         prefix::DRILL => check::<DrillRow>(value),
+        prefix::LEASE_CLOCK => check::<rows::LeaseClock>(value),
+        prefix::CERTIFICATE => check::<rows::CertificateRow>(value),
         prefix::UPLOAD_LEASE
         | prefix::UPLOAD_BY_PATIENT
         | prefix::UPLOAD_CLOSED

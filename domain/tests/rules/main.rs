@@ -5,6 +5,7 @@
 mod agenda;
 mod archive;
 mod bytes;
+mod certificates;
 mod clinical;
 mod cluster;
 mod history;

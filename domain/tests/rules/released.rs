@@ -84,7 +84,7 @@ fn every_command_and_every_refusal_has_its_line() {
 fn items() -> BTreeSet<String> {
     let mut items = BTreeSet::new();
     let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
-    let stories: [(World, Vec<Command>); 8] = [
+    let stories: [_; _] = [
         (World::empty(), samples()),
         (imaging(), image_samples()),
         (lead::two_nodes(), lead::lead_samples()),
@@ -93,6 +93,7 @@ fn items() -> BTreeSet<String> {
         (imaging(), recovery::samples()),
         (World::with_versions(), restore::samples()),
         (World::with_versions(), crate::archive::samples()),
+        (World::with_versions(), crate::certificates::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -144,6 +145,7 @@ fn more_outcomes() -> Vec<Outcome> {
     let mut refusals: Vec<Rejection> = layout::refusals();
     refusals.extend(upgrade::refusals());
     refusals.extend(crate::archive::REFUSALS);
+    refusals.extend(crate::certificates::REFUSALS);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));
     refusals.extend(held.map(|resource| Rejection::SlotTaken { resource, holder: appointment(1) }));

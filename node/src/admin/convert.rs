@@ -1,15 +1,20 @@
 //! Between the wire and the rules, for operators.
 
+use crate::api::convert::status;
 use crate::consensus::{Link, MemberStatus};
 use crate::entropy::{Entropy, random};
 use crate::images::keeping::ImagesReport;
 use crate::join::convert::token_digest;
+use crate::refusal::told;
 use crate::requests::Written;
+use crate::requests::{Error, Requests};
+use crate::transport::peer_identity;
 use plantao_domain::cluster::NodeDescription;
 use plantao_domain::{ClusterTime, Command, Outcome, Rejection};
 use plantao_proto::admin::v1 as admin;
 use std::time::Duration;
 use tonic::Status;
+use tonic::{Code, Request};
 
 const TOKEN_LIFETIME_MS_DEFAULT: i64 = 3_600_000;
 const TOKEN_LIFETIME_MS_MAX: i64 = 7 * 24 * 3_600_000;
@@ -51,6 +56,20 @@ pub(crate) fn join_token(
 pub(crate) fn confirmed(written: &Written) -> Result<(), Status> {
     match &written.outcome {
         Outcome::Rejected(rejection) => Err(Status::failed_precondition(refusal(rejection))),
+        _ => Ok(()),
+    }
+}
+
+/// Proposes an operator's request, and turns a refusal by the rules into a status with its number.
+pub(super) async fn order<T>(
+    requests: &Requests,
+    request: &Request<T>,
+    command: impl FnOnce(&T) -> Result<Command, Error>,
+) -> Result<(), Status> {
+    let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
+    let command = command(request.get_ref()).map_err(|error| status(&error))?;
+    match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
+        Outcome::Rejected(no) => Err(told(Code::FailedPrecondition, no.to_string(), no.code(), no.help(), true)),
         _ => Ok(()),
     }
 }

@@ -19,11 +19,11 @@ pub(crate) use records::*;
 pub(crate) use trail::*;
 
 use super::check::*;
+pub(crate) use crate::refusal::told;
 use crate::requests::{
     Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading, Written,
 };
 use bytes::Bytes;
-use plantao_client::error::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 use plantao_domain::audit::{self, Action, AuditEntry, Object};
 use plantao_domain::command;
 use plantao_domain::outcome::{Outcome, Rejection, Resource};
@@ -31,7 +31,6 @@ use plantao_domain::rows::{self, AgendaCursor, AgendaOf, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 use plantao_proto::public::v1;
-use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
 // What a program may send is what the rules take.
@@ -63,17 +62,6 @@ pub(crate) fn status(error: &Error) -> Status {
         Error::Damaged => Code::DataLoss,
     };
     told(grpc, error.to_string(), error.code(), error.help(), error.is_not_done())
-}
-
-/// A status as every service gives it.
-pub(crate) fn told(grpc: Code, text: String, code: u16, help: &str, is_not_done: bool) -> Status {
-    let mut metadata = MetadataMap::new();
-    metadata.insert(CODE_KEY, MetadataValue::from(code));
-    metadata.insert_bin(HELP_KEY, MetadataValue::from_bytes(help.as_bytes()));
-    if is_not_done {
-        metadata.insert(OUTCOME_KEY, MetadataValue::from_static(NOT_DONE));
-    }
-    Status::with_details_and_metadata(grpc, text, Bytes::new(), metadata)
 }
 
 pub(super) fn bytes16(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {

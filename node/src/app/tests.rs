@@ -6,6 +6,7 @@ use crate::config::{self, Sources};
 use crate::requests::propose_as_node;
 use crate::tasks::Policy;
 use plantao_client::identity::{Identity, Slug};
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_domain::command::Tag;
 use plantao_domain::upgrade::LEVEL_NEWEST;
@@ -26,7 +27,7 @@ fn config(directory: &Path) -> Config {
     let cluster: Slug = "sozinho".parse().unwrap();
     let now = SystemTime::now();
     let authority = Authority::create(&cluster, &directory.join("authority"), now).unwrap();
-    let request = Request { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), lifetime: None };
+    let request = Request { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), terms: Terms::default() };
     authority.issue(&request, directory, &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
         write_private(&directory.join(key), &random::<32>(&crate::entropy::SystemEntropy));

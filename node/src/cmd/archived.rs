@@ -40,7 +40,7 @@ pub(super) fn zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
     jiff::tz::TimeZone::get(std::env::var("PLANTAO_ZONE").as_deref().unwrap_or(ZONE_DEFAULT))
 }
 
-fn past_time(text: &str) -> Result<i64, String> {
+pub(super) fn past_time(text: &str) -> Result<i64, String> {
     let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
     let at_ms = parse_in_zone(text, &zone).ok_or("write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00")?;
     if at_ms > SystemClock.now().millis() {

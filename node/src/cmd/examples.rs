@@ -12,6 +12,13 @@ pub const RUN: &str = "Examples:
   plantaod run --config centro/plantaod.toml --set raft.timers=lan --set log.level=debug
 Exit codes: 0 told to stop, and did; 1 it cannot go on safely, a supervisor starts it again; 2 usage or configuration";
 
+/// Of `setup`.
+pub const SETUP: &str = "Examples:
+  plantaod setup
+  plantaod setup --network estetica-sul --name centro --host centro.example --authority /media/autoridade
+
+Exit codes: 0 done, 1 refused or failed, 2 usage";
+
 /// Of `plantaod init`.
 pub const INIT: &str = "Examples:
   plantaod init --cluster estetica-sul --recovery-file papel.txt
@@ -20,7 +27,7 @@ Exit codes: 0 done, 1 failed, 2 usage or configuration";
 
 /// Of `plantaod join`.
 pub const JOIN: &str = "Examples:
-  plantaod join --peer centro.example:7402 --token-file token --certificate new.crt --key new.key
+  plantaod join jardins@centro.example:7402/MZXW6YTBOI --host jardins.example
   plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file papel.txt
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 

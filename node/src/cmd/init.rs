@@ -74,6 +74,21 @@ pub async fn begin(
     recovery_file: &Path,
     platform: &Platform,
 ) -> anyhow::Result<NodeIdentity> {
+    ensure!(
+        !recovery_file.starts_with(&config.node.data_dir),
+        "the paper passphrase must not lie inside the data directory: write it to another medium, print it, delete it"
+    );
+    let phrase = RecoveryPhrase::generate(&*platform.entropy);
+    begin_with(config, cluster, (&phrase, Some(recovery_file)), platform).await
+}
+
+/// As [`begin`], with a passphrase of the caller and the file for it, if any.
+pub(super) async fn begin_with(
+    config: &Config,
+    cluster: &str,
+    (phrase, file): (&RecoveryPhrase, Option<&Path>),
+    platform: &Platform,
+) -> anyhow::Result<NodeIdentity> {
     let Platform { clock, entropy, .. } = platform;
     let entropy = &**entropy;
     let tls = certificates(config, clock)?;
@@ -82,10 +97,6 @@ pub async fn begin(
         other => bail!("the certificate says {other}, and the first node needs spiffe://{cluster}/node/1"),
     }
     ensure!(config.slots.root.is_some(), NO_ROOT_SLOT);
-    ensure!(
-        !recovery_file.starts_with(&config.node.data_dir),
-        "the paper passphrase must not lie inside the data directory: write it to another medium, print it, delete it"
-    );
     let data = DataDir::new(&config.node.data_dir);
     data.create().context("the data directory cannot be made")?;
     let lock = data.lock().context("the data directory is in use")?;
@@ -103,10 +114,9 @@ pub async fn begin(
         raised: None,
     };
     let keys = NewCluster::generate(identity.cluster, entropy);
-    let phrase = RecoveryPhrase::generate(entropy);
-    let recovery = Slot::seal_recovery(&keys.root, identity.cluster, &phrase, cost, entropy)?;
+    let recovery = Slot::seal_recovery(&keys.root, identity.cluster, phrase, cost, entropy)?;
     let seal = make_slots(config, &identity, &keys.root, entropy)?;
-    write_phrase(recovery_file, &phrase)?;
+    file.map_or(Ok(()), |file| write_phrase(file, phrase))?;
     platform.storage.create_log(&data, &identity, seal)?;
     identity.create(&data.identity()).context("the identity cannot be written")?;
     drop(lock);
@@ -161,7 +171,7 @@ pub(super) fn first_node(config: &Config) -> (Member, NodeDescription) {
     (member, NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true })
 }
 
-fn write_phrase(path: &std::path::Path, phrase: &RecoveryPhrase) -> anyhow::Result<()> {
+pub(super) fn write_phrase(path: &std::path::Path, phrase: &RecoveryPhrase) -> anyhow::Result<()> {
     let text = phrase.to_text();
     if path.as_os_str() == "-" {
         writeln!(std::io::stdout().lock(), "{}", text.as_str())?;

@@ -1,6 +1,8 @@
-//! `plantaod join`: spends a token, and makes the directory of a node that is to be.
+//! `plantaod join`: spends a token and makes the directory of a new node. With an invitation, `install` does the steps around it.
 
 use super::ConfigArguments;
+use super::console::Console;
+use super::install::{self, MachineArguments};
 use super::unseal::read_phrase;
 use crate::app::{Platform, passphrase_cost, slot_secret};
 use crate::config::{Config, LoadError, address};
@@ -17,6 +19,7 @@ use plantao_client::identity::Identity;
 use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
+use plantao_proto::peer::v1::JoinResponse;
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use std::io::Write;
 use std::path::PathBuf;
@@ -28,14 +31,19 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 /// Joins a network with a one-use token.
 #[derive(Debug, clap::Args)]
 pub struct Join {
+    /// The line that `plantao member add NAME` printed. Keys, configuration, certificate and service follow from it.
+    #[arg(conflicts_with_all = ["peer", "token_file", "certificate", "call_later"])]
+    invitation: Option<String>,
+    #[command(flatten)]
+    machine: MachineArguments,
     #[command(flatten)]
     config: ConfigArguments,
     /// Peer listener of any member, host:port.
-    #[arg(long, value_name = "HOST:PORT")]
-    peer: String,
+    #[arg(long, value_name = "HOST:PORT", required_unless_present = "invitation")]
+    peer: Option<String>,
     /// File with the token; never an argument, where others could read it.
-    #[arg(long, value_name = "FILE")]
-    token_file: PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "invitation")]
+    token_file: Option<PathBuf>,
     /// Certificate spiffe://<network>/node/new/<name>; default: the configured one.
     #[arg(long, value_name = "FILE", requires = "key")]
     certificate: Option<PathBuf>,
@@ -50,27 +58,38 @@ pub struct Join {
     recovery_file: Option<PathBuf>,
 }
 
+impl Join {
+    pub(super) fn is_invited(&self) -> bool {
+        self.invitation.is_some()
+    }
+}
+
 /// Runs it.
 ///
 /// # Errors
 /// Anything that is not as it must be. The token is spent once the network answered.
-pub async fn run(arguments: &Join) -> anyhow::Result<()> {
+pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
+    let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
+        let invitation = arguments.invitation.as_deref().unwrap_or_default().parse()?;
+        let machine = arguments.machine.inspect(&arguments.config, console)?;
+        return install::join(&invitation, machine, arguments.recovery_file.as_deref(), console).await;
+    };
     let config = arguments.config.load()?;
     if !config.doubts.is_empty() {
         return Err(LoadError::Faults { faults: config.doubts }.into());
     }
-    address::check(&arguments.peer).context("--peer is not the address of a member's peer listener")?;
+    address::check(peer).context("--peer is not the address of a member's peer listener")?;
     let paths = CredentialsPaths {
         certificate: arguments.certificate.clone().unwrap_or_else(|| config.tls.certificate.clone()),
         key: arguments.key.clone().unwrap_or_else(|| config.tls.key.clone()),
         roots: config.tls.roots.clone(),
     };
-    let text = String::from_utf8(read_bounded(&arguments.token_file, 4096)?).context("the token is no text")?;
+    let text = String::from_utf8(read_bounded(token_file, 4096)?).context("the token is no text")?;
     let phrase = arguments.recovery_file.as_deref().map(read_phrase).transpose()?;
     if !arguments.call_later {
-        check_reached(&config, &paths, &arguments.peer, find_token(&text)?).await?;
+        check_reached(&config, &paths, peer, find_token(&text)?).await?;
     }
-    let ticket = Ticket { paths, peer: arguments.peer.clone(), token: text, phrase };
+    let ticket = Ticket { paths, peer: peer.clone(), token: text, phrase };
     let joined = join(&config, ticket, &Platform::default()).await?;
     let identity = &joined.identity;
     writeln!(
@@ -97,7 +116,8 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
     let at = &config.node.peer_address;
     // A job that joins in a pod of its own is never where the service leads.
     let in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
-    let (why, may_come) = match call_back::ask(config, &tls, peer, token, &SystemEntropy).await {
+    let target = Target { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
+    let (why, may_come) = match call_back::ask(config, &tls, &target, token, &SystemEntropy).await {
         Found::Us => return Ok(()),
         Found::Unknown { why } => {
             eprintln!("warning: the member at {peer} did not try whether it reaches this node at {at}: {why}");
@@ -149,7 +169,6 @@ pub struct Joined {
 /// As [`run`].
 pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyhow::Result<Joined> {
     let Ticket { paths, peer, token: text, phrase } = ticket;
-    let entropy = &*platform.entropy;
     let credentials =
         Credentials::load(&paths, system_time(platform.clock.now())).context("the certificate cannot be used")?;
     match &credentials.leaf().identity {
@@ -159,14 +178,14 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     let token = find_token(&text)?;
     let data = DataDir::new(&config.node.data_dir);
     data.create().context("the data directory cannot be made")?;
-    let lock = data.lock().context("the data directory is in use")?;
+    let _lock = data.lock().context("the data directory is in use")?;
     ensure!(!data.identity().exists(), "{} is a node's directory already", config.node.data_dir.display());
     // Everything that can be refused is looked at before the token is spent.
-    let secret = slot_secret(config, &config.slots.storage)?;
+    slot_secret(config, &config.slots.storage)?;
     if let Some(root) = &config.slots.root {
         slot_secret(config, root)?;
     }
-    let cost = passphrase_cost(config)?;
+    passphrase_cost(config)?;
     ensure!(
         phrase.is_none() || config.slots.root.is_some(),
         "slots.root is not configured: only a unit takes the root key"
@@ -184,6 +203,18 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
             bail!("no answer from {peer} within {CALL_TIME_MAX:?}: the token may be spent; make a new one")
         }
     };
+    make_directory(config, joined, phrase, platform)
+}
+
+/// Writes the files of a node that has received its number, the identity last.
+pub(super) fn make_directory(
+    config: &Config,
+    joined: JoinResponse,
+    phrase: Option<RecoveryPhrase>,
+    platform: &Platform,
+) -> anyhow::Result<Joined> {
+    let (data, entropy) = (DataDir::new(&config.node.data_dir), &*platform.entropy);
+    let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
     let recovery = Slot::decode(&joined.recovery_slot);
     seeds::write(&data, &joined.members)?;
     let identity = convert::identity(joined, &config.node.name).context("the network answered without its id")?;
@@ -199,6 +230,5 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
         SlotFile::new(&data.slots(), "root").store(&slot).map_err(anyhow::Error::from)
     });
     identity.create(&data.identity()).context("the identity cannot be written")?;
-    drop(lock);
     Ok(Joined { identity, rooted })
 }

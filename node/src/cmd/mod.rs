@@ -2,12 +2,14 @@
 
 mod archived;
 pub mod check_config;
+pub mod console;
 mod date;
 pub mod demo;
 pub mod examples;
 pub mod extract;
 pub mod init;
 pub mod inspect;
+mod install;
 pub mod join;
 mod late;
 pub mod log_copies;

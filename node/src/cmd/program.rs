@@ -1,12 +1,16 @@
 //! `plantaod` as a program: its commands, and what it ends with. The runtime is entered here and not in `main.rs`, so that whatever
 //! is awaited is compiled with this library, once for every program that has it.
 
+use super::console::Console;
+use super::install;
 use super::{
     check_config, demo, examples, exit, extract, init, inspect, join, log_copies, manual, probe, quorum, restore, run,
     sandbox, unseal,
 };
 use crate::archive::ReadError;
 use clap::{CommandFactory as _, Parser, Subcommand};
+use plantao_text::Lang;
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -16,10 +20,16 @@ use std::time::Duration;
 struct Arguments {
     #[command(subcommand)]
     command: Command,
+    /// pt-br or en. Without it: Portuguese at a terminal and while installing, else English.
+    #[arg(long, global = true, env = "PLANTAO_LANG", value_name = "LANGUAGE", value_parser = language)]
+    lang: Option<Lang>,
 }
 
 #[derive(Subcommand)]
 enum Command {
+    /// Install the first machine of a network: keys, configuration, certificate, service and your access.
+    #[command(after_help = examples::SETUP)]
+    Setup(install::Setup),
     /// Run the node.
     #[command(after_help = examples::RUN)]
     Run(run::Run),
@@ -69,6 +79,25 @@ enum Command {
     DrillSandbox,
 }
 
+fn language(name: &str) -> Result<Lang, &'static str> {
+    Lang::named(name).ok_or("pt-br or en")
+}
+
+impl Arguments {
+    /// Scripts read the English of the older commands, so a pipe keeps it.
+    fn console(&self) -> Console {
+        let is_for_people = match &self.command {
+            Command::Setup(_) => true,
+            Command::Join(join) => join.is_invited(),
+            Command::Quorum(_) | Command::Verify(_) | Command::Extract(_) | Command::Restore(_) => {
+                std::io::stdout().is_terminal()
+            }
+            _ => false,
+        };
+        Console { lang: self.lang.unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En }) }
+    }
+}
+
 /// Half of the processors: what waits for a sync or computes for long (log, applied rows, images) has threads of its own, and tasks
 /// that wake each other across threads cost more than they do (docs/decisions/consensus.md).
 fn async_threads() -> usize {
@@ -81,6 +110,8 @@ const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
 /// Does what the command line says.
 pub fn main() -> ExitCode {
     let arguments = Arguments::parse();
+    let console = arguments.console();
+    let report = |error: &anyhow::Error| report(error, console);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(async_threads()).enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
@@ -90,7 +121,8 @@ pub fn main() -> ExitCode {
         Command::CheckConfig(arguments) => return check_config::run(arguments),
         Command::Run(arguments) => runtime.block_on(run::run(arguments)),
         Command::Init(arguments) => runtime.block_on(init::run(arguments)),
-        Command::Join(arguments) => runtime.block_on(join::run(arguments)),
+        Command::Join(arguments) => runtime.block_on(join::run(arguments, console)),
+        Command::Setup(arguments) => install::setup(arguments, console, runtime.handle()),
         Command::Probe(arguments) => probe::run(arguments),
         Command::Inspect(arguments) => inspect::inspect(arguments),
         Command::Verify(arguments) => return inspect::verify(arguments).unwrap_or_else(|error| report(&error)),
@@ -115,10 +147,10 @@ pub fn main() -> ExitCode {
 }
 
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
-fn report(error: &anyhow::Error) -> ExitCode {
-    eprintln!("plantaod: {error}");
+fn report(error: &anyhow::Error, console: Console) -> ExitCode {
+    eprintln!("plantaod: {}", console.translate(error));
     for cause in error.chain().skip(1) {
-        eprintln!("  because {cause}");
+        eprintln!("  {}", console.translate(format_args!("because {cause}")));
     }
     ExitCode::from(match error.downcast_ref::<ReadError>() {
         Some(ReadError::NotCovered { .. }) => exit::USAGE,

@@ -4,12 +4,12 @@
 //! ```text
 //! new node: listens on listen.peer ─► CallBack(peer_address, word) ─► member: connects there, reads ─► the same word?
 //! ```
-//! Only who has a token may ask, because the member connects to wherever the question says. Older members do not know the
+//! Asking needs a token or an invitation, because the member connects to wherever the question says. Older members do not know the
 //! question, and then the node joins as before.
 
 use crate::config::{Config, address};
 use crate::entropy::{Entropy, random};
-use plantao_client::transport::{ChannelOptions, ClientTls, ExpectedServer, Network, Target, channel};
+use plantao_client::transport::{ChannelOptions, ClientTls, Network, Target, channel};
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{CallBackRequest, CallBackResponse};
 use std::io;
@@ -50,14 +50,20 @@ pub(crate) enum Found {
 }
 
 /// Asks the member at `peer` to call this node.
-pub(crate) async fn ask(config: &Config, tls: &ClientTls, peer: &str, token: &str, entropy: &dyn Entropy) -> Found {
+pub(crate) async fn ask(
+    config: &Config,
+    tls: &ClientTls,
+    target: &Target,
+    token: &str,
+    entropy: &dyn Entropy,
+) -> Found {
     let unknown = |why: String| Found::Unknown { why };
     let listener = match Network::System.listen(config.listen.peer).await {
         Ok(listener) => listener,
         Err(error) => return unknown(format!("listen.peer {} cannot be opened now: {error}", config.listen.peer)),
     };
-    let target = Target { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
-    let Ok(channel) = channel(tls, &target, &ChannelOptions::default()) else {
+    let peer = &target.address;
+    let Ok(channel) = channel(tls, target, &ChannelOptions::default()) else {
         return unknown("the member's address cannot be used".to_owned());
     };
     let word: [u8; WORD_BYTES] = random(entropy);

@@ -9,9 +9,11 @@
 
 pub(crate) mod call_back;
 pub(crate) mod convert;
+mod invitations;
 pub mod seeds;
 mod service;
 mod unseal;
 
+pub use invitations::Invitations;
 pub use service::JoinServer;
 pub use unseal::{Unseal, fetch_root_key};

@@ -1,5 +1,6 @@
-//! The join service on the peer plane.
+//! The join service on the peer plane, and the operator's side of invitations.
 
+use super::Invitations;
 use super::{call_back, convert};
 use crate::api::convert::status;
 use crate::consensus::Forwarder;
@@ -8,6 +9,7 @@ use crate::requests::{Consistency, Requests, propose_as_node};
 use crate::storage::identity::NodeIdentity;
 use crate::transport::peer_identity;
 use plantao_client::identity::{Identity, Slug};
+use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -24,6 +26,7 @@ pub struct JoinServer {
     identity: Identity,
     /// Calls to nodes that want to join, one at a time.
     calling: Arc<Semaphore>,
+    invitations: Invitations,
 }
 
 impl JoinServer {
@@ -48,9 +51,41 @@ impl JoinServer {
         requests: Requests,
         forwarder: Forwarder,
         node: Arc<NodeIdentity>,
-        identity: Identity,
+        invitations: Invitations,
     ) -> Self {
-        Self { gate, requests, forwarder, node, identity, calling: Arc::new(Semaphore::new(1)) }
+        Self {
+            gate,
+            requests,
+            forwarder,
+            node,
+            identity: invitations.host(),
+            invitations,
+            calling: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    /// Spends the token, and gives the node its number.
+    async fn redeem(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
+        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let level = self.requests.level().map_err(|e| status(&e))?;
+        convert::check_level(&message, level)?;
+        convert::check_numbers(&self.requests.nodes().map_err(|e| status(&e))?)?;
+        let command = convert::redeem(&message, level)?;
+        self.check_name(&message).await?;
+        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
+        let number = convert::number(&written)?;
+        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
+        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| status(&fault.into()))?;
+        let answer = convert::welcome(&self.node, number, &nodes, &self.requests.consensus().status(), slot)?;
+        tracing::info!(node = number.0, "a node joins");
+        Ok(answer)
+    }
+
+    /// Whether no member can hand over the root key, as after the loss of all units.
+    fn lacks_root_key(&self) -> bool {
+        self.requests.keyring().is_sealed()
+            && !self.requests.consensus().status().members.iter().any(|member| member.member.keyed)
     }
 }
 
@@ -71,13 +106,16 @@ impl v1::join_service_server::JoinService for JoinServer {
     async fn call_back(&self, request: Request<v1::CallBackRequest>) -> Result<Response<v1::CallBackResponse>, Status> {
         new_node(&request)?;
         let caller = peer_identity(&request)?.remote_addr.ip();
+        let is_invited = self.invitations.is_open(peer_identity(&request)?.leaf.key.as_bytes());
         let v1::CallBackRequest { peer_address, word, token } = request.into_inner();
         if word.len() != call_back::WORD_BYTES {
             return Err(Status::invalid_argument("word: 32 bytes"));
         }
         convert::check_address(&peer_address)?;
         self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
-        if !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))? {
+        if !is_invited
+            && !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))?
+        {
             return Err(Status::failed_precondition("the token is unknown, spent or too old"));
         }
         let _one = self.calling.try_acquire().map_err(|_| Status::unavailable("another node is being called"))?;
@@ -94,20 +132,18 @@ impl v1::join_service_server::JoinService for JoinServer {
                 message.name, message.name
             )));
         }
-        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
-        let level = self.requests.level().map_err(|e| status(&e))?;
-        convert::check_level(&message, level)?;
-        convert::check_numbers(&self.requests.nodes().map_err(|e| status(&e))?)?;
-        let command = convert::redeem(&message, level)?;
-        self.check_name(&message).await?;
-        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
-        let number = convert::number(&written)?;
-        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
-        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
-        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| status(&fault.into()))?;
-        let answer = convert::welcome(&self.node, number, &nodes, &self.requests.consensus().status(), slot)?;
-        tracing::info!(node = number.0, "a node joins");
-        Ok(Response::new(answer))
+        self.redeem(message).await.map(Response::new)
+    }
+
+    async fn apply(&self, request: Request<v1::ApplyRequest>) -> Result<Response<v1::ApplyResponse>, Status> {
+        let key = peer_identity(&request)?.leaf.key;
+        if let Some(node) = &request.get_ref().node {
+            let level = self.requests.level().map_err(|e| status(&e))?;
+            convert::check_level(node, level)?;
+            convert::redeem(node, level)?;
+        }
+        let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
+        Ok(Response::new(v1::ApplyResponse { needs_paper: answer.keyed && self.lacks_root_key(), ..answer }))
     }
 
     async fn fetch_root_key(
@@ -146,5 +182,25 @@ impl v1::join_service_server::JoinService for JoinServer {
             self.requests.keyring().root_for_handover().map_err(|_| Status::unavailable("this node is sealed"))?;
         tracing::info!(node = caller, "the root key was handed over");
         Ok(Response::new(v1::FetchRootKeyResponse { root_key: key.to_vec().into() }))
+    }
+}
+
+#[tonic::async_trait]
+impl admin::invitation_service_server::InvitationService for JoinServer {
+    async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        self.invitations.invite(request.into_inner()).map(Response::new)
+    }
+
+    async fn accept_applicant(
+        &self,
+        request: Request<admin::AcceptApplicantRequest>,
+    ) -> Result<Response<admin::AcceptApplicantResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        let admin::AcceptApplicantRequest { key, applicant, token } = request.into_inner();
+        let joined = self.redeem(v1::JoinRequest { token, ..self.invitations.confirmed(&key, applicant)? }).await?;
+        let node_id = joined.node_id;
+        self.invitations.note_joined(&key, joined)?;
+        Ok(Response::new(admin::AcceptApplicantResponse { node_id }))
     }
 }

@@ -5,6 +5,7 @@ use super::layout::{self, Endpoints, NodeFiles, NodeSpec};
 use super::node::Node;
 use super::{Error, LocalNetwork, NETWORK_TIME_MAX, NetworkOptions, pause_until, process};
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
+use plantao_client::pki::Terms;
 use plantao_client::pki::{self, Authority, SubjectName};
 use plantao_proto::admin::v1 as admin;
 use std::fs::{self, DirBuilder};
@@ -154,7 +155,7 @@ impl LocalNetwork {
     fn issue_node(&self, at: usize, identity: Identity, file: &str) -> Result<(), Error> {
         let node = self.nodes.get(at).ok_or(Error::NoSuchNode)?;
         let names = vec![SubjectName::Ip(node.endpoints.peer.ip())];
-        let request = pki::Request { identity, names, lifetime: None };
+        let request = pki::Request { identity, names, terms: Terms::default() };
         let file: Slug = file.parse().map_err(|_| Error::NoSuchNode)?;
         self.authority()?.issue(&request, &node.files.tls, &file, SystemTime::now()).map_err(Error::Pki)?;
         Ok(())
@@ -170,7 +171,7 @@ impl LocalNetwork {
     fn issue_identity(&self, authority: &Authority, file: &str, unit: Scope, kind: Kind) -> Result<(), Error> {
         let name: Slug = file.parse().map_err(|_| Error::NoSuchNode)?;
         let identity = Identity::Unit { cluster: self.cluster.clone(), unit, kind, name: name.clone() };
-        let request = pki::Request { identity, names: Vec::new(), lifetime: None };
+        let request = pki::Request { identity, names: Vec::new(), terms: Terms::default() };
         let into = self.directory.join("identities");
         authority.issue(&request, &into, &name, SystemTime::now()).map_err(Error::Pki)?;
         Ok(())

@@ -277,11 +277,15 @@ fn silent_voter(wanted: &Wanted, status: &Status, stand_in: StandIn) -> Option<(
         member.voter && member.id != status.node && member.silent_for.unwrap_or(stand_in.leading_for) >= after
     };
     let old = status.members.iter().find(silent)?;
+    // One off-site vote is enough: more would let the network decide without the units.
+    let has_off_site = status.members.iter().any(|member| member.voter && !member.member.keyed && member.id != old.id);
     let able = |member: &&MemberStatus| {
         let free = wanted.get(&member.id).is_some_and(|want| want.standing == Standing::Learner);
-        free && !member.voter && member.member.keyed == old.member.keyed && ready(status, member.id) == Wait::Next
+        free && !member.voter
+            && (member.member.keyed || !old.member.keyed || !has_off_site)
+            && ready(status, member.id) == Wait::Next
     };
-    let new = status.members.iter().find(able)?;
+    let new = status.members.iter().filter(able).min_by_key(|member| member.member.keyed != old.member.keyed)?;
     let voters = status.members.iter().filter(|member| member.voter && member.id != old.id).map(|member| member.id);
     has_quorum(status, &voters.chain([new.id]).collect()).then_some((old.id, new.id))
 }

@@ -143,10 +143,12 @@ fn a_voter_that_is_silent_for_too_long_gets_a_stand_in_if_there_is_one() {
     let wanted = wants(&[V, V, V, L, L]);
     assert_eq!(plan(&wanted, &unheard, after(101)).next, None);
     assert!(plan(&wanted, &unheard, after(100)).next.is_some());
-    // A unit's vote never goes off-site.
+    // A unit's vote goes off-site only while no other vote is there.
     let mut off_site = seen(&nodes);
     off_site.members[4].matched = Some(10_000);
     off_site.members[4].member.keyed = false;
+    assert!(matches!(plan(&wanted, &off_site, after(50)).next, Some(Step::Succeed { new: 5, .. })));
+    off_site.members[0].member.keyed = false;
     assert_eq!(plan(&wanted, &off_site, after(50)).next, None);
 }
 

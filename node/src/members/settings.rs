@@ -7,7 +7,7 @@ use std::time::Duration;
 settings! {
     /// When members are replaced.
     pub struct MemberSettings in "members" {
-        /// A voter that is silent for so long gives its vote to a learner that has caught up; 0s: never.
+        /// If a voter does not answer for this long, an up-to-date learner replaces it. `0s` turns this off.
         replace_silent_after: Option<Duration> = "replace_silent_after", default("\"0s\""),
             duration(Duration::ZERO..=YEAR).map(|after| (!after.is_zero()).then_some(after));
     }

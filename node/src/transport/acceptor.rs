@@ -192,6 +192,8 @@ pub struct PeerIdentity {
     pub not_after: i64,
     /// Which certificate.
     pub fingerprint: Fingerprint,
+    /// Everything that its certificate says.
+    pub leaf: Arc<Leaf>,
     /// Where it calls from. Says nothing about who it is.
     pub remote_addr: SocketAddr,
     pub(super) proof: Arc<Proof>,
@@ -372,9 +374,10 @@ impl Door {
         let leaf =
             Leaf::from_der(first).map_err(|error| invalid(Box::<dyn std::error::Error + Send + Sync>::from(error)))?;
         let peer = PeerIdentity {
-            identity: leaf.identity,
+            identity: leaf.identity.clone(),
             not_after: leaf.not_after,
             fingerprint: leaf.fingerprint,
+            leaf: Arc::new(leaf),
             remote_addr,
             proof: Arc::new(Proof { chain, generation: AtomicU64::new(generation) }),
             open: Weak::new(),

@@ -114,7 +114,7 @@ impl TlsReloader {
     /// # Errors
     /// The system gives no randomness.
     pub fn request(&self) -> Result<KeyRequest, InstallError> {
-        KeyRequest::new(&self.identity()).map_err(InstallError::Key)
+        KeyRequest::new(Some(&self.identity())).map_err(InstallError::Key)
     }
 
     /// Takes the certificate for `request`'s key. Blocks for a few small synced writes.
@@ -138,7 +138,7 @@ impl TlsReloader {
             if credentials.certified_key().cert.first().is_some_and(|leaf| self.revocations.refuses(leaf)) {
                 return Err(InstallError::Revoked);
             }
-            prepare(&credentials, self.versions, &Revocations::default(), now)
+            prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)
                 .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
             let (key_next, certificate_next) = (next(&self.paths.key), next(&self.paths.certificate));
             write(&key_next, key, 0o600)?;
@@ -158,8 +158,9 @@ impl TlsReloader {
             let now = system_time(self.clock.now());
             let (certificate, key) = (read(&self.paths.certificate)?, zeroize::Zeroizing::new(read(&self.paths.key)?));
             let credentials = Credentials::from_pem(&certificate, &key, roots, now).map_err(InstallError::Roots)?;
-            let prepared = prepare(&credentials, self.versions, &Revocations::default(), now)
-                .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
+            let prepared =
+                prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)
+                    .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
             if let Some(node) = self.server().first_cut_off(&prepared, now) {
                 return Err(InstallError::CutsOff { node });
             }

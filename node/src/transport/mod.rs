@@ -9,6 +9,7 @@
 //! and travels with each request as [`PeerIdentity`]. What it may do inside its plane is `domain::access`'s business.
 
 mod acceptor;
+mod admissions;
 mod install;
 mod limits;
 mod peers;
@@ -25,6 +26,7 @@ mod tests;
 pub use acceptor::{
     Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, Incoming, PeerIdentity, TlsConnection,
 };
+pub use admissions::Admissions;
 pub use install::InstallError;
 pub use limits::{ServerLimits, server};
 pub use peers::{Lane, PeerChannels};

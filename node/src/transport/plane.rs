@@ -5,11 +5,13 @@ use super::acceptor::PeerIdentity;
 use super::system_time;
 use super::tls::ServerTls;
 use crate::clock::SharedClock;
+use crate::refusal::told;
 use futures_util::future::{Either, Ready, ready};
 use plantao_client::identity::{Identity, Kind};
 use plantao_client::transport::unix_seconds;
 use std::fmt;
 use std::task::{Context, Poll};
+use tonic::Code;
 use tonic::{Request, Status};
 use tower::{Layer, Service};
 
@@ -82,6 +84,12 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
     request.extensions().get().ok_or_else(no_identity)
 }
 
+/// Not a final refusal: another node may have the row already.
+fn without_lease(peer: &PeerIdentity) -> Status {
+    let help = format!("an operator admits it again: plantao pki admit {}", peer.leaf.serial);
+    told(Code::FailedPrecondition, "this certificate has no running lease".to_owned(), 1003, &help, true)
+}
+
 fn no_identity() -> Status {
     Status::unauthenticated("the connection has no identity: a client certificate of the cluster is needed")
 }
@@ -125,8 +133,17 @@ impl PlaneLayer {
                  connect again",
             )
         })?;
+        if !self.tls.admissions().admit(&peer.leaf) {
+            return Err(without_lease(peer));
+        }
         if !self.plane.admits(&peer.identity) {
-            return Err(Status::permission_denied(self.plane.refusal()));
+            return Err(told(
+                Code::PermissionDenied,
+                self.plane.refusal().to_owned(),
+                1001,
+                "use an identity whose role has this right, or ask a manager",
+                true,
+            ));
         }
         if matches!(peer.identity, Identity::NewNode { .. }) && !path.starts_with(JOIN_SERVICE) {
             return Err(Status::permission_denied(

@@ -347,7 +347,8 @@ impl TlsReloader {
         if credentials.leaf().identity != current.leaf().identity && !numbered {
             return Err(ReloadError::IdentityChanged);
         }
-        let prepared = prepare(&credentials, self.versions, &self.revocations, now).map_err(ReloadError::Server)?;
+        let prepared = prepare(&credentials, self.versions, &self.revocations, self.server().admissions(), now)
+            .map_err(ReloadError::Server)?;
         Ok(Some((credentials, prepared)))
     }
 }

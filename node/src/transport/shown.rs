@@ -27,9 +27,10 @@ impl PeerIdentity {
         let none = CertificateDer::from(Vec::new());
         let leaf = Leaf::from_der(chain.first().unwrap_or(&none))?;
         Ok(Self {
-            identity: leaf.identity,
+            identity: leaf.identity.clone(),
             not_after: leaf.not_after,
             fingerprint: leaf.fingerprint,
+            leaf: Arc::new(leaf),
             remote_addr: self.remote_addr,
             proof: Arc::new(Proof { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
             open: Weak::clone(&self.open),

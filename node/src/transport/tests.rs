@@ -3,6 +3,7 @@
 use super::*;
 use crate::clock::{Clock, ScriptedClock, SharedClock, SystemClock};
 use plantao_client::identity::{Identity, Kind};
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, RenewWhen, Request as Wanted, SignedLeaf, Signer, UncheckedLeaf, Usage};
 use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer, Fingerprint,
@@ -53,7 +54,7 @@ impl Network {
         let names = if identity.is_node() { vec!["localhost".parse().unwrap()] } else { Vec::new() };
         let into = self.directory.path().join(path.replace('/', "-"));
         let name = "leaf".parse().unwrap();
-        let wanted = Wanted { identity, names, lifetime: None };
+        let wanted = Wanted { identity, names, terms: Terms::default() };
         self.authority.issue(&wanted, &into, &name, SystemTime::now()).unwrap();
         CredentialsPaths::in_directory(&into, "leaf")
     }

@@ -1,6 +1,7 @@
 //! The server's side of TLS: our certificate, and the rule for callers: a chain to our roots, valid now, meant for
 //! clients, with an identity of our cluster. Swapped whole at a reload, roots included.
 
+use super::Admissions;
 use super::acceptor::{PeerIdentity, Proof};
 use plantao_client::identity::Slug;
 use plantao_client::transport::{ALPN_H2, Credentials, Leaf, LeafError, Revocations, TlsVersions, provider};
@@ -60,6 +61,7 @@ struct Shared {
     revocations: Revocations,
     /// Of the connections that are open, and of some that were.
     open: Mutex<Vec<Weak<Proof>>>,
+    admissions: Admissions,
 }
 
 impl fmt::Debug for ServerTls {
@@ -77,8 +79,19 @@ impl ServerTls {
         revocations: Revocations,
         now: SystemTime,
     ) -> Result<Self, ServerTlsError> {
-        let current = RwLock::new(prepare(credentials, versions, &revocations, now)?);
-        Ok(Self(Arc::new(Shared { current, generation: AtomicU64::new(0), revocations, open: Mutex::default() })))
+        let admissions = Admissions::default();
+        let current = RwLock::new(prepare(credentials, versions, &revocations, &admissions, now)?);
+        Ok(Self(Arc::new(Shared {
+            current,
+            generation: AtomicU64::new(0),
+            revocations,
+            admissions,
+            open: Mutex::default(),
+        })))
+    }
+
+    pub(crate) fn admissions(&self) -> &Admissions {
+        &self.0.admissions
     }
 
     /// What callers are checked against besides the roots.
@@ -150,6 +163,7 @@ pub(super) fn prepare(
     credentials: &Credentials,
     versions: TlsVersions,
     revocations: &Revocations,
+    admissions: &Admissions,
     now: SystemTime,
 ) -> Result<Prepared, ServerTlsError> {
     if !credentials.leaf().identity.is_node() {
@@ -162,7 +176,7 @@ pub(super) fn prepare(
         .map_err(ServerTlsError::Roots)?;
     let cluster = credentials.leaf().identity.cluster().clone();
     let verifier: Arc<dyn ClientCertVerifier> =
-        Arc::new(CallerVerifier { webpki, revocations: revocations.clone(), cluster });
+        Arc::new(CallerVerifier { webpki, revocations: revocations.clone(), admissions: admissions.clone(), cluster });
     let mut configuration = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(versions.as_rustls())
         .map_err(ServerTlsError::Configuration)?
@@ -192,6 +206,7 @@ struct CallerVerifier {
     webpki: Arc<dyn ClientCertVerifier>,
     revocations: Revocations,
     cluster: Slug,
+    admissions: Admissions,
 }
 
 impl ClientCertVerifier for CallerVerifier {
@@ -205,6 +220,9 @@ impl ClientCertVerifier for CallerVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        if Leaf::from_der(end_entity).is_ok_and(|leaf| self.admissions.is_invited(&leaf)) {
+            return Ok(ClientCertVerified::assertion());
+        }
         let verified = self.webpki.verify_client_cert(end_entity, intermediates, now)?;
         if self.revocations.refuses(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));

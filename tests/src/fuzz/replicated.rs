@@ -132,6 +132,8 @@ pub(super) mod row {
             prefix::EXPECTED => check!(rows::ExpectedRow),
             prefix::ARCHIVE_COPY => check!(rows::CopyRow),
             prefix::DRILL => check!(rows::DrillRow),
+            prefix::LEASE_CLOCK => check!(rows::LeaseClock),
+            prefix::CERTIFICATE => check!(rows::CertificateRow),
             _ => check!(command::ReadNote),
         }
     }

@@ -3,6 +3,7 @@
 
 use super::input::Input;
 use plantao_client::identity::Identity;
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, RevocationReason, Signer, SubjectName, UncheckedLeaf, Usage};
 use plantao_client::transport::{CertificateId, Credentials, Leaf, RevocationList};
 use std::sync::OnceLock;
@@ -33,7 +34,7 @@ fn trust() -> &'static Trust {
         let request = plantao_client::pki::Request {
             identity: "spiffe://rede/node/3".parse().unwrap(),
             names: vec![SubjectName::Dns("cofre.example".to_owned())],
-            lifetime: None,
+            terms: Terms::default(),
         };
         let issued = authority.issue(&request, &leaf_dir, &"node".parse().unwrap(), now()).unwrap();
         let uri = issued.record.identity.to_string();

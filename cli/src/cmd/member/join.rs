@@ -1,13 +1,16 @@
 //! Nodes that come: by themselves, or in the place of another. Each needs a token, which is shown once, on the standard
 //! output alone, and a command that somebody runs on the new computer.
 
+use super::invite::{self, Place};
 use super::{change, find, leader};
+use crate::authority::AuthorityArgs;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
+use plantao_client::identity::Slug;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, CreateJoinTokenRequest, GetMembersResponse, MemberChange, PlanReplacementRequest, Standing,
 };
@@ -20,6 +23,11 @@ const HOUR_MS: u64 = 3_600_000;
 /// For what kind of node.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
+    /// Invite a new machine with this name; without it: only a token, for joining by hand
+    #[arg(conflicts_with = "voter")]
+    name: Option<Slug>,
+    #[command(flatten)]
+    authority: AuthorityArgs,
     /// For an off-site node: it never holds the root key
     #[arg(long)]
     off_site: bool,
@@ -52,6 +60,11 @@ pub(crate) struct ReplaceArgs {
     /// Do not ask: the name of the node that goes once more
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
+    /// Invite a new machine with the same name, and revoke the old one's certificate
+    #[arg(long, conflicts_with = "with")]
+    invite: bool,
+    #[command(flatten)]
+    authority: AuthorityArgs,
 }
 
 /// Whose disk is lost.
@@ -73,6 +86,9 @@ pub(crate) struct ReinitArgs {
 
 /// A token for a node.
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
+    if let Some(name) = args.name {
+        return invite::run(name, Place::New { keyed: !args.off_site }, &args.authority, args.hours, session).await;
+    }
     let (cluster, label) = session.admin()?;
     session.confirm(args.yes, &Say::Ask { label })?;
     let (leader, members) = leader(&cluster).await?;
@@ -89,6 +105,14 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
 
 /// A learner, or a node that is still to come, takes the place of another.
 pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.invite {
+        let (cluster, label) = session.admin()?;
+        let old = find(&leader(&cluster).await?.1, &args.old)?.clone();
+        session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
+        let name = old.name.parse().map_err(|_| Failure::BadId { what: Word::Node, text: old.name.clone() })?;
+        let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason };
+        return invite::run(name, place, &args.authority, args.hours, session).await;
+    }
     let Some(with) = args.with else {
         let reinit = ReinitArgs { node: args.old, reason: args.reason, hours: args.hours, confirm: args.confirm };
         return self::reinit(reinit, session).await;
@@ -154,6 +178,6 @@ fn token(session: &Session, token: &str, not_after_ms: i64, members: &GetMembers
 }
 
 /// Somebody will paste it.
-fn plain(address: &str) -> bool {
+pub(super) fn plain(address: &str) -> bool {
     address.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']'))
 }

@@ -7,6 +7,7 @@
 //! ```
 
 mod change;
+mod invite;
 mod join;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
@@ -33,7 +34,7 @@ pub(crate) enum MemberCommand {
     List(ListArgs),
     /// Show one node
     Show(ShowArgs),
-    /// Let a new node in: prints a token and the command for it
+    /// Invite a new machine, and wait until it has caught up
     Add(join::AddArgs),
     /// Stage changes of members, to look at them before they are applied
     #[command(subcommand)]

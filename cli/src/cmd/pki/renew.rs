@@ -8,13 +8,17 @@
 //! One node after the other: what goes wrong goes wrong on one, and the rest keep what they have.
 
 use super::nodes::{Done, Nodes, Seen, report, why};
-use super::{issued_view, parse, refused};
+use super::{issued_view, parse};
+use crate::authority::AuthorityArgs;
+use crate::authority::admit;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::when;
 use clap::Args;
+use plantao_client::config::Ports;
 use plantao_client::pki::{Authority, LIST_LIFETIME, RenewWhen, Renewal};
+use plantao_client::pki::{Request, Terms};
 use plantao_proto::admin::v1::{GetCertificateRequest, InstallCertificateRequest, RequestCertificateRequest};
 use plantao_text::{CertificateSay, Lang, Say};
 use serde_json::Map;
@@ -24,9 +28,8 @@ use std::time::SystemTime;
 /// Whose certificates.
 #[derive(Debug, Args)]
 pub(crate) struct RenewArgs {
-    /// Directory of the authority
-    #[arg(long, value_name = "DIR")]
-    dir: PathBuf,
+    #[command(flatten)]
+    authority: AuthorityArgs,
     /// Directory with the certificate
     #[arg(long, value_name = "DIR", required_unless_present = "nodes")]
     out: Option<PathBuf>,
@@ -45,6 +48,9 @@ pub(crate) struct RenewArgs {
     /// With --nodes: do not ask
     #[arg(long, requires = "nodes")]
     yes: bool,
+    /// Give all nodes certificates that never expire while they are used
+    #[arg(long, requires = "nodes")]
+    leased: bool,
 }
 
 /// Hours of a day, `[from, to)`; over midnight when `from` is the later one.
@@ -82,14 +88,21 @@ impl Window {
 
 /// Runs it.
 pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Failure> {
-    let authority = Authority::open(&args.dir).map_err(|error| refused(&error))?;
+    let authority = args.authority.open(session)?;
     let (Some(out), Some(name)) = (&args.out, &args.name) else {
         return nodes(&args, &authority, session).await;
     };
     let when = if args.now { RenewWhen::Now } else { RenewWhen::Due };
+    // Before the files change: they may be those of this very context.
+    let network = session.admin();
     let renewed = authority.renew(out, &parse("NAME", name)?, when, SystemTime::now());
-    match renewed.map_err(|error| refused(&error))? {
-        Renewal::Renewed(issued) => session.out.report(&issued_view(session.out.lang, &session.zone, &issued))?,
+    match renewed? {
+        Renewal::Renewed(issued) => {
+            if issued.record.marks().leased {
+                admit(&network?.0, &issued.record).await?;
+            }
+            session.out.report(&issued_view(session.out.lang, &session.zone, &issued))?;
+        }
         Renewal::NotDue { due_at } => {
             let due = session.zone.minute(due_at.saturating_mul(1_000), session.out.lang);
             session.out.note(&Say::NotDue { due });
@@ -110,7 +123,7 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
     let nodes = Nodes::look(session, authority).await?;
     let now_ms = when::now_ms();
     let due: Vec<&Seen> =
-        nodes.seen.iter().filter(|one| args.now || one.certificate.renewal_due_ms <= now_ms).collect();
+        nodes.seen.iter().filter(|one| args.now || args.leased || one.certificate.renewal_due_ms <= now_ms).collect();
     let mut done = Vec::new();
     if due.is_empty() {
         let next = nodes.seen.iter().map(|one| one.certificate.renewal_due_ms).min().unwrap_or(now_ms);
@@ -121,7 +134,7 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
         let names = due.iter().map(|one| one.status.node_name.clone()).collect();
         session.out.note(&Say::Certificates(CertificateSay::Renews { nodes: names }));
         session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
-        done = renew(session, authority, &due).await;
+        done = renew(session, authority, &due, args.leased.then(Terms::leased)).await;
     }
     if done.iter().all(|one| one.outcome.is_ok()) {
         refresh_lists(authority, &nodes, &mut done).await?;
@@ -130,10 +143,10 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
 }
 
 /// Renews these nodes' certificates, one after the other, and stops at the first that is not renewed.
-pub(super) async fn renew(session: &Session, authority: &Authority, due: &[&Seen]) -> Vec<Done> {
+pub(super) async fn renew(session: &Session, authority: &Authority, due: &[&Seen], terms: Option<Terms>) -> Vec<Done> {
     let mut done: Vec<Done> = Vec::new();
     for one in due {
-        let outcome = renew_one(session, authority, one).await.map_err(|failure| why(&failure));
+        let outcome = renew_one(session, authority, one, terms.clone()).await.map_err(|failure| why(&failure));
         let failed = outcome.is_err();
         done.push(Done { node: one.status.node_name.clone(), outcome });
         if failed {
@@ -143,15 +156,30 @@ pub(super) async fn renew(session: &Session, authority: &Authority, due: &[&Seen
     done
 }
 
-async fn renew_one(session: &Session, authority: &Authority, one: &Seen) -> Result<String, Failure> {
+async fn renew_one(
+    session: &Session,
+    authority: &Authority,
+    one: &Seen,
+    terms: Option<Terms>,
+) -> Result<String, Failure> {
     // The node before may have fallen over its new certificate.
     Nodes::look(session, authority).await?.calm()?;
     let shown = one.admin.get_certificate(GetCertificateRequest {}).await?;
     let identity = parse("identity", &shown.identity)?;
     let asked = one.admin.request_certificate(RequestCertificateRequest {}).await?;
-    let answered = authority
-        .answer(&asked.request_pem, &identity, &shown.serial, SystemTime::now())
-        .map_err(|error| refused(&error))?;
+    let old = authority.list()?.into_iter().find(|record| record.serial == shown.serial);
+    let mut wanted = match old {
+        Some(record) => Request { identity, ..Request::like(&record)? },
+        None => Request { identity, names: Vec::new(), terms: Terms::default() },
+    };
+    wanted.terms = terms.unwrap_or(wanted.terms);
+    if wanted.names.is_empty() {
+        // Other gRPC libraries compare names.
+        let own = one.status.members.iter().find(|member| member.node_id == one.status.node_id);
+        wanted.names.extend(own.and_then(|member| Ports::of_peer(&member.peer_address)?.host.parse().ok()));
+    }
+    let answered = authority.answer(&asked.request_pem, &wanted, SystemTime::now())?;
+    admit(&session.admin()?.0, &answered.record).await?;
     let request = InstallCertificateRequest { certificate_pem: answered.certificate_pem };
     let installed = one.admin.install_certificate(request).await?;
     if installed.serial != answered.record.serial {
@@ -162,7 +190,7 @@ async fn renew_one(session: &Session, authority: &Authority, one: &Seen) -> Resu
 
 /// Nodes that have a revocation list get a new one from half of its life on, and the newest when theirs is older.
 async fn refresh_lists(authority: &Authority, nodes: &Nodes, done: &mut Vec<Done>) -> Result<(), Failure> {
-    if !authority.has_lists().map_err(|error| refused(&error))? {
+    if !authority.has_lists()? {
         return Ok(());
     }
     let newest = nodes.seen.iter().map(|one| one.certificate.revocation_number).max().unwrap_or(0);
@@ -172,7 +200,7 @@ async fn refresh_lists(authority: &Authority, nodes: &Nodes, done: &mut Vec<Done
         one.certificate.revocation_number < newest.max(1) || one.certificate.revocation_next_update_ms < soon
     };
     if nodes.seen.iter().any(wants) {
-        let lists = authority.sign_lists(LIST_LIFETIME, SystemTime::now()).map_err(|error| refused(&error))?;
+        let lists = authority.sign_lists(LIST_LIFETIME, SystemTime::now())?;
         done.extend(nodes.push_lists(&lists.pem).await);
     }
     Ok(())

@@ -1,7 +1,10 @@
 //! `plantao pki revoke` and `plantao pki crl`: taking certificates back, and the signed lists by which nodes know.
 
+use super::leases;
 use super::nodes::{Nodes, report};
-use super::{parse, refused};
+use super::parse;
+use crate::authority::AuthorityArgs;
+use crate::authority::LEASES_LEVEL;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
@@ -10,6 +13,7 @@ use crate::when;
 use clap::Args;
 use plantao_client::identity::Identity;
 use plantao_client::pki::{Authority, IssuedRecord, RevocationReason, SignedLists};
+use plantao_proto::admin::v1::Certificate;
 use plantao_text::{CertificateSay, Say, Word};
 use serde_json::{Map, json};
 use std::path::PathBuf;
@@ -20,13 +24,12 @@ const DAY_SECONDS: u64 = 86_400;
 /// What is taken back.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArgs {
-    /// Directory of the authority
-    #[arg(long, value_name = "DIR")]
-    dir: PathBuf,
+    #[command(flatten)]
+    authority: AuthorityArgs,
     /// Beginning of a serial number (8 digits or more), or an identity: every certificate of it
     whom: String,
     /// Why
-    #[arg(long, value_name = "REASON", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
+    #[arg(long, value_name = "REASON", default_value = "key-compromise", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
         "affiliation-changed", "privilege-withdrawn"])]
     reason: String,
     /// Sign a new list and send it to every node at once
@@ -44,9 +47,8 @@ pub(crate) struct RevokeArgs {
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("where").required(true).multiple(true).args(["out", "push"]))]
 pub(crate) struct CrlArgs {
-    /// Directory of the authority
-    #[arg(long, value_name = "DIR")]
-    dir: PathBuf,
+    #[command(flatten)]
+    authority: AuthorityArgs,
     /// File for the lists: what tls.revoked of a node names
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -60,36 +62,55 @@ pub(crate) struct CrlArgs {
 
 /// Takes back.
 pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, Failure> {
-    let now = SystemTime::now();
-    let authority = Authority::open(&args.dir).map_err(|error| refused(&error))?;
-    let reason: RevocationReason = parse("--reason", &args.reason)?;
-    let found = authority.find(&args.whom, now).map_err(|error| refused(&error))?;
-    for record in &found {
-        let until = session.zone.minute(record.not_after.saturating_mul(1_000), session.out.lang);
-        session.out.note(&Say::Certificates(CertificateSay::Revokes {
-            identity: record.identity.clone(),
-            serial: record.serial.clone(),
-            until,
-            node: record.identity.parse::<Identity>().is_ok_and(|identity| identity.is_node()),
-        }));
+    if args.authority.dir.is_none() {
+        return revoke_in_network(&args, session).await;
     }
-    session.confirm(args.yes, &Say::Ask { label: authority.cluster().to_string() })?;
-    let revoked = authority.revoke(&args.whom, reason, now).map_err(|error| refused(&error))?;
+    let now = SystemTime::now();
+    let authority = args.authority.open(session)?;
+    let reason: RevocationReason = parse("--reason", &args.reason)?;
+    let found = authority.find(&args.whom, now)?;
+    let certificates: Vec<Certificate> = found.iter().map(Into::into).collect();
+    confirm(&certificates, args.yes, authority.cluster().to_string(), session)?;
+    let revoked = authority.revoke(&args.whom, reason, now)?;
     if args.push {
         let lists = sign(&authority, args.days, session)?;
         let nodes = Nodes::look(session, &authority).await?;
         let mut head = head_of(&lists);
         head.insert("revoked".to_owned(), revoked.iter().map(super::value).collect());
-        return report(session, "revocation", head, &nodes.push_lists(&lists.pem).await);
+        let done = nodes.push_lists(&lists.pem).await;
+        if nodes.seen.iter().any(|one| one.status.leader_id != 0 && one.status.format_level >= LEASES_LEVEL) {
+            // For nodes that are away or join later. The list alone decides the result: it works without a majority.
+            let _ = session.admin()?.0.revoke(certificates).await;
+        }
+        return report(session, "revocation", head, &done);
     }
     session.out.report(&view(session, &revoked))?;
     session.out.note(&Say::Certificates(CertificateSay::NotPushed));
     Ok(Exit::Done)
 }
 
+async fn revoke_in_network(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (network, label) = session.admin()?;
+    let mut found = leases::find(&network, &args.whom).await?;
+    let certificates: Vec<Certificate> = found.iter().map(leases::of).collect();
+    confirm(&certificates, args.yes, label, session)?;
+    network.revoke(certificates).await.map_err(Failure::of_order)?;
+    found.iter_mut().for_each(|known| known.revoked_ms = Some(when::now_ms()));
+    session.list(&leases::view(session.out.lang, &session.zone, found))
+}
+
+fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Session) -> Result<(), Failure> {
+    for Certificate { serial, identity, not_after_ms, .. } in certificates.iter().cloned() {
+        let until = session.zone.minute(not_after_ms, session.out.lang);
+        let node = identity.parse::<Identity>().is_ok_and(|identity| identity.is_node());
+        session.out.note(&Say::Certificates(CertificateSay::Revokes { identity, serial, until, node }));
+    }
+    session.confirm(yes, &Say::Ask { label })
+}
+
 /// Signs new lists.
 pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failure> {
-    let authority = Authority::open(&args.dir).map_err(|error| refused(&error))?;
+    let authority = args.authority.open(session)?;
     let lists = sign(&authority, args.days, session)?;
     let mut head = head_of(&lists);
     if let Some(file) = &args.out {
@@ -120,7 +141,7 @@ pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failur
 
 fn sign(authority: &Authority, days: u64, session: &Session) -> Result<SignedLists, Failure> {
     let lifetime = Duration::from_secs(days.saturating_mul(DAY_SECONDS));
-    let lists = authority.sign_lists(lifetime, SystemTime::now()).map_err(|error| refused(&error))?;
+    let lists = authority.sign_lists(lifetime, SystemTime::now())?;
     if !lists.without_key.is_empty() {
         let count = lists.without_key.len();
         session.out.note(&Say::Certificates(CertificateSay::RootsWithoutKey { count }));

@@ -8,8 +8,8 @@
 //! ```
 
 use super::nodes::{Done, Nodes, Seen, report};
-use super::refused;
 use super::renew::renew;
+use crate::authority::AuthorityArgs;
 use crate::context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -20,7 +20,6 @@ use plantao_client::pki::{Authority, LIST_LIFETIME};
 use plantao_client::transport::{Fingerprint, unix_seconds};
 use plantao_text::{CertificateSay, Say};
 use serde_json::{Map, json};
-use std::path::PathBuf;
 use std::time::SystemTime;
 
 /// The steps.
@@ -37,9 +36,8 @@ pub(crate) enum RotateCommand {
 /// Where the authority is.
 #[derive(Debug, Args)]
 pub(crate) struct StepArgs {
-    /// Directory of the authority
-    #[arg(long, value_name = "DIR")]
-    dir: PathBuf,
+    #[command(flatten)]
+    authority: AuthorityArgs,
     /// Do not ask
     #[arg(long)]
     yes: bool,
@@ -67,10 +65,10 @@ pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exi
 async fn start(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut authority, nodes) = open(args, session).await?;
     session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
-    let root = authority.add_root(SystemTime::now()).map_err(|error| refused(&error))?;
+    let root = authority.add_root(SystemTime::now())?;
     let done = nodes.push_roots(&authority).await;
     let exit = report(session, "rotation", head("start", &root), &done)?;
-    let bundle = args.dir.join("ca.crt").display().to_string();
+    let bundle = authority.directory().join("ca.crt").display().to_string();
     session.out.note(&Say::Certificates(CertificateSay::RootAdded { bundle }));
     Ok(exit)
 }
@@ -94,8 +92,8 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let names = old.iter().map(|one| one.status.node_name.clone()).collect();
     session.out.note(&Say::Certificates(CertificateSay::Switches { nodes: names, others }));
     session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
-    authority.switch_root().map_err(|error| refused(&error))?;
-    let mut done = renew(session, &authority, &old).await;
+    authority.switch_root()?;
+    let mut done = renew(session, &authority, &old, None).await;
     if done.iter().all(|one| one.outcome.is_ok()) {
         done.extend(lists(&authority, &nodes).await?);
     }
@@ -126,20 +124,20 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     trusted_here(session, &root)?;
     session.out.note(&Say::Certificates(CertificateSay::Finishes { others }));
     session.confirm(args.step.yes, &Say::Ask { label: nodes.label.clone() })?;
-    authority.retire_old_roots().map_err(|error| refused(&error))?;
+    authority.retire_old_roots()?;
     let mut done = nodes.push_roots(&authority).await;
     if done.iter().all(|one| one.outcome.is_ok()) {
         done.extend(lists(&authority, &nodes).await?);
     }
     let exit = report(session, "rotation", head("finish", &root), &done)?;
-    let bundle = args.step.dir.join("ca.crt").display().to_string();
+    let bundle = authority.directory().join("ca.crt").display().to_string();
     session.out.note(&Say::Certificates(CertificateSay::Finished { bundle }));
     Ok(exit)
 }
 
 /// The authority, and the nodes in a moment in which they may be touched.
 async fn open(args: &StepArgs, session: &Session) -> Result<(Authority, Nodes), Failure> {
-    let authority = Authority::open(&args.dir).map_err(|error| refused(&error))?;
+    let authority = args.authority.open(session)?;
     let nodes = Nodes::look(session, &authority).await?;
     nodes.calm()?;
     Ok((authority, nodes))
@@ -147,10 +145,10 @@ async fn open(args: &StepArgs, session: &Session) -> Result<(Authority, Nodes), 
 
 /// Lists of every root that is trusted now, where nodes have any.
 async fn lists(authority: &Authority, nodes: &Nodes) -> Result<Vec<Done>, Failure> {
-    if !authority.has_lists().map_err(|error| refused(&error))? {
+    if !authority.has_lists()? {
         return Ok(Vec::new());
     }
-    let lists = authority.sign_lists(LIST_LIFETIME, SystemTime::now()).map_err(|error| refused(&error))?;
+    let lists = authority.sign_lists(LIST_LIFETIME, SystemTime::now())?;
     Ok(nodes.push_lists(&lists.pem).await)
 }
 
@@ -158,7 +156,7 @@ async fn lists(authority: &Authority, nodes: &Nodes) -> Result<Vec<Done>, Failur
 fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
     let ca = context::resolve(&session.global)?.context.ca;
     let pem = std::fs::read(&ca).map_err(|source| Failure::ReadFile { path: ca.clone(), source })?;
-    if plantao_client::pki::roots_in(&pem).map_err(|error| refused(&error))?.contains(root) {
+    if plantao_client::pki::roots_in(&pem)?.contains(root) {
         return Ok(());
     }
     let why = format!("{} lacks the new root: put the authority's ca.crt in its place", ca.display());
@@ -168,7 +166,7 @@ fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
 /// Certificates of people and programs that are good and under another root.
 fn others(authority: &Authority, root: &Fingerprint) -> Result<usize, Failure> {
     let (now, root) = (unix_seconds(SystemTime::now()), root.to_string());
-    let issued = authority.list().map_err(|error| refused(&error))?;
+    let issued = authority.list()?;
     let old = issued.iter().filter(|record| record.is_live(now) && record.root.as_ref() != Some(&root));
     Ok(old.filter(|record| record.identity.parse::<Identity>().is_ok_and(|identity| !identity.is_node())).count())
 }

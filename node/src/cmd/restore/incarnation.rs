@@ -15,6 +15,7 @@ use crate::storage::scan::scan;
 use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
+use plantao_domain::Changes;
 use plantao_domain::archive::{FirstNode, prepare_restore};
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::command::Tag;
@@ -30,6 +31,8 @@ pub(super) struct Later {
     revocations: Vec<(Actor, Command)>,
     /// Certificates with lower numbers may exist.
     next_node: u64,
+    /// Rows of the newest state that take access away.
+    ended: Changes,
 }
 
 impl Later {
@@ -49,6 +52,10 @@ impl Later {
                 let command = Command::RevokeConsent { consent, seen_version: row.version, reason: step.content };
                 later.revocations.push((revoker(&newest, row.patient, consent)?, command));
             }
+        }
+        for row in rows::certificates(&newest)?.iter().filter(|row| row.revoked_at.is_some()) {
+            let key = rows::certificate_key(&row.certificate.serial);
+            later.ended.insert(key.clone(), newest.get(&key)?);
         }
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
@@ -97,6 +104,7 @@ pub(super) fn begin(
         FirstNode { node, description, next_node: NodeId(later.next_node), at },
     )?);
 
+    rows.write(later.ended);
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };

@@ -57,11 +57,24 @@ pub struct Restore {
 /// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
-    let config = arguments.config.load()?;
+    restore(&arguments.config.load()?, &arguments.archive, arguments.output, runtime)?;
+    if arguments.output == Output::Text {
+        writeln!(std::io::stdout(), "next: plantaod run; then plantao member add NAME for each other computer")?;
+    }
+    Ok(())
+}
+
+/// Makes the node's directory, and reports what it holds.
+pub(super) fn restore(
+    config: &Config,
+    archive: &ArchiveArguments,
+    output: Output,
+    runtime: &Handle,
+) -> anyhow::Result<()> {
     let _owner = KeepOwner::of(&DataDir::new(&config.node.data_dir));
-    let sources = arguments.archive.open(runtime)?;
-    let node = NewNode::from_archive(&config, &sources, arguments.archive.at)?;
-    put_chunks(&config, &sources, &node.state, |_| true)?;
+    let sources = archive.open(runtime)?;
+    let node = NewNode::from_archive(config, &sources, archive.at)?;
+    put_chunks(config, &sources, &node.state, |_| true)?;
     let revoked = sources.revoked_certificates()?;
     let lost = sources.check_loss()?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
@@ -69,7 +82,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     let identity = node.finish(runtime)?;
 
     let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout().lock());
-    if arguments.output == Output::Json {
+    if output == Output::Json {
         let report = json!({
             "schema_version": 1, "kind": "restored",
             "cluster": identity.cluster_name, "incarnation": identity.incarnation, "node": identity.node.0,
@@ -95,7 +108,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
         Some(Err(error)) => writeln!(
             out,
             "the archived list of revoked certificates was not installed: {}\n\
-             if you kept the old authority, run `plantao pki push` after the start",
+             if you kept the old authority, run `plantao pki crl --push` after the start",
             error_chain(&error)
         )?,
         None => {}
@@ -103,7 +116,6 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
     lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
     writeln!(out, "this is node {node} ({name}), the only member of incarnation {incarnation}")?;
-    writeln!(out, "next: plantaod run; then plantao token create and plantaod join for each other computer")?;
     Ok(())
 }
 

@@ -5,6 +5,7 @@ use crate::config::{self, Config};
 use crate::crypto::SlotSource;
 use plantao_client::config::Context;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Issued, Request};
 use plantao_client::{Cluster, ConnectOptions};
 use std::collections::BTreeMap;
@@ -36,7 +37,7 @@ impl Machine {
         let (network, now): (Slug, _) = (network.parse()?, SystemTime::now());
         let authority = Authority::create(&network, &directory.join("authority"), now)?;
         let issue = |identity, file: &str| {
-            let request = Request { identity, names: Vec::new(), lifetime: None };
+            let request = Request { identity, names: Vec::new(), terms: Terms::default() };
             anyhow::Ok(authority.issue(&request, &directory.join("tls"), &file.parse()?, now)?)
         };
         let node = issue(Identity::Node { cluster: network.clone(), id: 1 }, "node")?;
@@ -69,6 +70,7 @@ impl Machine {
             key: self.client.key.clone(),
             admin_cert: None,
             admin_key: None,
+            ..Context::default()
         };
         Ok(Cluster::open(&context, &ConnectOptions::default())?)
     }

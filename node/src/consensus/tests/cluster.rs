@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use plantao_client::identity::Identity;
+use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request as Wanted};
 use plantao_client::transport::{CredentialsPaths, TlsVersions};
 use plantao_domain::cluster::NodeDescription;
@@ -342,7 +343,7 @@ fn credentials(directory: &TempDir, authority: &Authority, node: u64) -> Arc<Tls
     let identity: Identity = format!("spiffe://clinica/node/{node}").parse().unwrap();
     let into = directory.path().join(format!("tls-{node}"));
     let names = vec!["127.0.0.1".parse().unwrap()];
-    let wanted = Wanted { identity, names, lifetime: None };
+    let wanted = Wanted { identity, names, terms: Terms::default() };
     authority.issue(&wanted, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
     let paths = CredentialsPaths::in_directory(&into, "node");
     TlsReloader::start(paths, TlsVersions::Only13, Arc::new(SystemClock)).unwrap()

@@ -1,6 +1,7 @@
 //! Certificates that are taken back: who is refused, which connections end, and which lists are not believed.
 
 use super::*;
+use plantao_client::pki;
 use plantao_client::pki::{LIST_LIFETIME, RevocationReason};
 use plantao_client::transport::{RevocationError, RevocationList};
 use std::path::Path;
@@ -171,9 +172,9 @@ fn a_bad_list_keeps_what_is_in_force_and_is_reported() {
     fs::write(&file, &current).unwrap();
     reloader.reload().unwrap();
 
-    // Past its end it holds on, is reported, and stops no start.
+    // Past its end it holds on, needs no attention, and stops no start.
     clock.set((reloader.revocations().current().next_update() + 1) * 1000);
-    assert!(format!("{:?}", reloader.reload().unwrap_err()).contains("Expired"));
+    assert_eq!(reloader.reload().unwrap(), Reloaded::Unchanged);
     assert_eq!(reloader.revocations().current().len(), 1);
     let anew = TlsReloader::start(paths.clone(), TlsVersions::Only13, shared.clone()).unwrap();
     assert_eq!(anew.revocations().current().len(), 1);
@@ -242,7 +243,8 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     assert!(!request.request_pem().contains("PRIVATE"));
     // A second later, so that it lives longer than the one in use.
     let later = SystemTime::now() + Duration::from_secs(1);
-    let sign = |request: &str, identity: &Identity| network.authority.answer(request, identity, &old.serial, later);
+    let wanted = |identity: &Identity| pki::Request { identity: identity.clone(), ..pki::Request::like(&old).unwrap() };
+    let sign = |request: &str, identity: &Identity| network.authority.answer(request, &wanted(identity), later);
     let answered = sign(request.request_pem(), &identity).unwrap();
     assert_eq!((&answered.record.names, &answered.record.identity), (&old.names, &old.identity));
     let before = files(&paths);
@@ -251,7 +253,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     let other = reloader.request().unwrap();
     let foreign = Network::new();
     foreign.issue("node/1");
-    let of_foreign = foreign.authority.answer(request.request_pem(), &identity, "", later).unwrap();
+    let of_foreign = foreign.authority.answer(request.request_pem(), &wanted(&identity), later).unwrap();
     let refusals: [(&str, &plantao_client::pki::KeyRequest, &str); 4] = [
         ("KeyOfAnotherCertificate", &other, &answered.certificate_pem),
         ("NotSignedByRoots", &request, &of_foreign.certificate_pem),
@@ -264,7 +266,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     }
     let short = network
         .authority
-        .answer(request.request_pem(), &identity, &old.serial, SystemTime::now() - Duration::from_secs(5))
+        .answer(request.request_pem(), &wanted(&identity), SystemTime::now() - Duration::from_secs(5))
         .unwrap();
     assert!(matches!(
         reloader.install_certificate(&request, short.certificate_pem.as_bytes()),

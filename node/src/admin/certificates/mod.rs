@@ -1,8 +1,12 @@
 //! Certificates on the admin plane: what a node shows and trusts, renewal with a key that stays here, roots and revocation
 //! lists, and what `status` warns of. What is good and how it is installed is `transport`'s; nothing here reads a file.
 
+mod convert;
+
+use super::convert::order;
 use crate::api::convert::{status as status_of, told};
 use crate::clock::SharedClock;
+use crate::leases::FOLLOW_EVERY;
 use crate::requests::Requests;
 use crate::transport::{InstallError, ReloadStatus, TlsReloader, error_chain, peer_identity};
 use plantao_client::pki::KeyRequest;
@@ -164,6 +168,32 @@ impl v1::certificate_service_server::CertificateService for CertificateServices 
         tracing::info!(number = list.number(), revoked = list.len(), "a revocation list was installed");
         let revoked_count = u32::try_from(list.len()).unwrap_or(u32::MAX);
         Ok(Response::new(v1::InstallRevocationsResponse { number: list.number(), revoked_count }))
+    }
+
+    async fn list_certificates(
+        &self,
+        _: Request<v1::ListCertificatesRequest>,
+    ) -> Result<Response<v1::ListCertificatesResponse>, Status> {
+        let certificates = convert::known(&**self.requests.state()).map_err(|error| status_of(&error))?;
+        Ok(Response::new(v1::ListCertificatesResponse { certificates }))
+    }
+
+    async fn admit_certificate(
+        &self,
+        request: Request<v1::AdmitCertificateRequest>,
+    ) -> Result<Response<v1::AdmitCertificateResponse>, Status> {
+        order(&self.requests, &request, convert::admit).await?;
+        // The caller uses the certificate next.
+        tokio::time::sleep(2 * FOLLOW_EVERY).await;
+        Ok(Response::new(v1::AdmitCertificateResponse {}))
+    }
+
+    async fn revoke_certificates(
+        &self,
+        request: Request<v1::RevokeCertificatesRequest>,
+    ) -> Result<Response<v1::RevokeCertificatesResponse>, Status> {
+        order(&self.requests, &request, convert::revoke).await?;
+        Ok(Response::new(v1::RevokeCertificatesResponse {}))
     }
 }
 

@@ -1,0 +1,64 @@
+//! Finds and unlocks the certificate authority, for every command that signs.
+
+use crate::failure::{Failure, chain};
+use crate::session::Session;
+use crate::{context, input};
+use clap::Args;
+use plantao_client::pki::{self, Authority, IssuedRecord, Passphrase};
+use plantao_text::install;
+use std::path::PathBuf;
+
+/// The first format level with rows of certificates.
+pub(crate) const LEASES_LEVEL: u32 = 3;
+const PHRASE_BYTES_MAX: u64 = 4_096;
+
+#[derive(Debug, Args)]
+pub(crate) struct AuthorityArgs {
+    /// Directory of the authority; default: that of the context
+    #[arg(long, value_name = "DIR")]
+    pub(crate) dir: Option<PathBuf>,
+    /// File with the paper passphrase, for an encrypted authority; default: ask for it
+    #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE")]
+    recovery_file: Option<PathBuf>,
+}
+
+impl AuthorityArgs {
+    fn directory(&self, session: &Session) -> Result<PathBuf, Failure> {
+        let known = self.dir.clone().or_else(|| context::resolve(&session.global).ok()?.context.authority);
+        match known {
+            Some(directory) => Ok(directory),
+            None if session.may_ask() => Ok(input::line(&(install::ask_medium(session.out.lang) + ":"))?.into()),
+            None => Err(Failure::BadValue { field: "--dir", why: "name the directory of the authority".to_owned() }),
+        }
+    }
+
+    /// Ready to sign.
+    pub(crate) fn open(&self, session: &Session) -> Result<Authority, Failure> {
+        let directory = self.directory(session)?;
+        if !directory.join("authority.json").exists() {
+            let why = format!("no authority is at {}: mount its medium, or name it with --dir", directory.display());
+            return Err(Failure::Authority { why });
+        }
+        let authority = Authority::open(&directory)?;
+        if !authority.is_protected() {
+            return Ok(authority);
+        }
+        let typed = match &self.recovery_file {
+            Some(file) => String::from_utf8_lossy(&input::file(file, PHRASE_BYTES_MAX)?).into_owned(),
+            None if session.may_ask() => input::secret(&install::ask_paper(session.out.lang))?,
+            None => return Err(Failure::BadValue { field: "--recovery-file", why: pki::Error::Locked.to_string() }),
+        };
+        Ok(Authority::open_with(&directory, Some(Passphrase::new(&typed)))?)
+    }
+}
+
+/// Starts the lease of a new certificate, if it needs one. `network` was opened before the certificate replaced any file.
+pub(crate) async fn admit(network: &plantao_client::Cluster, record: &IssuedRecord) -> Result<(), Failure> {
+    if record.marks().leased { network.admit(record.into()).await.map_err(Failure::of_order) } else { Ok(()) }
+}
+
+impl From<pki::Error> for Failure {
+    fn from(error: pki::Error) -> Self {
+        Self::Authority { why: chain(&error) }
+    }
+}

@@ -1,0 +1,71 @@
+//! Adds a unit, a professional or a room. Ids follow from labels as in `plantao import`, so a later import finds them.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::options::Write;
+use crate::session::{Change, Session};
+use clap::Args;
+use plantao_client::id::LabelKind;
+use plantao_client::identity::{Slug, WHOLE_NETWORK};
+use plantao_proto::public::v1;
+use plantao_text::Word;
+
+#[derive(Debug, Args)]
+pub(crate) struct UnitArgs {
+    /// Short name for commands and certificates, such as centro
+    #[arg(value_name = "UNIT")]
+    slug: Slug,
+    /// The name that people see
+    #[arg(long)]
+    name: String,
+    #[command(flatten)]
+    write: Write,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InUnitArgs {
+    /// Short name for commands, unique in the network, such as centro-sala-1
+    label: String,
+    /// The unit that it belongs to
+    #[arg(long, value_name = "UNIT")]
+    unit: String,
+    /// The name that people see
+    #[arg(long)]
+    name: String,
+    #[command(flatten)]
+    write: Write,
+}
+
+pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.slug.as_str() == WHOLE_NETWORK {
+        return Err(Failure::BadValue { field: "UNIT", why: "in certificates this name means all units".to_owned() });
+    }
+    let (id, header) = (ids::direct(Word::Unit, LabelKind::Unit, args.slug.as_str())?, session.header(&args.write)?);
+    let unit = Some(v1::Unit { id: id.to_wire(), slug: args.slug.to_string(), name: args.name, ..Default::default() });
+    let written = session.cluster()?.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
+    session.written(Change { action: "unit.add", object: id }, &header, written)
+}
+
+pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
+    let (id, unit_id) = (
+        ids::direct(Word::Practitioner, LabelKind::Practitioner, &label)?,
+        ids::unit(&cluster, &unit).await?.to_wire(),
+    );
+    let practitioner = Some(v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() });
+    let header = session.header(&write)?;
+    let written =
+        cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
+    session.written(Change { action: "practitioner.add", object: id }, &header, written)
+}
+
+pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
+    let (id, unit_id) =
+        (ids::direct(Word::Room, LabelKind::Room, &label)?, ids::unit(&cluster, &unit).await?.to_wire());
+    let room = Some(v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() });
+    let header = session.header(&write)?;
+    let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
+    session.written(Change { action: "room.add", object: id }, &header, written)
+}

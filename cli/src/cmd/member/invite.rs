@@ -1,0 +1,271 @@
+//! The operator's side of an invitation, from the printed line until the new node has caught up.
+//!
+//! ```text
+//! invitation ─► a machine applies ─► operator compares the code ─► token ─► number ─► certificate ─► caught up ─► votes
+//! ```
+
+use super::join::plain;
+use super::leader;
+use crate::authority::{AuthorityArgs, LEASES_LEVEL, admit};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::{context, input, when};
+use plantao_client::identity::{Identity, Slug};
+use plantao_client::pki::{Authority, Invitation, Request, Terms, confirmation_code};
+use plantao_client::{AdminNode, Cluster};
+use plantao_proto::admin::v1::{
+    self, Applicant, GetMembersResponse, InviteRequest, InviteResponse, NodeStanding, Standing,
+};
+use plantao_text::install as say;
+use serde_json::{Map, json};
+use std::time::{Duration, SystemTime};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+
+const ASK_EVERY: Duration = Duration::from_millis(300);
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+/// After the confirmation, the machine may be silent this long.
+const SILENCE_MAX: Duration = Duration::from_secs(120);
+/// A node answers if the leader heard it within this time, and has caught up if it lacks no more entries than this.
+const ANSWERS_MS: u64 = 2_000;
+const LAG_MAX: u64 = 100;
+
+/// What the machine joins as.
+pub(super) enum Place {
+    New { keyed: bool },
+    Of { node_id: u64, keyed: bool, reason: String },
+}
+
+struct Inviting<'a> {
+    session: &'a Session,
+    cluster: Cluster,
+    /// The node that passes the messages.
+    host: AdminNode,
+    authority: Authority,
+    name: Slug,
+    place: Place,
+    /// What [`Self::keep_open`] sends, and the latest answer to it.
+    request: watch::Sender<InviteRequest>,
+    answer: watch::Sender<InviteResponse>,
+}
+
+pub(super) async fn run(
+    name: Slug,
+    place: Place,
+    authority: &AuthorityArgs,
+    hours: u64,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
+    let (host, members) = leader(&cluster).await?;
+    if matches!(place, Place::New { .. }) && machines(&members).any(|node| node.name == name.as_str()) {
+        let why = format!(
+            "a node has this name; to replace its machine: plantao member replace {name} --invite --reason troca"
+        );
+        return Err(Failure::BadValue { field: "NAME", why });
+    }
+    let authority = authority.open(session)?;
+    let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
+    if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
+        return Err(Failure::BadValue { field: "--dir", why: "this authority belongs to another network".to_owned() });
+    }
+    let address = machines(&members).find(|node| node.node_id == members.node_id).map(|node| node.peer_address.clone());
+    let mut invitation = Invitation::new(name.clone(), address.filter(|address| plain(address)).unwrap_or_default())?;
+    let (Place::New { keyed } | Place::Of { keyed, .. }) = place;
+    let key = invitation.key()?.as_bytes().to_vec().into();
+    let request = InviteRequest { key, name: name.to_string(), keyed, ..InviteRequest::default() };
+    let answer = host.invite(request.clone()).await?;
+    invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
+    let lifetime = Duration::from_secs(hours * 3_600);
+    show(&invitation, lifetime, session)?;
+
+    let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
+    let inviting = Inviting { session, cluster, host, authority, name, place, request, answer };
+    let node = tokio::select! {
+        node = inviting.welcome(lifetime) => node?,
+        failure = inviting.keep_open() => return Err(failure),
+    };
+    let members = inviting.settle(node).await?;
+    let voters = machines(&members).filter(|node| node.voter).count();
+    session.out.remark(&say::caught_up(lang, &inviting.name, machines(&members).count(), voters));
+    if voters < 3 {
+        session.out.remark(&say::none_may_fail(lang));
+    }
+    Ok(Exit::Done)
+}
+
+impl Inviting<'_> {
+    async fn keep_open(&self) -> Failure {
+        let mut heard = Instant::now();
+        loop {
+            sleep(ASK_EVERY).await;
+            let request = self.request.borrow().clone();
+            match self.host.invite(request).await {
+                Ok(answer) => {
+                    self.answer.send_replace(answer);
+                    heard = Instant::now();
+                }
+                Err(error) if heard.elapsed().as_secs() >= self.session.global.timeout => return error.into(),
+                Err(_) => {}
+            }
+        }
+    }
+
+    async fn wait_for(&self, condition: impl FnMut(&InviteResponse) -> bool) -> InviteResponse {
+        self.answer.subscribe().wait_for(condition).await.map(|answer| answer.clone()).unwrap_or_default()
+    }
+
+    /// Returns the number of the new node once the machine has its certificate.
+    async fn welcome(&self, lifetime: Duration) -> Result<u64, Failure> {
+        let applicant = timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationOver)??;
+        let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
+        let has_leases = self.host.get_status().await?.format_level >= LEASES_LEVEL;
+        let (token, key) = (self.token().await?, self.request.borrow().key.clone());
+        let accept = v1::AcceptApplicantRequest { key, applicant: Some(applicant.clone()), token };
+        let id = self.host.accept_applicant(accept).await.map_err(Failure::of_order)?.node_id;
+
+        let wanted = Request {
+            identity: self.identity(id),
+            names,
+            terms: if has_leases { Terms::leased() } else { Terms::default() },
+        };
+        let signed = self.authority.answer(&applicant.request_pem, &wanted, SystemTime::now())?;
+        admit(&self.cluster, &signed.record).await?;
+        self.request.send_modify(|request| {
+            (request.certificate_pem, request.roots_pem) =
+                (signed.certificate_pem, self.authority.roots_pem().to_owned());
+        });
+        timeout(SILENCE_MAX, self.wait_for(|answer| answer.delivered)).await.map_err(|_| silent(id))?;
+        Ok(id)
+    }
+
+    /// A person answers yes or no. A script writes the code that it read on the new machine.
+    async fn confirmed_applicant(&self) -> Result<Applicant, Failure> {
+        let applicant = self.wait_for(|answer| answer.applicant.is_some()).await.applicant.unwrap_or_default();
+        let (code, lang) = (
+            confirmation_code(&applicant.request_pem, &applicant.peer_address, &applicant.hosts),
+            self.session.out.lang,
+        );
+        self.session.out.line(&say::applicant(lang, &self.name, &applicant.peer_address, &code));
+        let typed = tokio::task::spawn_blocking(move || input::line(&say::ask_code(lang)))
+            .await
+            .map_err(|_| Failure::Interrupted)??;
+        if typed == code || (input::interactive() && input::is_yes(&typed)) {
+            Ok(applicant)
+        } else {
+            Err(Failure::Declined)
+        }
+    }
+
+    async fn token(&self) -> Result<String, Failure> {
+        let made = match &self.place {
+            Place::New { keyed } => {
+                let members = self.host.get_members().await?;
+                let voter = decided_voters(&members) < voters_among(machines(&members).count() + 1);
+                let request = v1::CreateJoinTokenRequest { keyed: *keyed, voter, lifetime_ms: 0 };
+                self.host.create_join_token(request).await.map(|made| made.token)
+            }
+            Place::Of { node_id, reason, .. } => {
+                let request = v1::PlanReplacementRequest { node_id: *node_id, reason: reason.clone(), lifetime_ms: 0 };
+                self.host.plan_replacement(request).await.map(|made| made.token)
+            }
+        };
+        made.map_err(Failure::of_order)
+    }
+
+    /// Waits for the node, fills the number of voters, and ends the certificates of a replaced node.
+    async fn settle(&self, node: u64) -> Result<GetMembersResponse, Failure> {
+        let (leader, members) = self.caught_up(node).await?;
+        if let Place::Of { node_id, .. } = self.place {
+            if leader.get_status().await?.format_level >= LEASES_LEVEL {
+                let (old, issued) = (self.identity(node_id).to_string(), self.authority.list()?);
+                let ended = issued.iter().filter(|record| record.identity == old).map(Into::into).collect();
+                self.session.admin()?.0.revoke(ended).await.map_err(Failure::of_order)?;
+            }
+            return Ok(members);
+        }
+        let lacking = voters_among(machines(&members).count()).saturating_sub(decided_voters(&members));
+        let learners = machines(&members).filter(|node| node.standing() == Standing::Learner && answers(node));
+        let promote = |node: &NodeStanding| v1::MemberChange { node_id: node.node_id, to: Standing::Voter.into() };
+        let changes: Vec<_> = learners.take(lacking).map(promote).collect();
+        if changes.is_empty() {
+            return Ok(members);
+        }
+        let request =
+            v1::ChangeMembersRequest { changes, reason: format!("member add {}", self.name), ..Default::default() };
+        leader.change_members(request).await.map_err(Failure::of_order)?;
+        Ok(self.caught_up(node).await?.1)
+    }
+
+    /// Copying may take hours, so only silence ends the wait.
+    async fn caught_up(&self, id: u64) -> Result<(AdminNode, GetMembersResponse), Failure> {
+        let (mut heard, mut told, lang) = (Instant::now(), Instant::now(), self.session.out.lang);
+        while heard.elapsed() < SILENCE_MAX {
+            sleep(ASK_EVERY).await;
+            context::follow_members(&self.session.global).await;
+            let Ok((leader, members)) = leader(&self.session.admin()?.0).await else { continue };
+            let node = machines(&members).find(|node| node.node_id == id && (answers(node) || id == members.node_id));
+            let lag = node.and_then(|node| node.lag_entries);
+            let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
+            if lag.is_some_and(|lag| lag <= LAG_MAX) && !is_busy {
+                context::follow_members(&self.session.global).await;
+                return Ok((leader, members));
+            }
+            heard = if node.is_some() { Instant::now() } else { heard };
+            if told.elapsed() >= PROGRESS_EVERY {
+                told = Instant::now();
+                let line = lag.map_or_else(
+                    || say::waiting_for_start(lang, &self.name),
+                    |lag| say::catching_up(lang, &self.name, lag),
+                );
+                self.session.out.remark(&line);
+            }
+        }
+        Err(silent(id))
+    }
+
+    fn identity(&self, id: u64) -> Identity {
+        Identity::Node { cluster: self.authority.cluster().clone(), id }
+    }
+}
+
+fn show(invitation: &Invitation, lifetime: Duration, session: &Session) -> Result<(), Failure> {
+    let (out, until_ms) = (&session.out, when::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000));
+    let command = format!("plantaod join {invitation}");
+    out.remark(&say::invite(out.lang, &invitation.name, session.zone.minute(until_ms, out.lang)));
+    if !out.format.is_json() {
+        return out.raw(format!("    {command}\n").as_bytes());
+    }
+    let item = json!({"invitation": invitation.to_string(), "not_after": when::rfc3339(until_ms), "command": command});
+    let table = Table::new(Vec::new(), Vec::new());
+    out.report(&Report { kind: "invitation", head: Map::new(), items: Items::One("invitation", item), table })
+}
+
+/// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.
+const fn voters_among(machines: usize) -> usize {
+    match machines {
+        0..=2 => machines,
+        3 | 4 => 3,
+        _ => 5,
+    }
+}
+
+fn machines(members: &GetMembersResponse) -> impl Iterator<Item = &NodeStanding> {
+    members.nodes.iter().filter(|node| node.standing() != Standing::Removed)
+}
+
+fn decided_voters(members: &GetMembersResponse) -> usize {
+    machines(members).filter(|node| node.standing() == Standing::Voter).count()
+}
+
+fn answers(node: &NodeStanding) -> bool {
+    node.last_contact_ms.is_some_and(|silent| silent <= ANSWERS_MS)
+}
+
+fn silent(node: u64) -> Failure {
+    Failure::MembersUnderWay {
+        why: format!("the new machine is silent: read its log, or run plantao member remove {node} --reason falhou"),
+    }
+}

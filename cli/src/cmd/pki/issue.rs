@@ -1,0 +1,111 @@
+//! `plantao pki issue`: a certificate for a node, a person or a program.
+
+use super::{issued_view, parse};
+use crate::authority::{AuthorityArgs, admit};
+use crate::failure::Failure;
+use crate::input;
+use crate::options::role;
+use crate::session::Session;
+use clap::Args;
+use plantao_client::identity::{Identity, Kind, Scope, Slug};
+use plantao_client::pki::{Authority, Request, Terms};
+use plantao_client::transport::Marks;
+use plantao_text::install;
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+const DAY_SECONDS: u64 = 86_400;
+const REQUEST_BYTES_MAX: u64 = 16 << 10;
+
+/// For whom.
+#[derive(Debug, Args)]
+pub(crate) struct IssueArgs {
+    #[command(flatten)]
+    authority: AuthorityArgs,
+    /// Directory for the certificate and its key
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    #[command(flatten)]
+    whom: Whom,
+    /// Role: reception, clinician, finance, manager, operator, auditor, dpo or integration
+    #[arg(long, value_name = "ROLE", requires = "name", value_parser = role())]
+    role: Option<Kind>,
+    /// Unit of the person or program, or rede for the whole network
+    #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede")]
+    unit: String,
+    /// Host name or address of a node; may be repeated
+    #[arg(long, value_name = "HOST", conflicts_with = "name")]
+    host: Vec<String>,
+    /// Days of validity (default: 90 for nodes, 30 for others)
+    #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=398))]
+    days: Option<u64>,
+    /// Never expires while it is used; the default with an authority from plantaod setup
+    #[arg(long, conflicts_with_all = ["days", "new_node"])]
+    leased: bool,
+    /// Sign this request (PKCS #10, PEM) for a key that stays with its owner
+    #[arg(long, value_name = "FILE")]
+    request: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+struct Whom {
+    /// A node, by its number
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    node: Option<u64>,
+    /// A node that is to join, by its name
+    #[arg(long, value_name = "NAME")]
+    new_node: Option<String>,
+    /// A person or program, by a name that is no personal datum, such as balcao-1
+    #[arg(long, requires = "role")]
+    name: Option<String>,
+}
+
+pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failure> {
+    let (authority, lang, now) = (args.authority.open(session)?, session.out.lang, SystemTime::now());
+    let (request, file) = request(args, &authority)?;
+    let network = request.terms.marks.leased.then(|| session.admin()).transpose()?;
+    let issued = match &args.request {
+        Some(path) => {
+            let pem = input::file(path, REQUEST_BYTES_MAX)?;
+            authority.issue_for(&String::from_utf8_lossy(&pem), &request, &args.out, &file, now)?
+        }
+        None => authority.issue(&request, &args.out, &file, now)?,
+    };
+    if let Some((network, _)) = network {
+        if let Err(failure) = admit(&network, &issued.record).await {
+            // They work nowhere, and would stop a second try.
+            let _ = [&issued.certificate, &issued.key].map(std::fs::remove_file);
+            return Err(failure);
+        }
+        session.out.remark(&install::leased(lang));
+    }
+    if args.whom.node.is_some() && args.host.is_empty() {
+        session.out.remark(&install::without_host(lang));
+    }
+    session.out.report(&issued_view(lang, &session.zone, &issued))
+}
+
+/// What to issue, and the name of its files.
+fn request(args: &IssueArgs, authority: &Authority) -> Result<(Request, Slug), Failure> {
+    let cluster = authority.cluster().clone();
+    let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {
+        (Some(id), ..) => (Identity::Node { cluster, id: *id }, format!("node-{id}")),
+        (_, Some(name), _) => (Identity::NewNode { cluster, name: parse("--new-node", name)? }, name.clone()),
+        (.., name) => {
+            let name = name.clone().unwrap_or_default();
+            let identity = Identity::Unit {
+                cluster,
+                unit: parse::<Scope>("--unit", &args.unit)?,
+                kind: args.role.expect("--name requires --role"),
+                name: parse("--name", &name)?,
+            };
+            (identity, name)
+        }
+    };
+    let names = args.host.iter().map(|host| parse("--host", host)).collect::<Result<_, _>>()?;
+    let lifetime = args.days.map(|days| Duration::from_secs(days * DAY_SECONDS));
+    let leased = args.leased || (authority.is_protected() && lifetime.is_none() && args.whom.new_node.is_none());
+    let terms = Terms { lifetime, marks: Marks { leased, may_name: Vec::new() } };
+    Ok((Request { identity, names, terms }, parse("--name", &file)?))
+}

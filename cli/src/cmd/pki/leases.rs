@@ -1,0 +1,104 @@
+//! Certificates as the network knows them: list, admit again, revoke. None of it needs the authority.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Column, Items, Report, Table};
+use crate::session::Session;
+use crate::when::{self, Zone};
+use clap::Args;
+use plantao_client::Cluster;
+use plantao_proto::admin::v1::{Certificate, KnownCertificate};
+use plantao_text::{Lang, Word, install};
+use serde_json::{Map, json};
+
+/// `--due` shows what ends within this time.
+const DUE_DAYS: u32 = 10;
+const SERIAL_DIGITS_MIN: usize = 8;
+
+#[derive(Debug, Args)]
+pub(crate) struct AdmitArgs {
+    /// Name, identity or serial number, as plantao pki list shows them
+    whom: String,
+}
+
+pub(super) async fn list(only_due: bool, session: &Session) -> Result<Exit, Failure> {
+    let mut all = session.admin()?.0.certificates().await?;
+    if only_due {
+        let soon_ms = when::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
+        all.retain(|known| known.revoked_ms.is_none());
+        let lasts = |known: &&KnownCertificate| {
+            of(known).not_after_ms > soon_ms && known.lease_days_left.is_none_or(|days| days > DUE_DAYS)
+        };
+        let served: Vec<String> = all.iter().filter(lasts).map(|known| of(known).identity).collect();
+        all.retain(|known| !served.contains(&of(known).identity));
+    }
+    session.list(&view(session.out.lang, &session.zone, all))
+}
+
+pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (network, _) = session.admin()?;
+    let mut found = find(&network, &args.whom).await?;
+    // The one that was used last, not every key that ever had this name.
+    found.sort_by_key(|known| (known.revoked_ms.is_none(), of(known).leased, known.lease_days_left));
+    let lapsed: Vec<_> =
+        found.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left == Some(0)).collect();
+    if lapsed.len() > 1 {
+        let matches = lapsed.iter().map(|known| of(known).serial).collect();
+        return Err(Failure::AmbiguousId { what: Word::Certificate, text: args.whom.clone(), matches });
+    }
+    let certificate = found.last().map(of).unwrap_or_default();
+    network.admit(certificate.clone()).await.map_err(Failure::of_order)?;
+    session.list(&view(session.out.lang, &session.zone, find(&network, &certificate.serial).await?))
+}
+
+/// All certificates of one identity, or the one with this serial number.
+pub(super) async fn find(network: &Cluster, whom: &str) -> Result<Vec<KnownCertificate>, Failure> {
+    let mut found = network.certificates().await?;
+    found.retain(|known| {
+        let Certificate { identity, serial, .. } = of(known);
+        identity == whom
+            || identity.ends_with(&format!("/{whom}"))
+            || (whom.len() >= SERIAL_DIGITS_MIN && serial.starts_with(whom))
+    });
+    let mut matches: Vec<String> = found.iter().map(|known| of(known).identity).collect();
+    matches.sort();
+    matches.dedup();
+    match matches.len() {
+        0 => Err(Failure::NotFound { what: Word::Certificate, text: whom.to_owned() }),
+        1 => Ok(found),
+        _ => Err(Failure::AmbiguousId { what: Word::Certificate, text: whom.to_owned(), matches }),
+    }
+}
+
+pub(super) fn of(known: &KnownCertificate) -> Certificate {
+    known.certificate.clone().unwrap_or_default()
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, mut all: Vec<KnownCertificate>) -> Report {
+    all.sort_by_cached_key(|known| of(known).identity);
+    let (items, rows) = all
+        .iter()
+        .map(|known| {
+            let Certificate { serial, identity, not_after_ms, leased } = of(known);
+            let (state, told) = match known.lease_days_left {
+                _ if known.revoked_ms.is_some() => ("revoked", install::lease_revoked(lang)),
+                _ if not_after_ms < when::now_ms() => ("expired", install::lease_expired(lang)),
+                Some(0) => ("lapsed", install::lease_lapsed(lang)),
+                Some(days) => ("valid", install::lease_left(lang, days)),
+                None => ("valid", install::lease_valid(lang)),
+            };
+            let item = json!({
+                "serial": serial, "identity": identity, "state": state, "leased": leased,
+                "not_after": when::rfc3339(not_after_ms), "lease_days_left": known.lease_days_left,
+            });
+            (item, vec![identity.into(), told.into(), zone.minute(not_after_ms, lang).into(), serial.into()])
+        })
+        .unzip();
+    let columns = [Word::Identity, Word::State, Word::NotAfter, Word::Serial].map(Column::of).into();
+    Report {
+        kind: "lease_list",
+        head: Map::new(),
+        items: Items::Many("certificates", items),
+        table: Table::new(columns, rows),
+    }
+}

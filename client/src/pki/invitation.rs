@@ -1,0 +1,125 @@
+//! An invitation: one line that lets a machine without any certificate reach one node over mutual TLS.
+//!
+//! ```text
+//! jardins@centro.example:7402/<base 32 of: secret[16] | start of the node's fingerprint[16] | checksum[3]>
+//! ```
+//! The secret yields an Ed25519 key. The node accepts that key while the operator's command runs, and only for asking to join.
+
+use super::Error;
+use crate::identity::Slug;
+use crate::transport::{ClientTls, Credentials, ExpectedServer, Fingerprint, Target, TlsVersions};
+use data_encoding::BASE32_NOPAD;
+use rcgen::{CertificateParams, KeyPair, PKCS_ED25519, SanType};
+use rustls_pki_types::PrivatePkcs8KeyDer;
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+/// PKCS #8 of an Ed25519 key, up to its 32 bytes (RFC 8410, section 7).
+const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
+
+/// What `plantao member add` prints and `plantaod join` reads.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Invitation {
+    /// The name of the new node.
+    pub name: Slug,
+    /// The peer address of the node that expects it.
+    pub address: String,
+    /// The start of the fingerprint of that node's certificate.
+    pub pin: [u8; 16],
+    secret: [u8; 16],
+}
+
+impl Invitation {
+    /// With a fresh secret. The caller sets the pin once the node has told it.
+    pub fn new(name: Slug, address: String) -> Result<Self, Error> {
+        let mut secret = [0; 16];
+        getrandom::fill(&mut secret).map_err(|_| Error::Entropy)?;
+        Ok(Self { name, address, pin: [0; 16], secret })
+    }
+
+    /// The public key by which the node recognises the machine.
+    pub fn key(&self) -> Result<Fingerprint, Error> {
+        Ok(self.tls()?.credentials().leaf().key)
+    }
+
+    /// What the machine calls with.
+    pub fn tls(&self) -> Result<ClientTls, Error> {
+        let seed = blake3::derive_key("plantao 2026-12 invitation", &self.secret);
+        let der = PrivatePkcs8KeyDer::from([PKCS8_HEAD.as_slice(), &seed].concat());
+        let key = KeyPair::from_pkcs8_der_and_sign_algo(&der, &PKCS_ED25519).map_err(Error::Sign)?;
+        let mut params = CertificateParams::default();
+        let uri = format!("spiffe://invited/node/new/{}", self.name);
+        params.subject_alt_names.push(SanType::URI(uri.try_into().map_err(Error::Sign)?));
+        let certificate = params.self_signed(&key).map_err(Error::Sign)?;
+        let credentials = Credentials::invited(certificate.der().clone(), der.into()).ok_or(Error::Invitation)?;
+        Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13))
+    }
+
+    /// Whom the machine calls.
+    #[must_use]
+    pub fn target(&self) -> Target {
+        Target { address: self.address.clone(), expected: ExpectedServer::Pinned(self.pin) }
+    }
+
+    /// The checksum leaves out the address, so that an operator can put in the one that works from the new machine.
+    fn bytes(&self) -> Vec<u8> {
+        let bytes = [self.secret, self.pin].concat();
+        let sum = blake3::Hasher::new().update(&bytes).update(self.name.as_str().as_bytes()).finalize();
+        [&bytes, &sum.as_bytes()[..3]].concat()
+    }
+}
+
+impl fmt::Display for Invitation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}/{}", self.name, self.address, BASE32_NOPAD.encode(&self.bytes()))
+    }
+}
+
+impl FromStr for Invitation {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        let parse = || {
+            let (name, rest) = text.trim().split_once('@')?;
+            let (address, code) = rest.split_once('/')?;
+            let bytes = BASE32_NOPAD.decode(code.to_ascii_uppercase().as_bytes()).ok()?;
+            let (secret, rest) = bytes.split_first_chunk()?;
+            let read = Self {
+                name: name.parse().ok()?,
+                address: address.to_owned(),
+                pin: *rest.first_chunk()?,
+                secret: *secret,
+            };
+            (read.bytes() == bytes).then_some(read)
+        };
+        parse().ok_or(Error::Invitation)
+    }
+}
+
+/// Eight digits that the machine and the operator's tool each compute. Equal codes mean that the operator signs this machine's key.
+#[must_use]
+pub fn confirmation_code(request_pem: &str, peer_address: &str, hosts: &[String]) -> String {
+    let text = format!("{peer_address}\n{}\n{request_pem}", hosts.join(" "));
+    let digest = blake3::derive_key("plantao 2026-12 confirmation code", text.as_bytes());
+    let number = digest.iter().fold(0_u64, |number, byte| (number << 8 | u64::from(*byte)) % 100_000_000);
+    format!("{:04}-{:04}", number / 10_000, number % 10_000)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invitation_yields_the_same_key_on_both_sides_and_no_typo_passes() {
+        let made = Invitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
+        let text = made.to_string();
+        assert_eq!(text.to_lowercase().parse::<Invitation>().unwrap().key().unwrap(), made.key().unwrap());
+        for at in (0..7).chain(text.len() - 56..text.len()) {
+            let mut typo = text.clone();
+            typo.replace_range(at..=at, if &text[at..=at] == "2" { "3" } else { "2" });
+            assert!(typo.parse::<Invitation>().is_err() && text[..at].parse::<Invitation>().is_err(), "{at}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Gives an operator access on this computer, from nothing but the authority and the address of one node.
+//!
+//! Only an operator can admit a leased certificate. So a certificate that expires comes first, and admits the leased one.
+
+use super::{Authority, Error, Request, Terms};
+use crate::config::{self, Context, Contexts, Ports};
+use crate::connect::OpenError;
+use crate::identity::{Identity, Kind, Scope, Slug};
+use crate::transport::CredentialsPaths;
+use crate::{Cluster, ConnectOptions};
+use std::path::Path;
+use std::time::SystemTime;
+
+/// Who gets access, and to what.
+#[derive(Debug)]
+pub struct OperatorAccess<'a> {
+    /// The name in the certificate.
+    pub name: Slug,
+    /// Of any node.
+    pub node: Ports,
+    /// The contexts file. Certificate and key go into a directory beside it.
+    pub contexts: &'a Path,
+    /// How long to wait for the network.
+    pub options: ConnectOptions,
+}
+
+/// Why there is no lasting access.
+#[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the sources say it")]
+pub enum AccessError {
+    #[error(transparent)]
+    Authority(#[from] Error),
+    #[error(transparent)]
+    Contexts(#[from] config::Error),
+    #[error(transparent)]
+    Open(#[from] OpenError),
+    /// The context is saved and works for 30 days, which is enough to recover a lost majority.
+    #[error("the network did not admit the certificate")]
+    NotAdmitted(#[source] crate::Error),
+}
+
+impl OperatorAccess<'_> {
+    /// Writes certificate, key and context, and makes that context the current one.
+    pub async fn grant(&self, authority: &Authority) -> Result<(), AccessError> {
+        let cluster = authority.cluster();
+        let mut contexts = Contexts::load_or_empty(self.contexts)?;
+        let directory = self.contexts.with_file_name(cluster.as_str());
+        let identity = Identity::Unit {
+            cluster: cluster.clone(),
+            unit: Scope::Network,
+            kind: Kind::Operator,
+            name: self.name.clone(),
+        };
+        super::check_file_name(&self.name)?;
+        let issue = |terms| {
+            let request = Request { identity: identity.clone(), names: Vec::new(), terms };
+            authority.issue_over(&request, &directory, &self.name, SystemTime::now())
+        };
+        issue(Terms::default())?;
+        let files = CredentialsPaths::in_directory(Path::new(cluster.as_str()), self.name.as_str());
+        let context = Context {
+            cluster: cluster.to_string(),
+            endpoints: vec![self.node.public()],
+            admin_endpoints: vec![self.node.admin()],
+            ca: files.roots,
+            cert: files.certificate,
+            key: files.key,
+            authority: std::path::absolute(&authority.directory).ok(),
+            follow_members: true,
+            ..Context::default()
+        };
+        contexts.contexts.insert(cluster.to_string(), context);
+        contexts.current = Some(cluster.to_string());
+        contexts.save(self.contexts)?;
+
+        let network = Cluster::open(&contexts.get(None, self.contexts)?.1, &self.options)?;
+        if let Err(error) = network.admit((&issue(Terms::leased())?.record).into()).await {
+            issue(Terms::default())?;
+            return Err(AccessError::NotAdmitted(error));
+        }
+        Ok(())
+    }
+}

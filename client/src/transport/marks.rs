@@ -1,0 +1,43 @@
+//! What a certificate says beyond its identity. It stands in the subject's `description`, where `openssl x509` shows it:
+//!
+//! ```text
+//! plantao leased names=reception,clinician
+//! ```
+
+use crate::identity::Kind;
+use std::fmt;
+
+/// X.520 `description`.
+pub(crate) const DESCRIPTION: [u64; 4] = [2, 5, 4, 13];
+
+/// Properties that the authority gave a certificate.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Marks {
+    /// It lasts as long as its root, and nodes accept it only while a replicated row says so.
+    pub leased: bool,
+    /// The roles of the people in whose name this program may act.
+    pub may_name: Vec<Kind>,
+}
+
+impl Marks {
+    /// Ignores unknown words, and the descriptions of other authorities.
+    pub(crate) fn parse(text: &str) -> Self {
+        let words = || text.strip_prefix("plantao ").unwrap_or_default().split(' ');
+        let roles = words().filter_map(|word| word.strip_prefix("names=")).flat_map(|roles| roles.split(','));
+        Self {
+            leased: words().any(|word| word == "leased"),
+            may_name: roles.filter_map(|role| role.parse().ok()).collect(),
+        }
+    }
+}
+
+/// Empty without marks.
+impl fmt::Display for Marks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self != Self::default() {
+            f.write_str(if self.leased { "plantao leased" } else { "plantao" })?;
+        }
+        let roles: Vec<&str> = self.may_name.iter().map(|role| role.as_str()).collect();
+        if roles.is_empty() { Ok(()) } else { write!(f, " names={}", roles.join(",")) }
+    }
+}

@@ -1,0 +1,162 @@
+//! Admitting, extending and revoking certificates.
+
+use super::rows::{self, CERTIFICATES_MAX, Certificate, CertificateRow, Lease, LeaseClock, Validity};
+use crate::bounds::{hold, times};
+use crate::outcome::{Field, Rejection};
+use crate::row::{delete, put};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The format level of these commands.
+pub const LEVEL: u32 = 3;
+/// Certificates in one command.
+pub const BATCH_MAX: usize = 100;
+/// RFC 5280 allows 20 bytes.
+const SERIAL_DIGITS_MAX: usize = 40;
+const IDENTITY_BYTES_MAX: usize = 320;
+
+/// Starts a lease, or starts a lapsed one again.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Admit(#[n(0)] pub Certificate);
+
+impl Rule for Admit {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::Create, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check(std::slice::from_ref(&self.0))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut table = Table::open(case)?;
+        let row = match rows::certificate(case.view, &self.0.serial)? {
+            Some(row) if row.has_ended(&table.before) => return Err(Rejection::CertificateEnded.into()),
+            Some(row) => row,
+            None => table.new_row(&self.0)?.ok_or(Rejection::TooManyCertificates)?,
+        };
+        table.put(&CertificateRow { used_day: table.clock.day, ..row });
+        Ok(table.finish())
+    }
+}
+
+/// Ends certificates for good, also those that the network has not seen yet.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Revoke(#[n(0)] pub Vec<Certificate>);
+
+impl Rule for Revoke {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check(&self.0)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut table = Table::open(case)?;
+        for certificate in &self.0 {
+            let row = match rows::certificate(case.view, &certificate.serial)? {
+                Some(row) => row,
+                None => table.new_row(certificate)?.ok_or(Rejection::TooManyCertificates)?,
+            };
+            table.put(&CertificateRow { revoked_at: row.revoked_at.or(Some(case.at)), ..row });
+        }
+        Ok(table.finish())
+    }
+}
+
+/// Extends the valid leases among these certificates. The trail does not list it: it would, daily, for each node.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteUse(#[n(0)] pub Vec<Certificate>);
+
+impl Rule for NoteUse {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check(&self.0)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut table = Table::open(case)?;
+        for certificate in &self.0 {
+            // The first node of a new or restored network has nobody to admit it. No other gets here without a row.
+            let is_own = certificate.identity.ends_with(&format!("/node/{}", case.via));
+            let row = match rows::certificate(case.view, &certificate.serial)? {
+                Some(row) => Some(row).filter(|row| row.validity(&table.before) == Validity::Valid),
+                None if certificate.lease == Lease::None || is_own => table.new_row(certificate)?,
+                None => None,
+            };
+            if let Some(row) = row {
+                table.put(&CertificateRow { used_day: table.clock.day, ..row });
+            }
+        }
+        Ok(Done { reads: Some(Vec::new()), ..table.finish() })
+    }
+}
+
+fn check(certificates: &[Certificate]) -> Result<(), Rejection> {
+    hold(certificates.len() <= BATCH_MAX, Field::Content)?;
+    certificates.iter().try_for_each(|Certificate { serial, identity, not_after, .. }| {
+        hold((1..=SERIAL_DIGITS_MAX).contains(&serial.len()), Field::Id)?;
+        hold(serial.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f')), Field::Id)?;
+        hold(identity.len() <= IDENTITY_BYTES_MAX && identity.bytes().all(|b| b.is_ascii_graphic()), Field::Slug)?;
+        times(&[*not_after])
+    })
+}
+
+/// The changes of one command.
+struct Table<'a> {
+    case: &'a Case<'a>,
+    before: LeaseClock,
+    clock: LeaseClock,
+    added: usize,
+    changes: Changes,
+}
+
+impl<'a> Table<'a> {
+    fn open(case: &'a Case<'a>) -> Result<Self, ViewFault> {
+        let before = rows::lease_clock(case.view)?;
+        Ok(Self { case, before, clock: before.advanced(case.at), added: 0, changes: Changes::new() })
+    }
+
+    /// `None` if the table is full. Expired predecessors make room, so monthly renewals do not fill it.
+    fn new_row(&mut self, certificate: &Certificate) -> Result<Option<CertificateRow>, ViewFault> {
+        let all = rows::certificates(self.case.view)?;
+        if all.len() + self.added >= CERTIFICATES_MAX {
+            return Ok(None);
+        }
+        for old in all.iter().filter(|row| row.revoked_at.is_none()).map(|row| &row.certificate) {
+            if old.identity == certificate.identity && old.lease == Lease::None && old.not_after < self.case.at {
+                delete(&mut self.changes, rows::certificate_key(&old.serial));
+            }
+        }
+        self.added += 1;
+        Ok(Some(CertificateRow { certificate: certificate.clone(), used_day: self.clock.day, revoked_at: None }))
+    }
+
+    fn put(&mut self, row: &CertificateRow) {
+        put(&mut self.changes, rows::certificate_key(&row.certificate.serial), row);
+    }
+
+    fn finish(mut self) -> Done {
+        put(&mut self.changes, rows::lease_clock_key(), &self.clock);
+        Done::changed(0, self.changes)
+    }
+}

@@ -1,0 +1,59 @@
+//! How commands of `plantaod` talk to the person who runs them.
+
+use anyhow::{Context as _, bail};
+use plantao_text::{Lang, reasons};
+use std::fmt::Display;
+use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _};
+use std::str::FromStr;
+
+const ANSWER_BYTES_MAX: u64 = 4_096;
+
+/// The terminal, or whatever stands in for it.
+#[derive(Clone, Copy, Debug)]
+pub struct Console {
+    /// The language of what it prints.
+    pub lang: Lang,
+}
+
+impl Console {
+    /// Prints a line of the result. A closed pipe stops no command halfway.
+    pub(super) fn say(self, line: impl Display) {
+        let _ = writeln!(std::io::stdout().lock(), "{line}");
+    }
+
+    /// An English sentence in the console's language.
+    pub(super) fn translate(self, english: impl Display) -> String {
+        match self.lang {
+            Lang::PtBr => reasons::portuguese(&english.to_string()),
+            Lang::En => english.to_string(),
+        }
+    }
+
+    /// The value of `flag`, or else the answer to `question`. An empty answer or no input takes the default.
+    pub(super) fn ask<T>(
+        self,
+        (flag, given): (&str, Option<T>),
+        question: &str,
+        default: Option<String>,
+    ) -> anyhow::Result<T>
+    where
+        T: FromStr<Err: Display>,
+    {
+        if let Some(given) = given {
+            return Ok(given);
+        }
+        let is_terminal = std::io::stdin().is_terminal();
+        loop {
+            let hint = default.as_ref().map(|default| format!(" [{default}]")).unwrap_or_default();
+            write!(std::io::stderr(), "{question}{hint}: {}", if is_terminal { "" } else { "\n" })?;
+            let mut line = String::new();
+            let ended = std::io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut line)? == 0;
+            let answer = Some(line.trim()).filter(|answer| !answer.is_empty()).or(default.as_deref());
+            match answer.with_context(|| format!("an answer is needed, or the option {flag}"))?.parse() {
+                Ok(value) => return Ok(value),
+                Err(why) if is_terminal && !ended => writeln!(std::io::stderr(), "  {}", self.translate(why))?,
+                Err(why) => bail!("{flag}: {why}"),
+            }
+        }
+    }
+}

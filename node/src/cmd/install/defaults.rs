@@ -1,0 +1,63 @@
+//! What Linux says about this machine, as the default answers. Nothing here sends a packet.
+
+use std::fs;
+use std::net::Ipv4Addr;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+/// Where the manual mounts the medium with a node's keys.
+pub(super) const KEY_MEDIUM: &str = "/media/chave";
+
+pub(super) fn host_name() -> Option<String> {
+    let name = fs::read_to_string("/proc/sys/kernel/hostname").ok()?;
+    name.trim().split('.').next().map(str::to_lowercase)
+}
+
+/// This machine's IPv4 addresses, without loopback.
+pub(super) fn addresses() -> Vec<Ipv4Addr> {
+    local_addresses(&fs::read_to_string("/proc/net/fib_trie").unwrap_or_default())
+}
+
+fn local_addresses(trie: &str) -> Vec<Ipv4Addr> {
+    let own = trie.lines().zip(trie.lines().skip(1)).filter(|(_, below)| below.trim() == "/32 host LOCAL");
+    let mut found: Vec<Ipv4Addr> = own.filter_map(|(line, _)| line.rsplit(' ').next()?.parse().ok()).collect();
+    found.retain(|address| !address.is_loopback() && !address.is_link_local());
+    // Docker's bridges come last.
+    found.sort_by_key(|address| (address.octets()[0] == 172, *address));
+    found.dedup();
+    found
+}
+
+/// The mounted medium that is not the one for keys, if there is exactly one.
+pub(super) fn removable_medium() -> Option<String> {
+    let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
+    let points = mounts.lines().filter_map(|line| line.split(' ').nth(1)).map(|point| point.replace("\\040", " "));
+    let mut media = points.filter(|point| point.starts_with("/media/") && point != KEY_MEDIUM);
+    media.next().filter(|_| media.next().is_none())
+}
+
+/// The file system that holds `path`, or would hold it.
+pub(super) fn device(path: &Path) -> Option<u64> {
+    path.ancestors().find_map(|path| path.metadata().ok()).map(|found| found.dev())
+}
+
+/// The value of `node.medium`.
+pub(super) fn disk_kind(path: &Path) -> &'static str {
+    let device = device(path).unwrap_or_default();
+    let block = PathBuf::from(format!("/sys/dev/block/{}:{}", rustix::fs::major(device), rustix::fs::minor(device)));
+    let rotates = ["queue/rotational", "../queue/rotational"].iter().find_map(|file| fs::read(block.join(file)).ok());
+    if rotates.is_some_and(|flag| flag.starts_with(b"1")) { "hdd" } else { "ssd" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_default_address_is_neither_loopback_nor_a_bridge_nor_a_broadcast() {
+        let entry = |address, kind| format!("   |-- {address}\n      /32 {kind}\n");
+        let own = ["127.0.0.1", "172.17.0.1", "192.168.0.7", "192.168.0.7"].map(|address| entry(address, "host LOCAL"));
+        let found = local_addresses(&(entry("10.0.0.255", "link BROADCAST") + &own.concat()));
+        assert_eq!(found, [Ipv4Addr::new(192, 168, 0, 7), Ipv4Addr::new(172, 17, 0, 1)]);
+    }
+}

@@ -1,0 +1,140 @@
+//! `plantaod setup`: the first machine of a new or restored network.
+
+use super::machine::{Machine, MachineArguments, Purpose};
+use super::{defaults, service};
+use crate::app::Platform;
+use crate::cmd::archived::{ArchiveArguments, past_time};
+use crate::cmd::console::Console;
+use crate::cmd::inspect::Output;
+use crate::cmd::unseal::read_phrase;
+use crate::cmd::{ConfigArguments, date, init, restore};
+use crate::config::Config;
+use crate::crypto::recovery_phrase::RecoveryPhrase;
+use crate::entropy::SystemEntropy;
+use anyhow::{Context as _, ensure};
+use plantao_client::ConnectOptions;
+use plantao_client::config::{Contexts, Ports};
+use plantao_client::identity::{Identity, Slug};
+use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
+use plantao_client::transport::unix_seconds;
+use plantao_text::install as say;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+use tokio::runtime::Handle;
+
+/// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
+#[derive(Debug, clap::Args)]
+pub(in crate::cmd) struct Setup {
+    /// Short name of the network: lowercase letters, digits, hyphens.
+    #[arg(long, value_name = "NAME")]
+    network: Option<Slug>,
+    /// Name of this machine, usually that of its unit.
+    #[arg(long, value_name = "NAME")]
+    name: Option<Slug>,
+    /// A removable medium for the certificate authority, which the paper passphrase encrypts.
+    #[arg(long, value_name = "DIR")]
+    authority: Option<PathBuf>,
+    #[command(flatten)]
+    machine: MachineArguments,
+    /// Write the paper passphrase to this file instead of printing it. With --restore: read it from there.
+    #[arg(long, value_name = "FILE")]
+    recovery_file: Option<PathBuf>,
+    /// Start with the data of this copy of the archive, as `plantaod restore --from` does; may be repeated.
+    #[arg(long, value_name = "DIR", requires = "recovery_file")]
+    restore: Vec<String>,
+    /// Restore the state at this time instead of the newest.
+    #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time)]
+    at: Option<i64>,
+    /// Restore although no copy has some files intact.
+    #[arg(long, requires = "restore")]
+    accept_loss: bool,
+    #[command(flatten)]
+    config: ConfigArguments,
+}
+
+pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> anyhow::Result<()> {
+    let lang = console.lang;
+    let mut machine = arguments.machine.inspect(&arguments.config, console)?;
+    let contexts = Contexts::default_path()?;
+    let network =
+        console.ask(("--network", arguments.network.clone()), &say::ask_network(lang), Some("clinica".into()))?;
+    let name = console.ask(("--name", arguments.name.clone()), &say::ask_name(lang), defaults::host_name())?;
+    let ports = machine.ask_address()?;
+    let medium = console.ask(
+        ("--authority", arguments.authority.clone()),
+        &say::ask_medium(lang),
+        defaults::removable_medium(),
+    )?;
+    let medium = std::path::absolute(medium)?;
+    ensure!(
+        !machine.holds(&medium),
+        "{} is on a disk of this machine: mount a USB stick for the authority",
+        medium.display()
+    );
+    let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
+    ensure!(is_new, "you have a context of this name already: remove it with plantao context rm {network}");
+    let now = unix_seconds(SystemTime::now());
+    date::question(now, now)?;
+
+    let archive = arguments.archive();
+    let phrase = match &archive {
+        Some(archive) => read_phrase(&archive.recovery_file)?,
+        None => RecoveryPhrase::generate(&SystemEntropy),
+    };
+    let config = machine.prepare(&name, &ports, Purpose::Unit)?;
+    let authority = certify(&mut machine, &config, &network, &medium, &phrase)?;
+    match &archive {
+        Some(archive) => restore::restore(&config, archive, Output::Text, runtime)?,
+        None => {
+            runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;
+            match &arguments.recovery_file {
+                Some(file) => init::write_phrase(file, &phrase)?,
+                None => console.say(say::paper(lang, phrase.to_text().as_str())),
+            }
+        }
+    }
+    machine.finish(Purpose::Unit)?;
+
+    let node = Ports { host: service::local(config.listen.admin).ip().to_string(), ..ports };
+    let access = OperatorAccess { name, node, contexts: &contexts, options: ConnectOptions::default() };
+    runtime.block_on(machine.start(&config))?;
+    runtime.block_on(access.grant(&authority)).with_context(|| {
+        format!(
+            "the node runs, but your access is missing: run plantao context setup {} --dir {}",
+            access.node.host,
+            medium.display()
+        )
+    })?;
+    console.say(say::network_ready(lang, network, medium.display()));
+    Ok(())
+}
+
+impl Setup {
+    fn archive(&self) -> Option<ArchiveArguments> {
+        let recovery_file = self.recovery_file.clone().filter(|_| !self.restore.is_empty())?;
+        Some(ArchiveArguments { from: self.restore.clone(), recovery_file, at: self.at, accept_loss: self.accept_loss })
+    }
+}
+
+/// Creates the authority on its medium, and the certificate of node 1.
+fn certify(
+    machine: &mut Machine<'_>,
+    config: &Config,
+    network: &Slug,
+    medium: &Path,
+    phrase: &RecoveryPhrase,
+) -> anyhow::Result<Authority> {
+    let files = || -> Vec<PathBuf> {
+        std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
+    };
+    let (before, now) = (files(), SystemTime::now());
+    ensure!(!medium.join("ca.crt").exists(), "{} holds an authority already: use an empty medium", medium.display());
+    let authority = Authority::create_with(network, medium, Some(Passphrase::new(&phrase.to_text())), now);
+    files().into_iter().filter(|file| !before.contains(file)).for_each(|file| machine.undo_on_failure(file));
+    let (authority, key) = (authority?, KeyRequest::new(None)?);
+    let identity = Identity::Node { cluster: network.clone(), id: 1 };
+    let wanted = Request { identity, names: machine.hosts.clone(), terms: Terms::leased() };
+    let signed = authority.answer(key.request_pem(), &wanted, now)?;
+    machine.write_certificate(config, &key, &signed.certificate_pem, authority.roots_pem())?;
+    Ok(authority)
+}

@@ -1,0 +1,252 @@
+//! The files of a machine that is being installed.
+
+use super::defaults::{self, KEY_MEDIUM};
+use super::service::Service;
+use crate::cmd::ConfigArguments;
+use crate::cmd::console::Console;
+use crate::config::{Config, LoadError};
+use crate::entropy::{SystemEntropy, random};
+use crate::storage::fs::{create_dir_durably, rename_durably, write_durably};
+use anyhow::{Context as _, ensure};
+use plantao_client::config::Ports;
+use plantao_client::identity::Slug;
+use plantao_client::pki::{KeyRequest, NAMES_MAX, SubjectName};
+use plantao_text::install as say;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::{fs, path};
+use zeroize::Zeroizing;
+
+/// The `StateDirectory` of the package's unit.
+const DATA_DIR: &str = "/var/lib/plantao";
+
+/// What `setup` and `join INVITATION` both take.
+#[derive(Debug, clap::Args)]
+pub(in crate::cmd) struct MachineArguments {
+    /// Name or IP address at which other units call this machine. Repeat it for further names that programs use.
+    #[arg(long, value_name = "HOST")]
+    host: Vec<SubjectName>,
+    /// The port for programs; the next two are for operators and for nodes.
+    #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_533))]
+    port: u16,
+    /// The building; machines in one building count as one place. Default: the machine's name.
+    #[arg(long, value_name = "NAME")]
+    site: Option<Slug>,
+    /// Directory for this machine's keys. Default: /media/chave if a medium is mounted there, else beside the configuration.
+    #[arg(long, value_name = "DIR")]
+    keys: Option<PathBuf>,
+    /// Try it without root or media: all files go into this directory, and the node listens only at --host.
+    #[arg(long, value_name = "DIR", env = "PLANTAO_TRIAL")]
+    trial: Option<PathBuf>,
+}
+
+/// A unit opens patients' content; an off-site node only keeps it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Unit,
+    OffSite,
+}
+
+/// A machine without a node. Dropping it before [`Machine::finish`] removes what was written.
+pub(in crate::cmd) struct Machine<'a> {
+    arguments: &'a MachineArguments,
+    settings: &'a [String],
+    console: Console,
+    file: PathBuf,
+    data: PathBuf,
+    keys: PathBuf,
+    service: Service,
+    /// For the certificate; other nodes call the first.
+    pub(super) hosts: Vec<SubjectName>,
+    /// Only paths that held nothing before.
+    written: Vec<PathBuf>,
+}
+
+impl MachineArguments {
+    /// Refuses a machine that has a node already.
+    pub(in crate::cmd) fn inspect<'a>(
+        &'a self,
+        config: &'a ConfigArguments,
+        console: Console,
+    ) -> anyhow::Result<Machine<'a>> {
+        crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+        let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
+            Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),
+            None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package()?),
+        };
+        ensure!(!file.exists(), "this machine has a node already: {} exists", file.display());
+        let is_empty = fs::read_dir(&data).map_or(true, |mut entries| entries.next().is_none());
+        ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
+        let has_medium =
+            self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
+        let keys = match &self.keys {
+            Some(keys) => path::absolute(keys)?,
+            None if has_medium => KEY_MEDIUM.into(),
+            None => file.with_file_name("keys"),
+        };
+        let (hosts, written) = (Vec::new(), Vec::new());
+        Ok(Machine { arguments: self, settings: &config.set, console, file, data, keys, service, hosts, written })
+    }
+}
+
+impl Machine<'_> {
+    pub(super) fn ask_address(&mut self) -> anyhow::Result<Ports> {
+        let own = if self.is_trial() { vec![Ipv4Addr::LOCALHOST] } else { defaults::addresses() };
+        let (given, default) = (self.arguments.host.first().cloned(), own.first().map(ToString::to_string));
+        let host: SubjectName = self.console.ask(("--host", given), &say::ask_address(self.console.lang), default)?;
+        let local = own.into_iter().chain([Ipv4Addr::LOCALHOST]).map(|address| SubjectName::Ip(address.into()));
+        let named = [host.clone()].into_iter().chain(self.arguments.host.clone());
+        for name in named.chain([SubjectName::Dns("localhost".into())]).chain(local) {
+            if !self.hosts.contains(&name) && self.hosts.len() < NAMES_MAX {
+                self.hosts.push(name);
+            }
+        }
+        Ok(Ports { host: host.to_string(), first: self.arguments.port })
+    }
+
+    /// Whether a thief of this machine would get the files at `path` too.
+    pub(super) fn holds(&self, path: &Path) -> bool {
+        let own = [Path::new("/"), Path::new("/home"), &self.file, &self.data, &self.keys];
+        !self.is_trial() && own.into_iter().any(|own| defaults::device(own) == defaults::device(path))
+    }
+
+    /// Removes `path` if the installation fails.
+    pub(super) fn undo_on_failure(&mut self, path: PathBuf) {
+        self.written.push(path);
+    }
+
+    /// Writes keys and a draft of the configuration, and checks that the ports are free.
+    pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<Config> {
+        fs::create_dir_all(self.file.parent().unwrap_or(Path::new("/")))?;
+        create_dir_durably(&self.keys)?;
+        for key in self.key_files(purpose).into_iter().filter(|key| !key.exists()) {
+            write_durably(&key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
+            self.written.push(key);
+        }
+        self.written.push(self.draft());
+        write_durably(&self.draft(), self.configuration(name, ports, purpose)?.as_bytes())?;
+        let config = ConfigArguments { config: self.draft(), set: Vec::new() }.load()?;
+        if !config.doubts.is_empty() {
+            return Err(LoadError::Faults { faults: config.doubts }.into());
+        }
+        ensure!(config.node.data_dir == self.data, "node.data_dir cannot be set here: mount the disk at {DATA_DIR}");
+        for address in [config.listen.public, config.listen.admin, config.listen.peer] {
+            TcpListener::bind(address).with_context(|| format!("{address} cannot be opened: choose another --port"))?;
+        }
+        self.written.push(self.data.clone());
+        Ok(config)
+    }
+
+    pub(super) fn write_certificate(
+        &mut self,
+        config: &Config,
+        key: &KeyRequest,
+        certificate: &str,
+        roots: &str,
+    ) -> anyhow::Result<()> {
+        create_dir_durably(&self.file.with_file_name("tls"))?;
+        let tls = &config.tls;
+        for (path, text) in [(&tls.key, key.key_pem().as_str()), (&tls.certificate, certificate), (&tls.roots, roots)] {
+            self.written.push(path.clone());
+            write_durably(path, text.as_bytes())?;
+        }
+        Ok(())
+    }
+
+    /// Hands the files to the service's user and puts the configuration in place. From here on nothing is undone.
+    pub(super) fn finish(&mut self, purpose: Purpose) -> anyhow::Result<()> {
+        for path in [self.data.clone(), self.file.with_file_name("tls")].into_iter().chain(self.key_files(purpose)) {
+            self.service.give(&path)?;
+        }
+        self.service.let_read(&self.keys)?;
+        self.service.let_read(&self.draft())?;
+        rename_durably(&self.draft(), &self.file)?;
+        self.written.clear();
+        if !self.is_trial() && defaults::device(&self.keys) == defaults::device(&self.data) {
+            self.console.say(say::keys_beside_data(self.console.lang, self.keys.display()));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn start(&self, config: &Config) -> anyhow::Result<()> {
+        self.service.start(&self.file, config, self.console).await
+    }
+
+    fn is_trial(&self) -> bool {
+        self.arguments.trial.is_some()
+    }
+
+    fn draft(&self) -> PathBuf {
+        self.file.with_extension("draft")
+    }
+
+    fn key_files(&self, purpose: Purpose) -> Vec<PathBuf> {
+        let root = (purpose == Purpose::Unit).then(|| self.keys.join("root.key"));
+        [self.keys.join("storage.key")].into_iter().chain(root).collect()
+    }
+
+    fn configuration(&self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<String> {
+        let ip: IpAddr = match self.hosts.first() {
+            Some(SubjectName::Ip(ip)) if self.is_trial() => *ip,
+            _ if self.is_trial() => Ipv4Addr::LOCALHOST.into(),
+            Some(SubjectName::Ip(IpAddr::V6(_))) => Ipv6Addr::UNSPECIFIED.into(),
+            _ => Ipv4Addr::UNSPECIFIED.into(),
+        };
+        let listen = |offset: u16| toml::Value::from(SocketAddr::new(ip, ports.first + offset).to_string());
+        let path = |path: &Path| toml::Value::from(path.display().to_string());
+        let tls = |file: &str| path(&self.file.with_file_name("tls").join(file));
+        let mut values = vec![
+            ("node.data_dir", path(&self.data)),
+            ("node.name", name.as_str().into()),
+            ("node.site", self.arguments.site.as_ref().unwrap_or(name).as_str().into()),
+            ("node.country", "BR".into()),
+            ("node.medium", defaults::disk_kind(&self.data).into()),
+            ("node.peer_address", ports.peer().into()),
+            ("listen.public", listen(0)),
+            ("listen.admin", listen(1)),
+            ("listen.peer", listen(2)),
+            ("tls.certificate", tls("node.crt")),
+            ("tls.key", tls("node.key")),
+            ("tls.roots", tls("ca.crt")),
+            ("members.replace_silent_after", "10min".into()),
+        ];
+        for (slot, file) in ["slots.storage", "slots.root"].into_iter().zip(self.key_files(purpose)) {
+            values.push((slot, toml::Table::from_iter([("key_file".to_owned(), path(&file))]).into()));
+        }
+        if purpose == Purpose::OffSite {
+            values.extend([("storage.engine", "sled".into()), ("raft.prefer_leader", false.into())]);
+        }
+        if self.is_trial() {
+            values.push(("chunks.simulated_media", true.into()));
+        }
+        for setting in self.settings {
+            let (key, value) = setting.split_once('=').context("--set takes KEY=VALUE")?;
+            values.retain(|(other, _)| *other != key);
+            values.push((key, value.parse().unwrap_or_else(|_| value.into())));
+        }
+        Ok(sections(&values))
+    }
+}
+
+impl Drop for Machine<'_> {
+    fn drop(&mut self) {
+        for path in &self.written {
+            // The failure that led here is the one to report.
+            let _ = fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
+        }
+    }
+}
+
+fn sections(values: &[(&str, toml::Value)]) -> String {
+    let mut sections: Vec<(&str, String)> = Vec::new();
+    for (key, value) in values {
+        let (section, key) = key.split_once('.').unwrap_or(("node", key));
+        let line = format!("{key} = {value}\n");
+        match sections.iter_mut().find(|(name, _)| *name == section) {
+            Some((_, lines)) => lines.push_str(&line),
+            None => sections.push((section, line)),
+        }
+    }
+    let head = "# `plantaod check-config --reference` lists all settings.\n".to_owned();
+    sections.iter().fold(head, |text, (name, lines)| format!("{text}\n[{name}]\n{lines}"))
+}

@@ -1,0 +1,16 @@
+//! One command for each machine: `plantaod setup` on the first, `plantaod join INVITATION` on the others.
+//!
+//! ```text
+//! questions ─► checks ─► keys ─► draft of the configuration ─► certificate ─► data directory ─► configuration ─► service
+//! ```
+//! A failure before the configuration is in place removes what the command wrote, so the same command can run again.
+
+mod defaults;
+mod first;
+mod invited;
+mod machine;
+mod service;
+
+pub(super) use first::{Setup, setup};
+pub(super) use invited::join;
+pub(super) use machine::MachineArguments;

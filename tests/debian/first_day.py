@@ -1,0 +1,166 @@
+#!/usr/bin/env python3
+"""Follows docs/operations/install.md on a clean Debian, from the packages.
+
+    debootstrap --include=systemd-sysv,udev,iproute2,linux-image-cloud-amd64 bookworm ROOT
+    tests/debian/first_day.py ROOT target/debian/plantao_*.deb target/debian/plantaod_*.deb
+
+Each machine is an overlay of ROOT in namespaces of its own, and each command has a terminal.
+Then QEMU boots one machine twice under systemd. Needs root, iproute2 and qemu-system-x86.
+"""
+
+import os
+import pty
+import re
+import select
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+PAGE = Path(__file__).resolve().parents[2] / "docs/operations/install.md"
+MACHINES = ["centro", "jardins", "cofre", "escritorio"]
+PATIENCE_SECONDS = 120
+BOOT = """set -e
+if [ ! -e /etc/plantao/plantaod.toml ]; then
+    mkdir -p /media/autoridade && mount -t tmpfs stick /media/autoridade
+    plantaod setup --network clinica --name centro --host localhost </dev/null
+    plantao unit add centro --name Centro
+    exec systemctl reboot
+fi
+trap 'systemctl poweroff' EXIT
+plantao unit list --timeout 120 | grep Centro
+echo "runs as $(stat -c %U /proc/$(systemctl show -P MainPID plantaod)) after a reboot"
+"""
+UNIT = """[Unit]
+FailureAction=poweroff
+[Service]
+Environment=HOME=/root
+ExecStart=/bin/sh /boot.sh
+StandardOutput=tty
+TTYPath=/dev/ttyS0
+"""
+
+
+def sh(line: str) -> None:
+    subprocess.run(["sh", "-ec", line], check=True)
+
+
+class Terminal:
+    """One command as root on a machine."""
+
+    def __init__(self, root: Path, command: str) -> None:
+        print(f"\n{root.name}# {command}", flush=True)
+        self.unread = ""
+        self.pid, self.file = pty.fork()
+        if self.pid == 0:
+            enter = ["ip", "netns", "exec", root.name, "unshare", "--uts", "chroot", str(root)]
+            shell = ["sh", "-c", f"hostname {root.name}; cd; {command}"]
+            os.execvpe("ip", enter + shell, {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"})
+
+    def read(self) -> bool:
+        assert select.select([self.file], [], [], PATIENCE_SECONDS)[0], "the command is silent"
+        try:
+            text = os.read(self.file, 65536).decode()
+        except OSError:
+            return False
+        print(text, end="", flush=True)
+        self.unread += text
+        return True
+
+    def expect(self, pattern: str) -> str:
+        while not (found := re.search(pattern, self.unread)):
+            assert self.read(), f"no {pattern}"
+        self.unread = self.unread[found.end() :]
+        return found[found.lastindex or 0]
+
+    def answer(self, question: str, answer: str) -> None:
+        self.expect(re.escape(question))
+        os.write(self.file, f"{answer}\n".encode())
+
+    def succeed(self) -> None:
+        while self.read():
+            pass
+        assert os.waitpid(self.pid, 0)[1] == 0, "the command failed"
+
+
+def install(root: Path, debian: Path, packages: list[str]) -> None:
+    layers = f"lowerdir={debian},upperdir={root}.upper,workdir={root}.work"
+    sh(f"mkdir {root} {root}.upper {root}.work; mount -t overlay -o {layers} overlay {root}")
+    for package in packages:
+        shutil.copy(package, root / "tmp")
+    sh(f"mount -t proc proc {root}/proc; chroot {root} sh -c 'dpkg -i /tmp/*.deb; rm /tmp/*'")
+
+
+def connect(root: Path, number: int) -> None:
+    name = root.name
+    sh(f"""
+        mount --rbind /dev {root}/dev
+        ip netns add {name}
+        ip link add {name} master switch up type veth peer name eth0 netns {name}
+        ip -n {name} address add 10.0.0.{number}/24 dev eth0
+        ip -n {name} link set eth0 up; ip -n {name} link set lo up
+        mkdir -p {root}/media/chave {root}/media/autoridade
+        mount -t tmpfs -o mode=755 keys {root}/media/chave
+    """)
+
+
+def follow(work: Path) -> None:
+    paper = invitation = ""
+    inviting: list[Terminal] = []
+    steps = re.findall(r"(?m)^(\w+)# (.*)\n((?:(?!\w+# |```).*\n)*)", PAGE.read_text())
+    for machine, command, shown in steps:
+        is_join = command.startswith("plantaod join")
+        terminal = Terminal(work / machine, invitation if is_join else command)
+        if command == "plantaod setup":
+            for question, typed in re.findall(r"(.*\]:) ?(.*)", shown):
+                terminal.answer(question, typed)
+            paper = terminal.expect(r"\w{4}(?:-\w{4}){7}")
+        if "member add" in command or "context setup" in command:
+            terminal.answer("Senha de papel: ", paper)
+        if "member add" in command:
+            invitation = terminal.expect(r"(plantaod join \S+)\s")
+            inviting.append(terminal)
+            continue
+        if is_join:
+            terminal.answer("]:", "")
+            inviting[-1].expect(terminal.expect(r"Código (\d{4}-\d{4})"))
+            inviting[-1].answer("[s/N]", "s")
+            inviting.pop().succeed()
+        terminal.succeed()
+
+
+def boot(root: Path) -> None:
+    (root / "boot.sh").write_text(BOOT)
+    (root / "etc/systemd/system/trial.service").write_text(UNIT)
+    sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 6G")
+    machine = f"-m 1024 -nographic -nic none -drive file={root}.img,format=raw,if=virtio"
+    kernel = f"-kernel {root}/vmlinuz -initrd {root}/initrd.img"
+    options = "root=/dev/vda rw quiet systemd.wants=trial.service"
+    qemu = ["qemu-system-x86_64", *machine.split(), *kernel.split(), "-append", options]
+    said = subprocess.check_output(qemu, stdin=subprocess.DEVNULL, text=True, timeout=900)
+    print(said)
+    assert "Serviço plantaod ativado" in said and "runs as plantao after a reboot" in said
+
+
+def main() -> None:
+    if os.getpid() != 1:
+        # All mounts, links and processes end with these namespaces.
+        alone = "unshare --mount --net --pid --fork --mount-proc --kill-child".split()
+        with tempfile.TemporaryDirectory() as directory:
+            sys.exit(subprocess.call([*alone, sys.executable, __file__, directory, *sys.argv[1:]]))
+    work, debian, packages = Path(sys.argv[1]), Path(sys.argv[2]).resolve(), sys.argv[3:]
+    sh("mount -t tmpfs run /run; ip link add switch up type bridge")
+    for number, machine in enumerate(MACHINES, 1):
+        install(work / machine, debian, packages)
+        connect(work / machine, number)
+    stick = work / "centro/media/autoridade"
+    sh(f"mount -t tmpfs stick {stick}; mount --bind {stick} {work}/escritorio/media/autoridade")
+    follow(work)
+    install(work / "booted", debian, packages)
+    boot(work / "booted")
+    print("the first day works as the page says")
+
+
+if __name__ == "__main__":
+    main()

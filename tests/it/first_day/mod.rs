@@ -1,0 +1,156 @@
+//! A network that was installed as the manual says, and what happens to it afterwards.
+
+pub(crate) mod site;
+
+use crate::machine::{FAKETIME, skip};
+use plantao_client::pki::{Authority, Error, Passphrase, Request, Terms};
+use rustix::process::Signal;
+use site::{Site, transcript};
+use std::fs;
+use std::time::{Duration, Instant, SystemTime};
+
+pub(crate) const OFFICE: &str = "escritorio";
+const BURNED: &str = include_str!("../../../docs/operations/burned-unit.md");
+
+/// Issues a certificate, and returns the start of a command line that uses it.
+pub(crate) fn program(site: &Site, name: &str, flags: &str) -> String {
+    site.run(OFFICE, &format!("plantao pki issue --name {name} --out . {flags}"));
+    format!("plantao --cert {name}.crt --key {name}.key --timeout 5")
+}
+
+#[test]
+fn the_manual_leads_from_empty_machines_through_every_disaster() {
+    let mut site = Site::installed();
+    let software = program(&site, "software", "--role integration");
+    site.run(OFFICE, &format!("{software} patient register --unit centro --name 'Ana Prado'"));
+    a_thief_makes_no_certificate(&site);
+    if site.spawn(OFFICE, "command -v openssl").end().0 == 0 {
+        site.follow(include_str!("../../../docs/operations/certificates.md"));
+        let names = site.run("jardins", "openssl x509 -in tls/node.crt -noout -ext subjectAltName");
+        assert!(names.contains(&site.address("jardins")) && names.contains("DNS:localhost"), "{names}");
+    }
+    a_revoked_key_ends_everywhere(&mut site);
+
+    site.stop("jardins", Signal::KILL);
+    site.until(OFFICE, "plantao member list", 0, "");
+    site.follow(BURNED);
+    site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
+
+    site.stop("centro", Signal::KILL);
+    site.stop("novo", Signal::KILL);
+    let access =
+        site.run("notebook", "plantao context setup 10.0.0.3 --dir /media/autoridade --timeout 2 --name notebook");
+    assert!(access.contains("vale 30 dias"), "{access}");
+    site.follow(include_str!("../../../docs/operations/quorum-lost.md"));
+    site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
+
+    site.until(OFFICE, "mkdir -p /media/cofre && plantao archive attach /media/cofre", 0, "");
+    ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
+    site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
+    site.join(site.spawn("reserva", "plantao member add moema"), "moema", "");
+}
+
+fn a_thief_makes_no_certificate(site: &Site) {
+    let keys =
+        site.run("centro", "grep -rlE 'PRIVATE KEY|PLTROOT' . | sort; ! grep -rl 'PRIVATE KEY' /media/autoridade");
+    assert_eq!(keys, "./estetica-sul/centro.key\n./tls/node.key\n");
+    site.run("centro", "! grep -rlF -f papel.txt .");
+    let (stick, identity) =
+        (site.path("media/autoridade"), "spiffe://estetica-sul/unit/rede/clinician/x".parse().unwrap());
+    let request = Request { identity, names: Vec::new(), terms: Terms::leased() };
+    let issue =
+        |authority: Authority| authority.issue(&request, &site.path(OFFICE), &"x".parse().unwrap(), SystemTime::now());
+    assert!(matches!(issue(Authority::open(&stick).unwrap()), Err(Error::Locked)));
+    assert!(matches!(Authority::open_with(&stick, Some(Passphrase::new("0000"))), Err(Error::WrongPassphrase)));
+    let paper = Passphrase::new(&fs::read_to_string(site.path("papel.txt")).unwrap().to_lowercase());
+    issue(Authority::open_with(&stick, Some(paper)).unwrap()).unwrap();
+    let (_, text) = site.spawn(OFFICE, "plantao --cert x.crt --key x.key unit list").end();
+    assert!(text.contains("PLT-1003"), "a signature without a row: {text}");
+}
+
+fn a_revoked_key_ends_everywhere(site: &mut Site) {
+    let lost = program(site, "perdido", "--role reception");
+    let at = |node: u8| {
+        format!("{lost} agenda list --endpoint 10.0.0.{node}:7400 --unit centro 2>&1 | grep -iE 'revoked|revogado'")
+    };
+    site.stop("jardins", Signal::TERM);
+    site.until(OFFICE, &format!("{lost} unit list"), 0, "centro");
+    let revoked = Instant::now();
+    site.run(OFFICE, "plantao pki revoke perdido --yes");
+    site.start("jardins");
+    (1..=3).for_each(|node| drop(site.until(OFFICE, &at(node), 0, "")));
+    assert!(revoked.elapsed() < Duration::from_secs(60));
+}
+
+#[test]
+fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
+    let mut site = Site::installed();
+    site.until("centro", "plantaod setup", 1, "já tem um nó");
+    site.until(OFFICE, "plantao member add jardins", 2, "plantao member replace jardins --invite");
+
+    let mut inviting = site.spawn(OFFICE, "plantao member add moema");
+    let mut stranger = site.apply(&inviting, "estranho", "");
+    assert_eq!(inviting.word_after("com o código"), stranger.word_after("Código"));
+    assert!(site.apply(&inviting, "moema", "").end().1.contains("já foi usado"));
+    inviting.answer("0000-0000");
+    assert_eq!((inviting.end().0, stranger.end().0), (130, 1));
+    assert_eq!(site.run("estranho", "find . -type f"), "");
+    assert!(!site.run(OFFICE, "plantao member list --all").contains("moema"));
+    assert!(site.apply(&inviting, "moema", "").end().1.contains("nenhum convite aberto"));
+
+    for (machine, expected) in [("moema", "Computadores: 4; votantes: 3"), ("lapa", "Computadores: 5; votantes: 5")] {
+        let text = site.join(site.spawn(OFFICE, &format!("plantao member add {machine}")), machine, "");
+        assert!(text.contains(expected), "{text}");
+        site.run(machine, "grep 'replace_silent_after = \"10min\"' plantaod.toml");
+    }
+    assert!(site.run("centro", "plantao status >/dev/null; plantao context show").contains(&site.address("lapa")));
+}
+
+#[test]
+fn after_two_unattended_years_everything_that_kept_calling_can_book() {
+    if !fs::exists(FAKETIME).unwrap() {
+        return skip(&format!("{FAKETIME} is not on this machine (Debian's package faketime)"));
+    }
+    let mut site = Site::new();
+    let clock = site.path("clock");
+    fs::write(&clock, "+0d").unwrap();
+    site.environment = vec![
+        ("LD_PRELOAD", FAKETIME.into()),
+        ("FAKETIME_TIMESTAMP_FILE", clock.display().to_string()),
+        ("FAKETIME_CACHE_DURATION", "1".into()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+    ];
+    site.follow(include_str!("../../../docs/operations/install.md"));
+    let (busy, idle) = (program(&site, "ativo", "--role reception"), program(&site, "parado", "--role reception"));
+    site.run(OFFICE, &format!("{busy} patient register --id ana --unit centro --name Ana && plantao pki crl --push"));
+    let book = |site: &Site, step: i64, node: i64| {
+        let start = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * 30 * step + 48 + node);
+        let slot = format!("--start {start:.0} --end {:.0}", start + jiff::SignedDuration::from_mins(20));
+        let who = "--patient ana --unit centro --practitioner centro-prof-1 --room centro-sala-1";
+        site.until(
+            OFFICE,
+            &format!("{busy} agenda book --id b{step}-{node} --endpoint 10.0.0.{node}:7400 {who} {slot}"),
+            0,
+            "",
+        );
+    };
+    for step in 1..=24 {
+        fs::write(clock.with_extension("new"), format!("+{}d", 30 * step)).unwrap();
+        fs::rename(clock.with_extension("new"), &clock).unwrap();
+        // The faked clocks read their file once a second.
+        std::thread::sleep(Duration::from_millis(2_200));
+        book(&site, step, 1);
+    }
+    book(&site, 24, 2);
+    let leases = site.run("centro", "plantao pki list");
+    assert_eq!(leases.matches("suspenso").count(), 1, "{leases}");
+    assert!(!site.spawn("centro", "plantao status").end().1.contains("PLT-2662"));
+    assert!(site.spawn(OFFICE, &format!("{idle} unit list")).end().1.contains("plantao pki admit"));
+    site.run(OFFICE, &format!("plantao pki admit parado && {idle} unit list"));
+}
+
+#[test]
+fn the_portuguese_page_has_the_commands_that_replace_a_unit() {
+    assert_eq!(transcript(include_str!("../../../docs/operations/unidade-perdida.md")), transcript(BURNED));
+}

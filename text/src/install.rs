@@ -1,0 +1,58 @@
+//! Sentences of the first day: `plantaod setup`, invitations, access and leases.
+
+crate::sentences::sentences! {
+    ask_network() = "Nome da rede", "Name of the network";
+    ask_name() = "Nome deste computador", "Name of this machine";
+    ask_address() = "Endereço pelo qual as outras unidades o alcançam", "Address at which other units reach it";
+    ask_medium() = "Pendrive para a autoridade certificadora", "USB stick for the certificate authority";
+    ask_paper() = "Senha de papel: ", "Paper passphrase: ";
+    paper(phrase) =
+        "Anote a senha de papel e guarde-a longe dos computadores. Ela não aparece de novo:\n    {phrase}",
+        "Write down the paper passphrase and keep it away from the machines. It is not shown again:\n    {phrase}";
+    keys_beside_data(directory) =
+        "Atenção: as chaves ficam em {directory}, no disco dos dados. Criptografe esse disco.",
+        "Warning: the keys are in {directory}, on the data disk. Encrypt that disk.";
+    service_enabled() = "Serviço plantaod ativado.", "Service plantaod enabled.";
+    runs_without_systemd(process, log) =
+        "O nó roda como processo {process}, sem systemd, e não volta sozinho após reiniciar. Log: {log}",
+        "The node runs as process {process}, without systemd, and will not return after a reboot. Log: {log}";
+    network_ready(network, medium) =
+        "Rede {network} pronta. Para cada outro computador: plantao member add NOME\n\
+         Ao terminar, retire {medium} e guarde-o separado do papel.",
+        "Network {network} is ready. For each further machine: plantao member add NAME\n\
+         When you are done, remove {medium} and keep it apart from the paper.";
+
+    invite(name, until) =
+        "No computador {name}, execute como root até {until} e deixe este comando aberto:",
+        "On the machine {name}, run this as root by {until}, and keep this command running:";
+    show_code(code) = "Código {code}. Aguardando a confirmação do operador…", "Code {code}. Waiting for the operator to confirm…";
+    applicant(name, address, code) =
+        "{name} respondeu de {address} com o código {code}.", "{name} answered from {address} with the code {code}.";
+    ask_code() = "O novo computador mostra o mesmo código? [s/N]", "Does the new machine show the same code? [y/N]";
+    joined(name, network) = "{name} entrou na rede {network}.", "{name} has joined the network {network}.";
+    waiting_for_start(name) = "Aguardando {name} iniciar…", "Waiting for {name} to start…";
+    catching_up(name, entries) =
+        "{name} está copiando os dados: faltam {entries} alterações.", "{name} is copying data: {entries} entries left.";
+    caught_up(name, machines, voters) =
+        "{name} está em dia. Computadores: {machines}; votantes: {voters}.",
+        "{name} has caught up. Machines: {machines}; voters: {voters}.";
+    none_may_fail() =
+        "Com menos de três votantes, nenhum computador pode falhar → plantao member add NOME",
+        "With fewer than three voters, no machine may fail → plantao member add NAME";
+
+    access_ready(network) = "Acesso à rede {network} pronto → plantao status", "Access to {network} is ready → plantao status";
+    access_for_a_month() =
+        "A rede não confirmou, então este acesso vale 30 dias. Repita o comando quando ela voltar a gravar.",
+        "The network did not confirm, so this access lasts 30 days. Repeat the command when it writes again.";
+    leased() =
+        "Não precisa de renovação: vale enquanto for usado ao menos a cada 90 dias.",
+        "It needs no renewal: it works as long as it is used at least every 90 days.";
+    without_host() =
+        "Atenção: sem --host, programas em Python ou Node.js recusam este nó.",
+        "Warning: without --host, Python and Node.js programs refuse this node.";
+    lease_valid() = "válido", "valid";
+    lease_left(days) = "válido; sem uso, mais {days} dias", "valid; {days} more days without use";
+    lease_lapsed() = "suspenso por falta de uso", "lapsed for lack of use";
+    lease_expired() = "vencido", "expired";
+    lease_revoked() = "revogado", "revoked";
+}
