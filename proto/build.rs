@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
 
-const FILES: [&str; 24] = [
+const FILES: [&str; 26] = [
     "plantao/admin/v1/archive.proto",
     "plantao/admin/v1/certificates.proto",
     "plantao/admin/v1/cluster.proto",
@@ -16,6 +16,7 @@ const FILES: [&str; 24] = [
     "plantao/admin/v1/invitations.proto",
     "plantao/admin/v1/lead.proto",
     "plantao/admin/v1/members.proto",
+    "plantao/admin/v1/notices.proto",
     "plantao/admin/v1/proof.proto",
     "plantao/admin/v1/quorum.proto",
     "plantao/admin/v1/upgrade.proto",
@@ -27,6 +28,7 @@ const FILES: [&str; 24] = [
     "plantao/public/v1/agenda.proto",
     "plantao/public/v1/audit.proto",
     "plantao/public/v1/common.proto",
+    "plantao/public/v1/condition.proto",
     "plantao/public/v1/consents.proto",
     "plantao/public/v1/directory.proto",
     "plantao/public/v1/history.proto",

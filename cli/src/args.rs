@@ -1,6 +1,7 @@
 //! The command line: the tree of commands, and where each leads. The English here is what `--lang en` shows; the
 //! Portuguese stands in [`plantao_text`], options that several commands have in [`crate::options`].
 
+use crate::cause::{self, Needs};
 use crate::cmd;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -53,6 +54,9 @@ pub(crate) enum Command {
     Maintenance(cmd::lead::MaintenanceCommand),
     /// Show each change of leader and how long writes waited
     History(cmd::history::HistoryArgs),
+    /// E-mail about incidents, and the monthly report
+    #[command(subcommand)]
+    Notice(cmd::notice::NoticeCommand),
     /// Compare the copies of all nodes
     Digest(cmd::digest::DigestArgs),
     /// The majority of the voters
@@ -138,7 +142,30 @@ impl Command {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
             crate::context::follow_members(&session.global).await;
         }
+        cause::run(self.needs(), session, self.dispatch(session)).await
+    }
+
+    fn needs(&self) -> Needs {
+        use Command::*;
         match self {
+            Watch(_) | Import(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | Unit(_)
+            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) => Needs::PublicPort,
+            Member(_) | Token(_) | Switchover(_) | Failback(_) | History(_) | Notice(_) => Needs::Leader,
+            Pki(cmd::pki::PkiCommand::Admit(_) | cmd::pki::PkiCommand::List { dir: None, .. }) => Needs::AdminPorts,
+            Pki(_)
+            | Archive(cmd::archive::ArchiveCommand::Verify { .. })
+            | Context(_)
+            | Completion(_)
+            | Man(_)
+            | Explain(_)
+            | Version => Needs::Unknown,
+            _ => Needs::AdminPorts,
+        }
+    }
+
+    async fn dispatch(self, session: &Session) -> Result<Exit, Failure> {
+        match self {
+            Self::Notice(command) => cmd::notice::run(command, session).await,
             Self::Status(args) => cmd::status::run(args, session).await,
             Self::Top => cmd::top::run(session).await,
             Self::Health => cmd::health::run(session).await,

@@ -9,7 +9,7 @@ use plantao_text::install;
 use std::path::PathBuf;
 
 /// The first format level with rows of certificates.
-pub(crate) const LEASES_LEVEL: u32 = 3;
+pub(crate) const LEASES_LEVEL: u32 = 4;
 const PHRASE_BYTES_MAX: u64 = 4_096;
 
 #[derive(Debug, Args)]

@@ -6,6 +6,7 @@ use plantao_client::error::Error;
 use plantao_client::id::Id;
 use plantao_client::services::RestorePlan;
 use plantao_client::{Cluster, Written};
+pub(crate) use plantao_proto::public::v1::find_patients_request::By as Find;
 use plantao_proto::public::v1::{self, AsOf, ReadOptions};
 use std::time::Duration;
 
@@ -13,20 +14,10 @@ use std::time::Duration;
 const PAGES_MAX: usize = 1_000;
 /// Items of a page, as large as the cluster gives.
 const PAGE_ITEMS: u32 = 500;
+const SEALED: u32 = 2001;
 
 /// A whole list and what it reflects.
 type Listed<T> = Result<(Option<AsOf>, Vec<T>), Failure>;
-
-/// What patients are found by.
-#[derive(Clone)]
-pub(crate) enum Find {
-    /// By CPF.
-    Cpf(String),
-    /// By telephone.
-    Phone(String),
-    /// By part of the name.
-    Name(String),
-}
 
 /// Header of a write: the same for each try.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -133,6 +124,10 @@ writes! {
     register_practitioner(RegisterPractitionerRequest);
     /// Adds a room.
     register_room(RegisterRoomRequest);
+    /// Sets a unit's time zone.
+    set_unit_zone(SetUnitZoneRequest);
+    /// Links two registrations.
+    merge_patients(MergePatientsRequest);
     /// Registers a patient.
     register_patient(RegisterPatientRequest);
     /// Makes a new version of a patient's data.
@@ -180,6 +175,17 @@ impl ClusterCalls {
         self.read
     }
 
+    /// The units' time zones. One page holds ten times the largest network.
+    pub(crate) async fn zones(&self) -> Result<Vec<v1::UnitZone>, Failure> {
+        let page = Some(v1::Page { size: PAGE_ITEMS, ..v1::Page::default() });
+        match self.cluster.list_units(v1::ListUnitsRequest { read: Some(self.read), page }).await {
+            Ok(answer) => Ok(answer.zones),
+            // The off-site node shows the agenda, but not the directory.
+            Err(error) if error.code() == Some(SEALED) => Ok(Vec::new()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
     /// The id of the patient whom a source calls `label`, registered or not.
     pub(crate) async fn patient_id(&self, label: &str) -> Result<Id, Failure> {
         let ids = self.cluster.patient_ids(&[label.to_owned()], self.read).await?;
@@ -195,12 +201,7 @@ impl ClusterCalls {
 
     /// Patients; audited.
     pub(crate) async fn find_patients(&self, by: Find) -> Result<v1::FindPatientsResponse, Failure> {
-        use v1::find_patients_request::By;
-        let by = Some(match by {
-            Find::Cpf(cpf) => By::Cpf(cpf),
-            Find::Phone(phone) => By::Phone(phone),
-            Find::Name(name) => By::Name(name),
-        });
+        let by = Some(by);
         Ok(self.cluster.find_patients(v1::FindPatientsRequest { read: Some(self.read), by }).await?)
     }
 

@@ -159,7 +159,7 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of("patient", "plantao patient list", "plantao patient find --name maria", READ),
     of("patient list", "plantao patient list", "plantao patient list -o tsv --stale", READ),
     of("patient get", "plantao patient get 875ac127", "plantao patient get 875ac127 --version 1 -o json", READ),
-    of("patient find", "plantao patient find --cpf -", "plantao patient find --name maria", READ),
+    of("patient find", "plantao patient find 'maria silva'", "plantao patient find --cpf - -o json", READ),
     of(
         "patient register",
         "plantao patient register --unit centro --from paciente.json",
@@ -168,8 +168,8 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     ),
     of(
         "patient amend",
-        "plantao patient amend 875ac127 --seen-version 1 --from paciente.json",
-        "plantao patient amend 875ac127 --seen-version 1 --from - -o json",
+        "plantao patient amend 875a --seen-version 1 --phone '11 98888-7777'",
+        "plantao patient amend 875a --seen-version 2 --from paciente.json",
         WRITE,
     ),
     of(
@@ -584,6 +584,33 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "practitioner add",
         "plantao practitioner add centro-prof-1 --unit centro --name 'Eduardo Rocha'",
         "plantao practitioner add centro-prof-2 --unit centro --name 'Ana Lima' -o json",
+        WRITE,
+    ),
+    of("notice", "plantao notice show", "plantao notice test", POLICY),
+    of("notice show", "plantao notice show", "plantao notice show -o json", MEMBERS),
+    of("notice test", "plantao notice test", "plantao notice test --report --node cofre", POLICY),
+    of(
+        "notice set",
+        "plantao notice set --smtp smtp.example:587 --user avisos --from avisos@clinica.example --to dona@clinica.example --contact 'TI: 11 5555-0100'",
+        "plantao notice set --contact 'TI: 11 5555-0100'",
+        POLICY,
+    ),
+    of(
+        "patient merge",
+        "plantao patient merge 875a --into 31c0",
+        "plantao patient merge 875a --into 31c0 --undo",
+        WRITE,
+    ),
+    of(
+        "agenda reopen",
+        "plantao agenda reopen consulta-7 --seen-version 2",
+        "plantao agenda reopen consulta-7 --seen-version 2 --reason 'chegou atrasada'",
+        WRITE,
+    ),
+    of(
+        "unit zone",
+        "plantao unit zone manaus America/Manaus",
+        "plantao unit zone centro America/Sao_Paulo -o json",
         WRITE,
     ),
 ];

@@ -7,6 +7,7 @@ use crate::exit::Exit;
 use plantao_client::archive;
 use plantao_client::error::{Answer, Error, Refusal};
 use plantao_client::id::Id;
+use plantao_client::transport::Distrust;
 use plantao_text::Word;
 use std::io;
 use std::path::PathBuf;
@@ -314,6 +315,12 @@ pub(crate) enum Failure {
     /// No machine was confirmed in time.
     #[error("the invitation has expired")]
     InvitationOver,
+    /// A certificate, ours or the nodes', is not accepted.
+    #[error("a certificate is not accepted")]
+    Distrusted { distrust: Distrust, why: String },
+    /// Our certificate's lease has lapsed, or never began.
+    #[error("this certificate has no running lease")]
+    Unadmitted { help: String },
 }
 
 impl Failure {
@@ -373,6 +380,12 @@ impl Failure {
             Self::OtherNetwork { .. } => 9052,
             Self::RecoveryUnderWay => 9053,
             Self::InvitationOver => 9054,
+            Self::Unadmitted { .. } => 1003,
+            Self::Distrusted { distrust: Distrust::Expired, .. } => 9041,
+            Self::Distrusted { distrust: Distrust::Revoked, .. } => 9042,
+            Self::Distrusted { distrust: Distrust::NodeExpired, .. } => 9043,
+            Self::Distrusted { distrust: Distrust::Clock, .. } => 9044,
+            Self::Distrusted { distrust: Distrust::OtherNetwork, .. } => 9045,
             Self::NotNow { .. } => 9090,
             Self::NotAllNodes { .. } => 9091,
             Self::NotThisStep { .. } => 9092,

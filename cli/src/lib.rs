@@ -7,6 +7,7 @@
 
 mod args;
 mod authority;
+mod cause;
 mod cluster;
 mod cmd;
 mod context;
@@ -90,14 +91,14 @@ fn run(cli: Cli) -> Exit {
         style: Style::detect(cli.global.color),
         quiet: cli.global.quiet,
     };
-    let zone = match Zone::named(&cli.global.zone) {
+    let zone = match Zone::named(cli.global.zone.as_deref().unwrap_or(when::ZONE_DEFAULT)) {
         Ok(zone) => zone,
         Err(failure) => {
             out.failure(&failure);
             return failure.exit();
         }
     };
-    let session = Session { out, zone, global: cli.global };
+    let session = Session { out, zone, global: cli.global, shunned: std::sync::OnceLock::new() };
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {

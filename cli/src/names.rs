@@ -161,7 +161,8 @@ impl Subject {
                 Some(holder) => calls.appointment(holder, false).await.ok().and_then(|(_, found)| found.slot),
                 None => None,
             };
-            let slot = slot.map(|slot| session.zone.slot(slot.start_ms, slot.end_ms, session.out.lang));
+            let zone = session.unit_zones(&calls).await.ok()?;
+            let slot = slot.map(|slot| zone.of_unit(&slot.unit_id).slot(slot.start_ms, slot.end_ms, session.out.lang));
             Some(Self { name: Some(names.of(id.as_bytes())), slot })
         };
         tokio::time::timeout(REFUSAL_TIME_MAX, asking).await.ok().flatten().unwrap_or_default()

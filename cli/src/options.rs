@@ -63,9 +63,9 @@ pub(crate) struct Global {
     #[arg(long, global = true, env = "PLANTAO_LANG", value_name = "LANGUAGE", default_value = "pt-br",
         value_parser = lang())]
     pub(crate) lang: Lang,
-    /// Time zone of times shown and given without an offset
-    #[arg(long, global = true, env = "PLANTAO_ZONE", value_name = "ZONE", default_value = crate::when::ZONE_DEFAULT)]
-    pub(crate) zone: String,
+    /// Time zone; default: that of the unit, or America/Sao_Paulo
+    #[arg(long, global = true, env = "PLANTAO_ZONE", value_name = "ZONE")]
+    pub(crate) zone: Option<String>,
     /// When colours are used
     #[arg(long, global = true, env = "PLANTAO_COLOR", value_name = "WHEN", value_enum, default_value_t)]
     pub(crate) color: Colour,

@@ -10,13 +10,17 @@ use crate::input;
 use crate::options::{Global, Write};
 use crate::output::{Items, Out, Report, Table};
 use crate::when::{self, Zone};
+use plantao_client::connect::OpenError;
 use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_client::retry::RetryPolicy;
+use plantao_client::transport::Distrust;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
 use plantao_proto::public::v1::{Consistency, ReadOptions};
 use plantao_text::{Named, Say, Word};
 use serde_json::{Map, json};
+use std::sync::OnceLock;
 use std::time::Duration;
+use std::time::Instant;
 
 /// Life of a request that a script may repeat. The cluster grants ten minutes; the rest is for clocks that differ.
 const REPEATABLE_MS: i64 = 5 * 60 * 1_000;
@@ -30,6 +34,8 @@ pub(crate) struct Session {
     pub(crate) zone: Zone,
     /// As given on the command line and in the environment.
     pub(crate) global: Global,
+    /// Nodes that hung when the command began.
+    pub(crate) shunned: OnceLock<Vec<(String, Instant)>>,
 }
 
 /// What a write was about.
@@ -93,7 +99,7 @@ impl Session {
     }
 
     pub(crate) fn options(&self) -> ConnectOptions {
-        let patience = Duration::from_secs(self.global.timeout);
+        let patience = self.patience();
         let default = RetryPolicy::default();
         let retry = RetryPolicy {
             write_lifetime: patience,
@@ -101,14 +107,19 @@ impl Session {
             attempt_timeout: default.attempt_timeout.min(patience),
             ..default
         };
-        ConnectOptions { retry, ..ConnectOptions::default() }
+        ConnectOptions { retry, shunned: self.shunned.get().cloned().unwrap_or_default(), ..ConnectOptions::default() }
+    }
+
+    /// The zone of times, which knows each unit's own unless `--zone` names one for all.
+    pub(crate) async fn unit_zones(&self, cluster: &ClusterCalls) -> Result<Zone, Failure> {
+        Ok(self.zone.with_units(&if self.global.zone.is_none() { cluster.zones().await? } else { Vec::new() }))
     }
 
     /// The header of a write. Without a given id the request lives as long as this command waits, so that afterwards
     /// a look at the object is the whole truth; with one it lives longer, so that it can be repeated.
     pub(crate) fn header(&self, write: &Write) -> Result<Header, Failure> {
         let now_ms = when::now_ms();
-        let patience = Duration::from_secs(self.global.timeout);
+        let patience = self.patience();
         let given = write.not_after.as_deref().map(|text| self.zone.parse(text)).transpose()?;
         let header = match write.request_id {
             None => {
@@ -144,7 +155,18 @@ impl Session {
         header: &Header,
         written: Result<Written, Failure>,
     ) -> Result<Exit, Failure> {
-        let report = written_view(self, change, header, &written);
+        self.written_with(Map::new(), change, header, written)
+    }
+
+    /// As [`Self::written`], with further keys in the document.
+    pub(crate) fn written_with(
+        &self,
+        head: Map<String, serde_json::Value>,
+        change: Change,
+        header: &Header,
+        written: Result<Written, Failure>,
+    ) -> Result<Exit, Failure> {
+        let report = Report { head, ..written_view(self, change, header, &written) };
         match &written {
             Ok(_) => self.out.report(&report)?,
             Err(Failure::Rejected(_)) if self.out.format.is_json() => self.out.report(&report)?,
@@ -157,19 +179,27 @@ impl Session {
         }
     }
 
+    pub(crate) fn patience(&self) -> Duration {
+        Duration::from_secs(self.global.timeout)
+    }
+
     pub(crate) fn may_ask(&self) -> bool {
         !self.global.no_input && input::interactive()
     }
 
     /// Goes on only with a yes: from `--yes`, or from a person at a terminal.
     pub(crate) fn confirm(&self, yes: bool, question: &Say) -> Result<(), Failure> {
+        self.confirm_text(yes, &self.out.lang.say(question))
+    }
+
+    pub(crate) fn confirm_text(&self, yes: bool, question: &str) -> Result<(), Failure> {
         if yes {
             return Ok(());
         }
         if !self.may_ask() {
             return Err(Failure::NeedsConfirmation { flag: "--yes" });
         }
-        if input::ask(&self.out.lang.say(question))? { Ok(()) } else { Err(Failure::Declined) }
+        if input::ask(question)? { Ok(()) } else { Err(Failure::Declined) }
     }
 
     /// For what cannot be undone: `--confirm` with the name of what changes, or the name typed at a terminal.
@@ -193,7 +223,20 @@ impl Session {
 }
 
 fn open(context: &plantao_client::config::Context, options: &ConnectOptions) -> Result<Cluster, Failure> {
-    Cluster::open(context, options).map_err(|error| Failure::Credentials { why: chain(&error) })
+    Cluster::open(context, options).map_err(|error| {
+        let (why, distrust) = (
+            chain(&error),
+            match &error {
+                OpenError::Credentials { source, .. } => Distrust::of_credentials(source),
+                OpenError::OtherCluster { .. } => Some(Distrust::OtherNetwork),
+                _ => None,
+            },
+        );
+        match distrust {
+            Some(distrust) => Failure::Distrusted { distrust, why },
+            None => Failure::Credentials { why },
+        }
+    })
 }
 
 /// When a version 7 UUID was made: its first 48 bits are milliseconds. A script that repeats it needs no second value.

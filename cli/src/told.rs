@@ -58,6 +58,7 @@ impl Told {
                     now = help;
                 }
             }
+            Failure::Unadmitted { help } => now = plantao_text::faults::help(lang, failure.code(), help),
             Failure::NeedsConfirmation { flag } => now = lang.say(&Say::AddFlag { flag }),
             Failure::BadValue { field, why: clause } => {
                 what = format!("{what}: {field}");
@@ -90,6 +91,7 @@ impl Told {
                 now = format!("{now}: plantao watch --from {list_from_index}");
             }
             Failure::ContextFile { why: clause }
+            | Failure::Distrusted { why: clause, .. }
             | Failure::Credentials { why: clause }
             | Failure::NotThere { why: clause }
             | Failure::Connect { why: clause }

@@ -4,18 +4,39 @@ use crate::failure::Failure;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
+use plantao_proto::public::v1::UnitZone;
 use plantao_text::{Lang, Slot};
+use std::collections::BTreeMap;
 
 pub(crate) use plantao_client::time::ZONE_DEFAULT;
 
 /// Where a person's clock stands.
 #[derive(Clone, Debug)]
-pub(crate) struct Zone(TimeZone);
+pub(crate) struct Zone {
+    own: TimeZone,
+    units: BTreeMap<Vec<u8>, TimeZone>,
+}
 
 impl Zone {
     /// An IANA name, such as `America/Manaus`.
     pub(crate) fn named(name: &str) -> Result<Self, Failure> {
-        TimeZone::get(name).map(Self).map_err(|_| Failure::BadZone { text: name.to_owned() })
+        TimeZone::get(name)
+            .map(|own| Self { own, units: BTreeMap::new() })
+            .map_err(|_| Failure::BadZone { text: name.to_owned() })
+    }
+
+    pub(crate) fn with_units(&self, zones: &[UnitZone]) -> Self {
+        let units = zones.iter().filter_map(|zone| Some((zone.unit_id.to_vec(), TimeZone::get(&zone.name).ok()?)));
+        Self { own: self.own.clone(), units: units.collect() }
+    }
+
+    /// That of a unit, if it has its own.
+    pub(crate) fn of_unit(&self, unit: &[u8]) -> Self {
+        Self { own: self.units.get(unit).unwrap_or(&self.own).clone(), units: BTreeMap::new() }
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.own.iana_name().unwrap_or_default()
     }
 
     /// `21/11/2026 14:32` (or `2026-11-21 14:32`); a time that no calendar has is shown as its number.
@@ -37,14 +58,14 @@ impl Zone {
 
     fn with(&self, ms: i64, format: &str) -> String {
         match Timestamp::from_millisecond(ms) {
-            Ok(at) => at.to_zoned(self.0.clone()).strftime(format).to_string(),
+            Ok(at) => at.to_zoned(self.own.clone()).strftime(format).to_string(),
             Err(_) => format!("{ms} ms"),
         }
     }
 
     /// RFC 3339 with an offset, or `2026-11-24 14:45`, `2026-11-24T14:45`, `24/11/2026 14:45` on this zone's clock.
     pub(crate) fn parse(&self, text: &str) -> Result<i64, Failure> {
-        plantao_client::time::parse_in_zone(text, &self.0).ok_or_else(|| Failure::BadTime { text: text.to_owned() })
+        plantao_client::time::parse_in_zone(text, &self.own).ok_or_else(|| Failure::BadTime { text: text.to_owned() })
     }
 
     /// As [`Zone::parse`], or a span from now on: `2h`.
@@ -63,7 +84,7 @@ impl Zone {
         let date =
             ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok()).ok_or_else(bad)?;
         let start = |date: Date| -> Result<i64, Failure> {
-            Ok(date.to_zoned(self.0.clone()).map_err(|_| bad())?.timestamp().as_millisecond())
+            Ok(date.to_zoned(self.own.clone()).map_err(|_| bad())?.timestamp().as_millisecond())
         };
         Ok((start(date)?, start(date.checked_add(1.day()).map_err(|_| bad())?)?))
     }
@@ -133,7 +154,7 @@ mod tests {
     #[test]
     fn what_is_no_instant_is_refused() {
         let zone = Zone::named(ZONE_DEFAULT).unwrap();
-        for text in ["", "amanhã", "2026-02-30 10:00", "2026-11-24", "14:45", "2026-11-24 25:00"] {
+        for text in ["", "amanhã", "2026-02-30 10:00", "2026-11-31", "14:45", "2026-11-24 25:00"] {
             assert!(zone.parse(text).is_err(), "{text}");
         }
         // The clocks went forward at midnight of 4 November 2018: 00:30 did not exist.

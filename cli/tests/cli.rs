@@ -154,7 +154,7 @@ fn a_certificate_of_another_network_is_refused_before_anybody_is_asked() {
         let output = run(home.path(), &[command, &mine].concat());
         assert_eq!(code(&output), 12, "{command:?}: {}", err(&output));
         let said = err(&output);
-        assert!(said.contains("PLT-9004") && said.contains("outra-rede"), "{command:?}: {said}");
+        assert!(said.contains("PLT-9045") && said.contains("outra-rede"), "{command:?}: {said}");
     }
 }
 

@@ -7,6 +7,7 @@ use crate::config::{Context, ContextFault};
 use crate::identity::Slug;
 use crate::network_clock::NetworkClock;
 use crate::retry::RetryPolicy;
+use crate::transport::Distrust;
 use crate::transport::{
     self, ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
     Target, TlsVersions,
@@ -14,6 +15,7 @@ use crate::transport::{
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Instant;
 use std::time::SystemTime;
 use tonic::transport::Channel;
 
@@ -31,6 +33,8 @@ pub struct ConnectOptions {
     pub versions: TlsVersions,
     /// To each endpoint of the public plane, from 1 to [`CONNECTIONS_MAX`]; made when first used.
     pub connections: usize,
+    /// Addresses that hung a moment ago, each with the time until which calls skip it.
+    pub shunned: Vec<(String, Instant)>,
 }
 
 impl Default for ConnectOptions {
@@ -40,6 +44,7 @@ impl Default for ConnectOptions {
             channel: ChannelOptions::default(),
             versions: TlsVersions::default(),
             connections: 1,
+            shunned: Vec::new(),
         }
     }
 }
@@ -83,16 +88,19 @@ pub enum OpenError {
 pub(crate) struct Endpoint {
     address: String,
     channels: Vec<Channel>,
+    tls: ClientTls,
 }
 
 impl Endpoint {
-    fn open(address: &str, tls: &ClientTls, options: &ChannelOptions, connections: usize) -> Result<Self, OpenError> {
+    fn open(address: &str, tls: &ClientTls, options: &ConnectOptions, connections: usize) -> Result<Self, OpenError> {
+        let shunned_until = options.shunned.iter().find(|(hung, _)| hung == address).map(|(_, until)| *until);
+        let options = &ChannelOptions { shunned_until, ..options.channel.clone() };
         let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let channels = (0..connections.clamp(1, CONNECTIONS_MAX))
             .map(|_| transport::channel(tls, &target, options))
             .collect::<Result<_, _>>()
             .map_err(|source| OpenError::Channel { address: address.to_owned(), source })?;
-        Ok(Self { address: address.to_owned(), channels })
+        Ok(Self { address: address.to_owned(), channels, tls: tls.clone() })
     }
 
     pub(crate) fn address(&self) -> &str {
@@ -184,12 +192,12 @@ impl Cluster {
         }
         let endpoints = endpoints
             .iter()
-            .map(|address| Endpoint::open(address, tls, &options.channel, options.connections))
+            .map(|address| Endpoint::open(address, tls, options, options.connections))
             .collect::<Result<_, _>>()?;
         let admin = admin_endpoints
             .iter()
             .map(|address| {
-                let endpoint = Endpoint::open(address, admin_tls, &options.channel, 1)?;
+                let endpoint = Endpoint::open(address, admin_tls, options, 1)?;
                 Ok(AdminNode { endpoint, policy: options.retry.clone() })
             })
             .collect::<Result<_, OpenError>>()?;
@@ -200,6 +208,13 @@ impl Cluster {
     /// The public endpoints, `host:port`, in order.
     pub fn addresses(&self) -> Vec<&str> {
         self.shared.endpoints.iter().map(Endpoint::address).collect()
+    }
+
+    /// Whether certificates are why calls to this public or admin address fail.
+    pub async fn distrust_at(&self, address: &str) -> Option<Distrust> {
+        let mut all = self.shared.endpoints.iter().chain(self.shared.admin.iter().map(|node| &node.endpoint));
+        Distrust::find(&all.find(|endpoint| endpoint.address == address)?.tls, address, self.policy().attempt_timeout)
+            .await
     }
 
     /// The admin plane of each node that the context names, in order.

@@ -44,6 +44,9 @@ pub fn parse_in_zone(text: &str, zone: &jiff::tz::TimeZone) -> Option<i64> {
     if let Ok(at) = text.parse::<Timestamp>() {
         return Some(at.as_millisecond());
     }
+    if let Some(day) = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok()) {
+        return in_range(day.to_zoned(zone.clone()).ok()?.timestamp().as_millisecond()).ok();
+    }
     let formats = ["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%d/%m/%Y %H:%M"].into_iter();
     let mut formats = formats.flat_map(|format| [format.to_owned(), format!("{format}:%S")]);
     let civil = formats.find_map(|format| jiff::civil::DateTime::strptime(format, text).ok())?;

@@ -67,7 +67,7 @@ mod tests {
         Module::Keys,
         Module::Images,
     ];
-    const ACTIONS: [Action; 15] = [
+    const ACTIONS: [Action; 17] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -83,6 +83,8 @@ mod tests {
         Action::Expire,
         Action::Restore,
         Action::Drill,
+        Action::Merge,
+        Action::Separate,
     ];
 
     fn print() -> String {

@@ -213,7 +213,8 @@ fn rule(
 /// What is not known is nowhere: whoever has the right at all learns that from the rule, nobody else learns it.
 fn has(actor: &Actor, right: &Right) -> bool {
     let allowed = |unit: Option<UnitId>| decide(actor, right.module, right.action, unit) == Decision::Allowed;
-    allowed(right.unit.or(actor.unit)) && (right.also.is_none() || allowed(right.also))
+    allowed(right.unit.filter(|_| !right.is_for_any_unit).or(actor.unit))
+        && (right.also.is_none() || allowed(right.also))
 }
 
 /// What the trail says of a command; its place in the chain is filled in there.

@@ -14,7 +14,7 @@ use crate::members::layout::MemberChange;
 use crate::members::recovery::Recovery;
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
-use crate::{archive, certificates};
+use crate::{archive, certificates, directory, notices, patients};
 use minicbor::{Decode, Encode};
 
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
@@ -632,4 +632,22 @@ pub enum Command {
     /// A node reports certificates that are in use.
     #[n(46)]
     NoteCertificateUse(#[n(0)] certificates::NoteUse),
+    /// A node reports a time in which it could not confirm reads.
+    #[n(47)]
+    NoteOutage(#[n(0)] notices::Outage),
+    /// An operator says where notices go.
+    #[n(48)]
+    SetMail(#[n(0)] notices::Mail),
+    /// An incident began or ended.
+    #[n(49)]
+    QueueNotice(#[n(0)] notices::QueueNotice),
+    /// The mail server accepted a notice.
+    #[n(50)]
+    NoteSent(#[n(0)] notices::NoteSent),
+    /// Two registrations are one person, or are not after all.
+    #[n(51)]
+    MergePatients(#[n(0)] patients::Merge),
+    /// A unit's time zone.
+    #[n(52)]
+    SetUnitZone(#[n(0)] directory::SetUnitZone),
 }

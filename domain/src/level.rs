@@ -6,7 +6,8 @@
 //! level 1   commands 0 to 38
 //! level 2   RaiseLevel (39); RedeemJoinToken says what the program of the node that joins can read
 //! level 3   versions of bookings; ReturnAppointments (40); AmendPatient has a reason; CreateCluster has a level;
-//!           copies and drills (41 to 43); leases of certificates (44 to 46)
+//!           copies and drills (41 to 43)
+//! level 4   commands from 44 on; any unit amends a patient; a no-show can be taken back
 //! ```
 
 use crate::id::ActorId;
@@ -19,7 +20,9 @@ use minicbor::{Decode, Encode};
 /// The level of a network that was never raised; there is no row then.
 pub const LEVEL_FIRST: u32 = 1;
 /// The newest level that this program reads and writes.
-pub const LEVEL_NEWEST: u32 = 3;
+pub const LEVEL_NEWEST: u32 = 4;
+/// The level of leases, notices, merged patients, time zones and people.
+pub const LEVEL_PEOPLE: u32 = 4;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! certificates, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
+//! notices, certificates, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
 //! How a command is added: `docs/add-a-command.md`.
@@ -31,13 +31,14 @@ pub mod codec;
 pub mod command;
 pub mod consents;
 pub mod digest;
-mod directory;
+pub mod directory;
 pub mod id;
 pub mod images;
 mod keys;
 pub mod lead;
 mod level;
 mod members;
+pub mod notices;
 pub mod outcome;
 pub mod patients;
 pub mod planted;

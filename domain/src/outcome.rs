@@ -306,6 +306,10 @@ pub enum Rejection {
     #[n(50)]
     #[error("the network knows 10,000 certificates already")]
     TooManyCertificates,
+    /// A merge would mix two people's charts.
+    #[n(51)]
+    #[error("these registrations have different CPFs, or are more than eight")]
+    NotOnePerson,
 }
 
 /// Kinds of objects, for messages.
@@ -471,6 +475,7 @@ impl Rejection {
             Self::TooManyCopies => 1742,
             Self::CertificateEnded => 1751,
             Self::TooManyCertificates => 1752,
+            Self::NotOnePerson => 1213,
         }
     }
 
@@ -516,6 +521,7 @@ impl Rejection {
             Self::ReplacementUnderWay => "wait until it has caught up, or remove it before you plan another",
             Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
             Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
+            Self::NotOnePerson => "check who they are, and correct a wrong CPF first",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {

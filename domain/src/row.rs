@@ -137,6 +137,16 @@ pub(crate) fn delete(changes: &mut Changes, key: Vec<u8>) {
     changes.insert(key, None);
 }
 
+/// The values of a range.
+pub(crate) fn all<T: for<'b> Decode<'b, ()>>(
+    view: &dyn View,
+    range: KeyRange,
+    order: Order,
+    limit: usize,
+) -> Result<Vec<T>, ViewFault> {
+    view.range(&range.from, &range.to, order, limit)?.iter().map(|(key, value)| decode(key, value)).collect()
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {

@@ -5,9 +5,9 @@
 //! nothing that names a person. Prefixes below 0x10 and above 0xEF belong to the storage below.
 //! ```text
 //! 10 to 1b  members, keys, lead, level      40 to 44  agenda                60, 61    answers
-//! 1c, 1d    archive                         1e, 1f    certificates
-//! 20 to 25  directory                       50 to 52  records               70 to 73  audit
-//! 30 to 32  patients                        58 to 5a  consents              80 to 8f  images; 81, 82: members
+//! 1c, 1d    archive                         1e, 1f    certificates          90 to 93  notices
+//! 20 to 26  directory                       50 to 52  records               70 to 73  audit
+//! 30 to 33  patients                        58 to 5a  consents              80 to 8f  images; 81, 82: members
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.
@@ -26,6 +26,7 @@ pub use crate::keys::rows::*;
 pub use crate::lead::rows::*;
 pub use crate::level::{level_key, level_row as level};
 pub use crate::members::rows::*;
+pub use crate::notices::rows::*;
 pub use crate::patients::rows::*;
 pub use crate::records::rows::*;
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
@@ -44,6 +45,7 @@ pub mod prefix {
     pub use crate::lead::rows::prefix::*;
     pub use crate::level::prefix::*;
     pub use crate::members::rows::prefix::*;
+    pub use crate::notices::rows::prefix::*;
     pub use crate::patients::rows::prefix::*;
     pub use crate::records::rows::prefix::*;
 }

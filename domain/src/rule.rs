@@ -80,12 +80,14 @@ pub(crate) struct Right {
     pub(crate) unit: Option<UnitId>,
     /// Where else the right is needed: the unit that a booking moves to.
     pub(crate) also: Option<UnitId>,
+    /// The right in the actor's own unit is enough; `unit` is for the trail alone.
+    pub(crate) is_for_any_unit: bool,
 }
 
 impl Right {
     /// For an object that belongs to no patient and to no unit.
     pub(crate) fn new(module: Module, action: Action, object: Object) -> Self {
-        Self { module, action, object, patient: None, unit: None, also: None }
+        Self { module, action, object, patient: None, unit: None, also: None, is_for_any_unit: false }
     }
 }
 
@@ -131,6 +133,11 @@ impl Done {
     /// Everything is as the command wants it.
     pub(crate) fn unchanged(version: u32) -> Self {
         Self { version, ..Self::default() }
+    }
+
+    /// For a node's bookkeeping, which the trail does not list.
+    pub(crate) fn unlisted(changes: Changes) -> Self {
+        Self { changed: !changes.is_empty(), reads: Some(Vec::new()), changes, ..Self::default() }
     }
 
     /// The object is at this version after these changes.

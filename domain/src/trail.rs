@@ -72,6 +72,10 @@ pub enum Action {
     /// A recovery drill begins or ends.
     #[n(14)]
     Drill,
+    #[n(15)]
+    Merge,
+    #[n(16)]
+    Separate,
 }
 
 /// What an entry is about.

@@ -1,6 +1,6 @@
 //! The daemon: replication, storage, sealing, and the services of one node.
 //!
-//! Layers, each may use those below it: `cmd` → `app` → `api`, `admin` → `drill` → `archive` → `health`, `join`, `peer` → `images`,
+//! Layers, each may use those below it: `cmd` → `app` → `api`, `admin` → `notices` → `protection`, `outages`, `leases` → `drill` → `archive` → `health`, `join`, `peer` → `images`,
 //! `members`, `survivor`, `upgrade` → `requests` → `consensus` → `chunks`, `journal`, `storage`, `transport`, `crypto` →
 //! `telemetry`, `clock`, `entropy`, `work`. Only `app` wires components. Each component names its settings, with the words of
 //! `config`, which lists them all.
@@ -29,8 +29,11 @@ pub mod lead;
 mod leases;
 pub mod local_network;
 pub mod members;
+pub mod notices;
+mod outages;
 pub mod peer;
 pub mod proof;
+mod protection;
 mod refusal;
 pub mod requests;
 pub mod storage;

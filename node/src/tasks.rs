@@ -99,6 +99,8 @@ tasks! {
     EndUploads = "end_uploads", Restart, "ends uploads whose time is over";
     Tls = "tls", Restart, "takes new certificates and revocation lists";
     Leases = "leases", Restart, "extends and enforces the leases of certificates";
+    Outages = "outages", Restart, "measures times without a majority";
+    Notices = "notices", Restart, "sends e-mail";
     Unseal = "unseal", Report, "fetches the root key";
     DiskSpace = "disk_space", Restart, "watches the space on the disk";
     Events = "events", Restart, "records events";

@@ -45,6 +45,7 @@ mod starting;
 mod survivor;
 mod tidy;
 mod trail;
+mod truth;
 mod undo;
 mod unknown_fields;
 mod upgrade;

@@ -174,6 +174,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("reqwest", &["client/src/archive/bucket.rs"]),
     ("argon2", &["node/src/crypto/"]),
     ("hkdf", &["node/src/crypto/"]),
+    ("lettre", &["node/src/notices/smtp.rs"]),
     ("rustls", &["/transport/", "/transport.rs"]),
     ("tokio_rustls", &["/transport/", "/transport.rs"]),
     ("rcgen", &["client/src/pki/"]),
@@ -202,7 +203,7 @@ fn every_foreign_idea_has_one_owner() {
 
 /// Files that name a generated message and a type of the rules and translate nothing: the composition root, and what passes
 /// sealed envelopes on. The list only shrinks: an entry that is not needed any more fails the test too.
-const NAME_BOTH: &[&str] = &["node/src/app.rs", "node/src/consensus/forward.rs"];
+const NAME_BOTH: &[&str] = &["node/src/consensus/forward.rs"];
 
 #[test]
 fn only_convert_files_name_both_the_wire_and_the_rules() {
@@ -590,6 +591,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("cli/src/cmd/bench.rs", "code:"),
     ("cli/src/cmd/restore/mod.rs", "u32 ="),
     ("cli/src/exit.rs", "u32 ="),
+    ("node/src/admin/notices/mod.rs", "u16 ="),
     ("node/src/transport/plane.rs", "to_owned(),"),
 ];
 

@@ -42,6 +42,7 @@ async fn refused(channel: &Channel, path: &'static str, body: Bytes, words: &str
 
 pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
     let network = &world.network;
+    network.client("rede/operator/plantonista", &["centro"]).certificates().await.unwrap();
     let before = quiet_digest(world).await;
     let (certificate, key) = network.credentials(SOFTWARE);
     let channel = raw::with_files(network, &certificate, &key, &network.node("centro").public());

@@ -31,6 +31,8 @@ const KEYS: &[(&str, &str)] = &[
     ("expire", "venceu"),
     ("restore", "restaurou"),
     ("drill", "fez simulado"),
+    ("merge", "unificou"),
+    ("separate", "separou"),
     // With what.
     ("unit", "unidade"),
     ("practitioner", "profissional"),

@@ -131,18 +131,23 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
     ),
     ("D06", "failed", "o disco não consegue gravar com segurança: {0}", "procure erros de disco: journalctl -k"),
     ("D07", "ok", "o certificado vale por mais {0} dias", ""),
-    ("D07", "due", "o certificado vence em {0} dias", "no computador da autoridade certificadora: plantao pki renew"),
+    (
+        "D07",
+        "due",
+        "o certificado vence em {0} dias",
+        "no computador da autoridade certificadora: plantao pki renew --nodes",
+    ),
     (
         "D07",
         "ends",
         "o certificado vence em {0} dias",
-        "hoje, no computador da autoridade certificadora: plantao pki renew",
+        "hoje, no computador da autoridade certificadora: plantao pki renew --nodes",
     ),
     (
         "D07",
         "over",
         "o certificado venceu, e os outros nós recusam este",
-        "agora, no computador da autoridade certificadora: plantao pki renew",
+        "agora, no computador da autoridade certificadora: plantao pki renew --nodes",
     ),
     ("D08", "ok", "{0} certificados raiz; o último vale por mais {1} dias", ""),
     (
@@ -436,6 +441,21 @@ static OF_TOOL: &[OwnCase] = &[
         ),
     ),
     own("D36", "ok", ("{0} votantes: a rede suporta a perda de {1}", "{0} voters: {1} may be lost"), ("", "")),
+    own(
+        "D36",
+        "silent",
+        (
+            "nem todos os {0} votantes respondem: a rede suporta a perda de mais {1}",
+            "not all {0} voters answer: {1} more may be lost",
+        ),
+        ("veja quais: plantao status", "see which: plantao status"),
+    ),
+    own(
+        "D36",
+        "paused",
+        ("{0} votantes, mas a troca automática de líder está pausada", "{0} voters, but automatic failover is paused"),
+        ("reative-a: plantao resume", "turn it on: plantao resume"),
+    ),
     own(
         "D36",
         "few",

@@ -86,6 +86,8 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::NoDate => "no date",
         Word::NoLeader => "NO LEADER",
         Word::NoQuorum => "NO QUORUM",
+        Word::Electing => "ELECTING A LEADER",
+        Word::Fragile => "NO SPARE",
         Word::NoShow => "no-show",
         Word::Node => "unit/node",
         Word::NotAfter => "valid until",
@@ -186,6 +188,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::NothingFound => "Nothing found.".to_owned(),
         Say::Situation { word: state, voters, alive, spare } => {
             let spare = match spare {
+                Some(0) if *voters < 3 => "no machine may fail".to_owned(),
                 Some(spare) => format!("can lose {spare} more"),
                 None => "no majority".to_owned(),
             };
@@ -228,6 +231,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::NodeSealed { node } => {
             format!("▲ {node}: sealed, serves no content → give it its root slot and restart plantaod there")
         }
+        Say::Electing => "▲ electing a leader: writes continue in a few seconds, and nothing is lost".to_owned(),
         Say::NoLeader => {
             "■ no node leads: nothing can be written → bring a stopped node back; reads go on with --stale".to_owned()
         }

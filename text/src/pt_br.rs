@@ -89,6 +89,8 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::NoDate => "sem data",
         Word::NoLeader => "SEM LÍDER",
         Word::NoQuorum => "SEM QUÓRUM",
+        Word::Electing => "ELEGENDO LÍDER",
+        Word::Fragile => "SEM RESERVA",
         Word::NoShow => "faltou",
         Word::Node => "nó",
         Word::NotAfter => "válido até",
@@ -203,6 +205,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::Situation { word: state, voters, alive, spare } => {
             let answer = if *alive == 1 { "responde" } else { "respondem" };
             let spare = match spare {
+                Some(0) if *voters < 3 => "nenhum computador pode falhar".to_owned(),
                 Some(0) => "se mais um parar, nada é gravado".to_owned(),
                 Some(spare) => format!("a rede suporta a perda de mais {spare}"),
                 None => "falta a maioria, e nada é gravado".to_owned(),
@@ -251,6 +254,7 @@ pub(crate) fn say(say: &Say) -> String {
                 "▲ {node} está sem a chave raiz e não mostra dados de pacientes → conecte a chave e reinicie o plantaod"
             )
         }
+        Say::Electing => "▲ Elegendo líder: as gravações continuam em alguns segundos, e nada se perde.".to_owned(),
         Say::NoLeader => {
             "■ Nenhum nó lidera: nada é gravado → ligue os nós que estão parados; para consultar enquanto isso: \
                           --stale"

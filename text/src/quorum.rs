@@ -41,7 +41,7 @@ impl QuorumSay {
             Self::Accepted => "Aceito. O nó reinicia sozinho com os dados recuperados.".to_owned(),
             Self::Done { incarnation } => format!("rede recuperada (recuperação nº {incarnation})"),
             Self::Next => {
-                "Agora só há uma cópia dos dados → em cada computador novo: plantaod join, com um token de plantao token create".to_owned()
+                "Agora só há uma cópia dos dados → para cada computador novo: plantao member add NOME".to_owned()
             }
         }
     }
@@ -62,9 +62,7 @@ impl QuorumSay {
             Self::WouldDo => "it would be accepted now; nothing was done".to_owned(),
             Self::Accepted => "Accepted. The node stops, rewrites its directory and comes back by itself.".to_owned(),
             Self::Done { incarnation } => format!("recovered, incarnation {incarnation}"),
-            Self::Next => {
-                "Nothing is redundant now → plantao token create, and plantaod join on each new computer".to_owned()
-            }
+            Self::Next => "Nothing is redundant now → plantao member add NAME for each new computer".to_owned(),
         }
     }
 }

@@ -268,7 +268,8 @@ fn lost(network: &Network, place: &Place) -> Page {
          3. A internet caiu: use o comando de teste que `plantao status` mostra; depois ligue para a operadora.\n\
          4. O disco ou o computador se perdeu de vez: prepare outro computador para entrar no lugar dele. **Nunca** restaure \
          uma cópia do diretório de dados.\n\n\
-         ```console\n$ plantao member replace {} --reason 'computador perdido'\n```\n\n\
+         ```console\n$ plantao member replace {} --invite --reason 'computador perdido'\n```\n\n\
+         Tenha à mão o pendrive da autoridade certificadora e a senha de papel. \
          O comando mostra o que executar no computador novo. O nó antigo sai da rede quando o novo estiver em dia.\n\n\
          ## Como conferir\n```console\n$ plantao status --check\n$ plantao digest --wait 60\n$ plantao compliance 321\n```\n\
          Os três terminam sem erro: todos em dia, dados iguais e três cópias comprovadas.\n\n\
@@ -319,9 +320,10 @@ fn majority(network: &Network) -> Page {
          agir. Com o nó que sobrou no lugar de {survivor}:\n\n\
          ```console\n$ plantao quorum show --stale\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida' \
          --dry-run\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida'\n```\n\n\
-         3. Antes disso, guarde os discos dos nós perdidos, se existirem: não os apague e **não os ligue depois**.\n\n\
-         ## Como conferir\n```console\n$ plantao status\n$ plantao digest\n$ plantao audit verify\n```\n\
-         Há um líder, os dados são iguais e a trilha de auditoria está íntegra. Depois do passo 2, `plantao history` mostra a \
+         3. Antes disso, guarde os discos dos nós perdidos, se existirem: não os apague e **não os ligue depois**.\n\
+         4. Depois, convide cada computador novo: `plantao member add centro`.\n\n\
+         ## Como conferir\n```console\n$ plantao status\n$ plantao history\n```\n\
+         Há um líder. Depois do passo 2, o histórico mostra a \
          partir de quando algo pode ter se perdido: confira com cada unidade os horários marcados depois disso.\n\n\
          ## Como voltar\nDo passo 1, não há nada a desfazer. Do passo 2 **não há volta**: os nós antigos são recusados e \
          precisam entrar de novo, como nós novos.\n",

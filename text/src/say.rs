@@ -76,55 +76,169 @@ pub fn span(milliseconds: u64) -> String {
 pub enum Say {
     NothingFound,
     See(See),
-    Situation { word: Word, voters: usize, alive: usize, spare: Option<usize> },
-    NodeSilent { node: String, why: String },
-    NodeBehind { node: String, entries: u64 },
+    Situation {
+        word: Word,
+        voters: usize,
+        alive: usize,
+        spare: Option<usize>,
+    },
+    NodeSilent {
+        node: String,
+        why: String,
+    },
+    NodeBehind {
+        node: String,
+        entries: u64,
+    },
     LinkCut(CutLink),
-    NodeSealed { node: String },
+    NodeSealed {
+        node: String,
+    },
     Copies(CopiesOfNode),
     NoLeader,
-    ServerWarning { node: String, code: u32, message: String, help: String },
-    Plan { from: String, to: String, behind: Option<u64> },
+    ServerWarning {
+        node: String,
+        code: u32,
+        message: String,
+        help: String,
+    },
+    Plan {
+        from: String,
+        to: String,
+        behind: Option<u64>,
+    },
     Planned(LeadSay),
     AnyVoter,
-    Ask { label: String },
-    TypeName { of: Named, name: String, label: String },
+    Ask {
+        label: String,
+    },
+    TypeName {
+        of: Named,
+        name: String,
+        label: String,
+    },
     Before,
     After,
-    DigestsEqual { nodes: usize, index: u64 },
-    DigestsNotCompared { nodes: usize },
-    DigestMissing { node: String, why: String },
-    QuorumThere { answering: usize, voters: usize },
-    QuorumLost { answering: usize, voters: usize, latest: String },
-    TrailWhole { entries: u64 },
+    DigestsEqual {
+        nodes: usize,
+        index: u64,
+    },
+    DigestsNotCompared {
+        nodes: usize,
+    },
+    DigestMissing {
+        node: String,
+        why: String,
+    },
+    QuorumThere {
+        answering: usize,
+        voters: usize,
+    },
+    QuorumLost {
+        answering: usize,
+        voters: usize,
+        latest: String,
+    },
+    TrailWhole {
+        entries: u64,
+    },
     TokenOnce,
-    ContextAdded { name: String },
-    ContextUsed { name: String },
-    ContextRemoved { name: String },
-    NotDue { due: String },
+    ContextAdded {
+        name: String,
+    },
+    ContextUsed {
+        name: String,
+    },
+    ContextRemoved {
+        name: String,
+    },
+    NotDue {
+        due: String,
+    },
     Certificates(CertificateSay),
-    RootMade { directory: String },
+    RootMade {
+        directory: String,
+    },
     NothingChanged,
-    ImportDone { issues: u64 },
-    ImportStopped { why: String },
-    Issue { place: String, code: Option<u32>, why: String, help: String },
-    Conflicts { submitted: u64, refused: u64, accepted: u64, otherwise: u64 },
-    ReadBack { endpoint: String, records: u64 },
-    Watching { from: u64 },
+    ImportDone {
+        issues: u64,
+    },
+    ImportStopped {
+        why: String,
+    },
+    Issue {
+        place: String,
+        code: Option<u32>,
+        why: String,
+        help: String,
+    },
+    Conflicts {
+        submitted: u64,
+        refused: u64,
+        accepted: u64,
+        otherwise: u64,
+    },
+    ReadBack {
+        endpoint: String,
+        records: u64,
+    },
+    Watching {
+        from: u64,
+    },
     MorePatients,
-    ReportWritten { file: String, signed: bool },
-    ProofObjects { images: bool, objects: u64, copies: u32, media: u32, off_site: u32, short: u64 },
-    ProofFinding { kind: Finding, node: String, image: Option<String>, count: u64 },
-    MoreFindings { count: u64 },
+    ReportWritten {
+        file: String,
+        signed: bool,
+    },
+    ProofObjects {
+        images: bool,
+        objects: u64,
+        copies: u32,
+        media: u32,
+        off_site: u32,
+        short: u64,
+    },
+    ProofFinding {
+        kind: Finding,
+        node: String,
+        image: Option<String>,
+        count: u64,
+    },
+    MoreFindings {
+        count: u64,
+    },
     SeeStatus,
-    NotSet { setting: &'static str },
-    AddFlag { flag: &'static str },
-    HowToCheck { request_id: String, not_after: String, over: bool },
-    HeldBy { holder: String, slot: Option<Slot> },
-    ImagesPut { images: u64, unchanged: u64, rate: u64 },
-    ImagesReadBack { endpoint: String, images: u64 },
-    NoImage { path: String },
-    OffSiteAwaited { waited_ms: u64, late: bool },
+    NotSet {
+        setting: &'static str,
+    },
+    AddFlag {
+        flag: &'static str,
+    },
+    HowToCheck {
+        request_id: String,
+        not_after: String,
+        over: bool,
+    },
+    HeldBy {
+        holder: String,
+        slot: Option<Slot>,
+    },
+    ImagesPut {
+        images: u64,
+        unchanged: u64,
+        rate: u64,
+    },
+    ImagesReadBack {
+        endpoint: String,
+        images: u64,
+    },
+    NoImage {
+        path: String,
+    },
+    OffSiteAwaited {
+        waited_ms: u64,
+        late: bool,
+    },
     ImageWhole,
     ImageNotWhole,
     Lead(LeadSay),
@@ -132,6 +246,8 @@ pub enum Say {
     Upgrade(UpgradeSay),
     Quorum(QuorumSay),
     Restore(RestoreSay),
+    /// A majority answers and will have a leader in a moment.
+    Electing,
 }
 
 /// When a booking is, as the reader writes times.

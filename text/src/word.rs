@@ -69,6 +69,8 @@ pub enum Word {
     WouldLose,
     NoLeader,
     NoQuorum,
+    Electing,
+    Fragile,
     Node,
     NotAfter,
     Now,

@@ -1,4 +1,4 @@
-//! `plantao agenda list|get|history|book|move|arrive|close|cancel|no-show`.
+//! `plantao agenda list|get|history|book|move|arrive|close|cancel|no-show|reopen`.
 
 pub(crate) mod history;
 
@@ -48,6 +48,8 @@ pub(crate) enum AgendaCommand {
     Cancel(StepArgs),
     /// The patient did not come; its time is free again
     NoShow(StepArgs),
+    /// Take a no-show back, if the slot is still free
+    Reopen(StepArgs),
 }
 
 /// Whose, and when.
@@ -59,14 +61,30 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "DATE", conflicts_with_all = ["from", "to"])]
     day: Option<String>,
     /// From this time on
-    #[arg(long, value_name = "TIME", requires = "to")]
+    #[arg(long, value_name = "TIME")]
     from: Option<String>,
     /// Up to this time
     #[arg(long, value_name = "TIME", requires = "from")]
     to: Option<String>,
 }
 
-#[derive(Debug, Args)]
+impl ListArgs {
+    /// A day as `--to` is included. Without `--to`, the list ends with the day of `--from`.
+    fn interval(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
+        let Some(from) = &self.from else {
+            return zone.day(&self.day.clone().unwrap_or_else(|| zone.day_of(when::now_ms())));
+        };
+        let from_ms = zone.parse(from)?;
+        let to = self.to.clone().unwrap_or_else(|| zone.day_of(from_ms));
+        let to_ms = zone.day(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
+        if to_ms <= from_ms {
+            return Err(Failure::BadValue { field: "--to", why: "it is not after --from".to_owned() });
+        }
+        Ok((from_ms, to_ms))
+    }
+}
+
+#[derive(Clone, Debug, Args)]
 #[group(required = true, multiple = false)]
 struct OfWhom {
     /// Of this unit
@@ -120,10 +138,14 @@ struct SlotArgs {
 }
 
 impl SlotArgs {
-    async fn slot(&self, cluster: &ClusterCalls, zone: &Zone) -> Result<Slot, Failure> {
+    async fn slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot, Failure> {
+        // A mistyped time needs no network.
+        session.zone.parse(&self.start).and(session.zone.parse(&self.end))?;
+        let unit_id = ids::unit(cluster, &self.unit).await?.to_wire();
+        let zone = session.unit_zones(cluster).await?.of_unit(&unit_id);
         let (start_ms, end_ms) = (zone.parse(&self.start)?, zone.parse(&self.end)?);
         Ok(Slot {
-            unit_id: ids::unit(cluster, &self.unit).await?.to_wire(),
+            unit_id,
             practitioner_id: ids::practitioner(cluster, &self.practitioner).await?.to_wire(),
             room_id: ids::room(cluster, &self.room).await?.to_wire(),
             start_ms,
@@ -190,27 +212,38 @@ pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exi
         AgendaCommand::Arrive(args) => step(args, AppointmentState::Arrived, "agenda.arrive", session).await,
         AgendaCommand::Close(args) => step(args, AppointmentState::Closed, "agenda.close", session).await,
         AgendaCommand::Cancel(args) => step(args, AppointmentState::Cancelled, "agenda.cancel", session).await,
+        AgendaCommand::Reopen(args) => step(args, AppointmentState::Booked, "agenda.reopen", session).await,
         AgendaCommand::NoShow(args) => step(args, AppointmentState::NoShow, "agenda.no_show", session).await,
     }
 }
 
 async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
-    let zone = &session.zone;
-    let (from_ms, to_ms) = match (&args.from, &args.to) {
-        (Some(from), Some(to)) => (zone.parse(from)?, zone.parse(to)?),
-        _ => zone.day(&args.day.unwrap_or_else(|| zone.day_of(when::now_ms())))?,
-    };
-    if to_ms <= from_ms {
-        return Err(Failure::BadValue { field: "--to", why: "it is not after --from".to_owned() });
-    }
+    args.interval(&session.zone)?;
     let cluster = session.cluster()?;
-    let OfWhom { unit, practitioner, room, patient } = args.of;
+    let OfWhom { unit, practitioner, room, patient } = args.of.clone();
     let of = match (unit, practitioner, room, patient) {
         (Some(unit), ..) => Of::UnitId(ids::unit(&cluster, &unit).await?.to_wire()),
         (_, Some(one), ..) => Of::PractitionerId(ids::practitioner(&cluster, &one).await?.to_wire()),
         (.., Some(room), _) => Of::RoomId(ids::room(&cluster, &room).await?.to_wire()),
         (.., patient) => Of::PatientId(ids::patient(&cluster, &patient.unwrap_or_default()).await?.to_wire()),
     };
+    let zone = &session.unit_zones(&cluster).await?;
+    let unit = match &of {
+        Of::UnitId(unit) => Some(unit.clone()),
+        Of::PractitionerId(id) => cluster
+            .practitioners(None)
+            .await
+            .unwrap_or_default()
+            .1
+            .into_iter()
+            .find(|one| one.id == id)
+            .map(|one| one.unit_id),
+        Of::RoomId(id) => {
+            cluster.rooms(None).await.unwrap_or_default().1.into_iter().find(|one| one.id == id).map(|one| one.unit_id)
+        }
+        Of::PatientId(_) => None,
+    };
+    let (from_ms, to_ms) = args.interval(&zone.of_unit(&unit.unwrap_or_default()))?;
     let (at, appointments) = cluster.appointments(&of, from_ms, to_ms).await?;
     let names = directory(session, &cluster).await;
     let names = names.and_patients(session, &cluster, appointments.iter().map(|one| &*one.patient_id)).await;
@@ -250,7 +283,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     }
     let names = Names::of_directory(session, &cluster).await;
     let names = names.and_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
-    let people = People { lang: session.out.lang, zone: &session.zone, names: &names };
+    let people = People { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
     session.list(&one_view(&people, at.as_ref(), &found, args.content))
 }
 
@@ -264,7 +297,7 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
         Some(path) => input::file(path, DOCUMENT_BYTES_MAX)?,
         None => Vec::new(),
     };
-    let slot = args.slot.slot(&cluster, &session.zone).await?;
+    let slot = args.slot.slot(&cluster, session).await?;
     let patient = ids::patient(&cluster, &args.patient).await?;
     let header = session.header(&args.write)?;
     let object = header.new_object(Word::Appointment, LabelKind::Appointment, args.id.as_deref())?;
@@ -283,7 +316,7 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
 async fn shift(args: MoveArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let object = appointment(&args.appointment)?;
-    let slot = args.slot.slot(&cluster, &session.zone).await?;
+    let slot = args.slot.slot(&cluster, session).await?;
     let header = session.header(&args.write)?;
     let request = MoveAppointmentRequest {
         header: None,
@@ -376,11 +409,15 @@ pub(super) fn slot_value(one: &Appointment) -> Value {
 }
 
 fn list_view(people: &People<'_>, at: Option<&AsOf>, appointments: &[Appointment]) -> Report {
-    let rows = appointments.iter().map(|one| {
+    let mut sorted: Vec<&Appointment> = appointments.iter().collect();
+    sorted.sort_by_cached_key(|one| {
+        one.slot.as_ref().map(|slot| (slot.start_ms, people.names.of(&slot.practitioner_id)))
+    });
+    let rows = sorted.into_iter().map(|one| {
         let slot = one.slot.clone().unwrap_or_default();
         vec![
-            people.zone.minute(slot.start_ms, people.lang).into(),
-            people.zone.minute(slot.end_ms, people.lang).into(),
+            people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang).into(),
+            people.zone.of_unit(&slot.unit_id).minute(slot.end_ms, people.lang).into(),
             people.names.of(&slot.practitioner_id).into(),
             people.names.of(&slot.room_id).into(),
             people.names.of(&one.patient_id).into(),
@@ -421,8 +458,8 @@ fn one_view(people: &People<'_>, at: Option<&AsOf>, one: &Appointment, content: 
         (Word::Unit, people.names.of(&slot.unit_id).into()),
         (Word::Practitioner, people.names.of(&slot.practitioner_id).into()),
         (Word::Room, people.names.of(&slot.room_id).into()),
-        (Word::Start, people.zone.minute(slot.start_ms, people.lang).into()),
-        (Word::End, people.zone.minute(slot.end_ms, people.lang).into()),
+        (Word::Start, people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang).into()),
+        (Word::End, people.zone.of_unit(&slot.unit_id).minute(slot.end_ms, people.lang).into()),
         (Word::State, people.state(one)),
         (Word::Encaixe, people.yes_or_no(one.encaixe)),
         (Word::Version, one.version.to_string().into()),

@@ -9,6 +9,7 @@ use crate::names::Names;
 use crate::output::json::list_head;
 use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
+use crate::when::{ZONE_DEFAULT, Zone};
 use clap::{Args, Subcommand};
 use plantao_proto::public::v1::{AsOf, Practitioner, Room, Unit};
 use plantao_text::Word;
@@ -21,6 +22,8 @@ pub(crate) enum UnitCommand {
     List,
     /// Add a unit
     Add(add::UnitArgs),
+    /// Set the time zone of a unit's agenda
+    Zone(add::ZoneArgs),
 }
 
 /// Professionals.
@@ -51,11 +54,19 @@ pub(crate) struct OfUnit {
 
 /// `unit list`.
 pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
-    if let UnitCommand::Add(args) = command {
-        return add::unit(args, session).await;
+    match command {
+        UnitCommand::Add(args) => add::unit(args, session).await,
+        UnitCommand::Zone(args) => add::zone(args, session).await,
+        UnitCommand::List => {
+            let cluster = session.cluster()?;
+            let (at, units) = cluster.units().await?;
+            session.list(&unit_view(
+                &Zone::named(ZONE_DEFAULT)?.with_units(&cluster.zones().await?),
+                at.as_ref(),
+                &units,
+            ))
+        }
     }
-    let (at, units) = session.cluster()?.units().await?;
-    session.list(&unit_view(at.as_ref(), &units))
 }
 
 /// `practitioner list`.
@@ -86,10 +97,14 @@ pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exi
     session.list(&labelled_view("room_list", "rooms", at.as_ref(), &rows, &names))
 }
 
-fn unit_view(at: Option<&AsOf>, units: &[Unit]) -> Report {
-    let values = units.iter().map(|unit| json!({"id": ids::text(&unit.id), "slug": unit.slug, "name": unit.name}));
+fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit]) -> Report {
+    let values = units.iter().map(|unit| json!({"id": ids::text(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": zone.of_unit(&unit.id).name()}));
     let mut sorted: Vec<&Unit> = units.iter().collect();
     sorted.sort_by_cached_key(|unit| in_order(&unit.slug));
+    // No column, because scripts read these three as TSV.
+    let zones =
+        sorted.iter().map(|unit| (&unit.slug, zone.of_unit(&unit.id))).filter(|(_, own)| own.name() != zone.name());
+    let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name())).collect();
     let rows = sorted
         .into_iter()
         .map(|unit| vec![unit.slug.as_str().into(), unit.name.as_str().into(), ids::text(&unit.id).into()]);
@@ -97,16 +112,19 @@ fn unit_view(at: Option<&AsOf>, units: &[Unit]) -> Report {
         kind: "unit_list",
         head: list_head(at),
         items: Items::Many("units", values.collect()),
-        table: Table::new(
-            vec![Column::of(Word::Slug), Column::of(Word::Name), Column::of(Word::Id).wide()],
-            rows.collect(),
-        ),
+        table: Table {
+            footer,
+            ..Table::new(
+                vec![Column::of(Word::Slug), Column::of(Word::Name), Column::of(Word::Id).wide()],
+                rows.collect(),
+            )
+        },
     }
 }
 
 /// A key that sorts as people do: `sala-2` before `sala-10`, whatever the case.
 fn in_order(text: &str) -> Vec<(String, u64)> {
-    let text = text.to_lowercase();
+    let text = plantao_client::words::fold(text);
     let (mut parts, mut rest) = (Vec::new(), text.as_str());
     while !rest.is_empty() {
         let letters = rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len());
@@ -160,7 +178,7 @@ fn labelled_view(
     let values =
         rows.iter().map(|one| json!({"id": one.id, "unit_id": one.unit, "name": one.name, "label": one.label}));
     let mut sorted: Vec<&Labelled<'_>> = rows.iter().collect();
-    sorted.sort_by_cached_key(|one| (in_order(one.label), in_order(one.name)));
+    sorted.sort_by_cached_key(|one| (names.of(one.unit_id), in_order(one.name), in_order(one.label)));
     let cells = sorted
         .into_iter()
         .map(|one| vec![one.label.into(), one.name.into(), one.id.as_str().into(), names.of(one.unit_id).into()]);
@@ -188,7 +206,11 @@ pub(crate) mod samples {
             name: name.into(),
             ..Unit::default()
         };
-        unit_view(Some(&at()), &[unit(1, "centro", "Clínica Centro"), unit(2, "jardins", "Jardins\u{1b}[31m\u{202e}")])
+        unit_view(
+            &crate::golden::zone(),
+            Some(&at()),
+            &[unit(1, "centro", "Clínica Centro"), unit(2, "jardins", "Jardins\u{1b}[31m\u{202e}")],
+        )
     }
 
     pub(crate) fn rooms() -> Report {

@@ -30,13 +30,10 @@ use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-
-/// How long a listener may take to let us in.
-const CONNECT_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// How much.
 #[derive(Debug, Args)]
@@ -68,10 +65,11 @@ async fn gather(cluster: &Cluster, context: &Context) -> Gathered {
     for (position, node) in Session::nodes(cluster).into_iter().enumerate() {
         asking.spawn(async move { (position, ask(&node).await) });
     }
+    let patience = crate::cause::hung_after(cluster.policy().read_deadline, std::time::Duration::ZERO);
     let mut knocking = JoinSet::new();
     for (position, address) in context.endpoints.iter().cloned().enumerate() {
         knocking.spawn(async move {
-            let answer = match timeout(CONNECT_TIME_MAX, TcpStream::connect(&address)).await {
+            let answer = match timeout(patience, TcpStream::connect(&address)).await {
                 Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
                 Err(_) => Err("no answer in time".to_owned()),
             };

@@ -7,12 +7,16 @@ use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::{Args, ValueEnum};
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
+use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
 use plantao_proto::admin::v1::{GetHealthResponse, NodeRole};
 use plantao_proto::public::v1::{ListUnitsRequest, Page};
 use plantao_text::Word;
 use serde_json::{Map, json};
+use std::time::Duration;
 
 /// Of whom, and which.
 #[derive(Debug, Args)]
@@ -101,11 +105,21 @@ fn choose(nodes: &[&GetHealthResponse], role: EndpointRole) -> Vec<u64> {
 async fn public_of(cluster: &Cluster, wanted: &[u64]) -> Result<String, Failure> {
     let mut known = Vec::new();
     let mut last = None;
-    for address in cluster.addresses() {
-        let Some(only) = cluster.only(address) else { continue };
-        let page = Some(Page { size: 1, ..Page::default() });
-        match only.list_units(ListUnitsRequest { read: Some(LOCAL), page }).await {
-            Ok(answer) => known.push((answer.as_of.map_or(0, |at| at.node_id), address.to_owned())),
+    let once = cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
+    let nodes = cluster.addresses().into_iter().filter_map(|address| Some((address, once.only(address)?)));
+    let request = || ListUnitsRequest { read: Some(LOCAL), page: Some(Page { size: 1, ..Page::default() }) };
+    let mut asking: FuturesUnordered<_> =
+        nodes.map(|(address, node)| async move { (address, node.list_units(request()).await) }).collect();
+    // Once one of the wanted nodes has answered, a better one gets only a moment more.
+    let mut patience = cluster.policy().attempt_timeout * 2;
+    while let Ok(Some((address, answer))) = tokio::time::timeout(patience, asking.next()).await {
+        match answer.map(|answer| answer.as_of.map_or(0, |at| at.node_id)) {
+            Ok(node) if wanted.first() == Some(&node) => return Ok(address.to_owned()),
+            Ok(node) if wanted.contains(&node) => {
+                known.push((node, address.to_owned()));
+                patience = Duration::from_millis(150);
+            }
+            Ok(_) => {}
             Err(error) => last = Some(error),
         }
     }

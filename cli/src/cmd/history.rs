@@ -1,4 +1,4 @@
-//! `plantao history`: each change of leader, as the nodes' rows have it.
+//! `plantao history`: each change of leader and each outage, as the nodes' rows have it.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -7,9 +7,11 @@ use crate::session::Session;
 use crate::when::{self, Zone};
 use clap::Args;
 use plantao_client::Cluster;
+use plantao_proto::admin::v1::Stoppage;
 use plantao_proto::admin::v1::{
     GetHistoryRequest, GetHistoryResponse, LeadCause, LeadKind, LeadershipChange, QuorumRecovery,
 };
+use plantao_text::remarks;
 use plantao_text::{Lang, LeadSay, LeadWord, Say, Word};
 use serde_json::{Map, Value, json};
 
@@ -19,6 +21,8 @@ const MEDIAN_OF: usize = 5;
 /// Acknowledged entries that a change of leader loses. Raft elects only who has them all, so none of these kinds loses any:
 /// only a quorum recovery can, which is told with the bound of what it may have lost.
 const LOST: u64 = 0;
+/// A new leader writes its row within this time of the end of an outage.
+const ROW_DELAY_MS_MAX: i64 = 2_000;
 
 /// Which.
 #[derive(Debug, Args)]
@@ -77,13 +81,29 @@ fn name(id: u64, name: &str) -> String {
 
 /// What the history tells.
 enum Entry<'a> {
-    Change(&'a LeadershipChange),
+    Change(LeadershipChange),
+    Outage(&'a Stoppage),
     Recovery(&'a QuorumRecovery),
 }
 
 /// Changes of leader and recoveries of a lost majority in one order, the latest first, at most `limit`.
 fn entries(found: &GetHistoryResponse, limit: u32) -> Vec<Entry<'_>> {
-    let changes = found.changes.iter().map(|change| (change.at_ms, Entry::Change(change)));
+    let (mut changes, mut outages) = (found.changes.clone(), Vec::new());
+    for stoppage in &found.stoppages {
+        let is_within = |at_ms: i64| (stoppage.start_ms..=stoppage.end_ms + ROW_DELAY_MS_MAX).contains(&at_ms);
+        // An election that ends an outage is one event. A single node belongs to it if it was out no longer than the election took.
+        let is_same = |change: &&mut LeadershipChange| {
+            is_within(change.at_ms)
+                && (stoppage.node_id == 0
+                    || length_ms(stoppage) <= change.gap_ms.unwrap_or(0) + ROW_DELAY_MS_MAX.unsigned_abs())
+        };
+        match changes.iter_mut().find(is_same) {
+            Some(change) if stoppage.node_id == 0 => change.gap_ms = change.gap_ms.max(Some(length_ms(stoppage))),
+            Some(_) => {}
+            None => outages.push((stoppage.end_ms, Entry::Outage(stoppage))),
+        }
+    }
+    let changes = changes.into_iter().map(|change| (change.at_ms, Entry::Change(change))).chain(outages);
     let recoveries = found.recoveries.iter().map(|recovery| (recovery.at_ms, Entry::Recovery(recovery)));
     let mut entries: Vec<_> = changes.chain(recoveries).collect();
     entries.sort_by_key(|(at_ms, _)| std::cmp::Reverse(*at_ms));
@@ -94,10 +114,12 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
     let entries = entries(found, limit);
     let rows = entries.iter().map(|entry| match entry {
         Entry::Change(change) => change_row(change, lang, zone),
+        Entry::Outage(stoppage) => outage_row(stoppage, lang, zone),
         Entry::Recovery(recovery) => recovery_row(recovery, lang, zone),
     });
     let values = entries.iter().map(|entry| match entry {
         Entry::Change(change) => value(change),
+        Entry::Outage(stoppage) => outage_value(stoppage),
         Entry::Recovery(recovery) => recovery_value(recovery),
     });
     let lead = |word| Column::of(Word::Lead(word));
@@ -175,6 +197,44 @@ fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
         seconds(change.gap_ms).into(),
         LOST.to_string().into(),
     ]
+}
+
+fn length_ms(stoppage: &Stoppage) -> u64 {
+    stoppage.end_ms.abs_diff(stoppage.start_ms)
+}
+
+fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
+    let place = if stoppage.node_id == 0 {
+        remarks::whole_network(lang)
+    } else {
+        remarks::only_node(lang, &stoppage.node_name)
+    };
+    vec![
+        dash().into(),
+        zone.second(stoppage.end_ms, lang).into(),
+        Cell { text: remarks::outage(lang), tone: Tone::Warn },
+        place.into(),
+        remarks::no_majority(lang).into(),
+        dash().into(),
+        decimal(length_ms(stoppage), lang).into(),
+        LOST.to_string().into(),
+    ]
+}
+
+/// It has the keys of a change of leader, so that one loop reads all entries.
+fn outage_value(stoppage: &Stoppage) -> Value {
+    let (from_node_id, from_name) = (stoppage.node_id, stoppage.node_name.clone());
+    let mut entry = value(&LeadershipChange {
+        at_ms: stoppage.end_ms,
+        gap_ms: Some(length_ms(stoppage)),
+        from_node_id,
+        from_name,
+        ..Default::default()
+    });
+    entry["kind"] = "outage".into();
+    entry["cause"] = if from_node_id == 0 { "no_majority" } else { "cut_off" }.into();
+    (entry["to"], entry["to_node_id"]) = (Value::Null, Value::Null);
+    entry
 }
 
 fn kept(recovery: &QuorumRecovery) -> Vec<String> {
@@ -281,6 +341,7 @@ pub(crate) mod samples {
             gap_ms: (from != 0).then_some(if kind == LeadKind::Planned { 37 } else { 2_896 }),
         };
         GetHistoryResponse {
+            stoppages: Vec::new(),
             node_id: 1,
             applied_index: 918_204,
             leader_id: 2,
@@ -314,6 +375,7 @@ pub(crate) mod samples {
         let found = found();
         let at = |entries: Vec<Entry<'_>>| -> Vec<i64> {
             let at = entries.iter().map(|entry| match entry {
+                Entry::Outage(stoppage) => stoppage.end_ms,
                 Entry::Change(change) => change.at_ms,
                 Entry::Recovery(recovery) => recovery.at_ms,
             });

@@ -2,6 +2,7 @@
 //! where `--keep-names` says so, and then sealed.
 
 mod files;
+mod series;
 mod view;
 
 use crate::exit::Exit;
@@ -18,7 +19,7 @@ use futures_util::StreamExt;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::images::{
-    self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, image_id, upload_id,
+    self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, upload_id,
 };
 use plantao_proto::public::v1;
 use plantao_text::{Say, Word};
@@ -230,15 +231,12 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     let common = Common { patient, unit, visit, consent, kind: args.kind, remarks, options };
     let bar = Bar::new(session, files.iter().map(|file| file.bytes).sum());
     let started = Instant::now();
-    let mut equal: HashMap<(i64, u64), u32> = HashMap::new();
-    let images: Vec<NewImage> = files
-        .iter()
-        .map(|file| {
-            let nth = equal.entry((file.taken_ms, file.bytes)).or_default();
-            *nth += 1;
-            common.image(file, id, *nth - 1, args.keep_names)
-        })
-        .collect();
+    let ids = match id {
+        Some(id) => vec![id],
+        None => series::ids(&calls, patient, &common.kind, &files).await?,
+    };
+    let images: Vec<NewImage> =
+        files.iter().zip(ids).map(|(file, id)| common.image(file, id, args.keep_names)).collect();
     let cluster = calls.client();
     let (common, bar) = (&common, &bar);
     let putting = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
@@ -312,8 +310,7 @@ async fn put_one(
 }
 
 impl Common {
-    fn image(&self, file: &Found, id: Option<Id>, nth: u32, keep_names: bool) -> NewImage {
-        let image_id = id.unwrap_or_else(|| image_id(self.patient, &self.kind, file.taken_ms, file.bytes, nth));
+    fn image(&self, file: &Found, image_id: Id, keep_names: bool) -> NewImage {
         let name = file.path.file_name().filter(|_| keep_names).map(|name| name.to_string_lossy().into_owned());
         NewImage {
             upload_id: upload_id(image_id),

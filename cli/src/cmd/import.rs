@@ -70,7 +70,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     };
     let source = args.source.as_deref();
     let mut importer = Importer::new(cluster).of_source(args.source.clone());
-    if let Some(zone) = Zone::named(&session.global.zone) {
+    if let Some(zone) = Zone::named(session.global.zone.as_deref().unwrap_or(crate::when::ZONE_DEFAULT)) {
         importer = importer.in_zone(zone);
     }
     let import = Box::pin(importer.run(&args.directory, &on_progress)).await.map_err(not_begun)?;

@@ -25,6 +25,7 @@ pub(crate) mod import;
 pub(crate) mod lead;
 pub(crate) mod man;
 pub(crate) mod member;
+pub(crate) mod notice;
 pub(crate) mod patient;
 pub(crate) mod pki;
 pub(crate) mod quorum;

@@ -1,4 +1,4 @@
-//! `plantao patient list|get|find|register|amend`.
+//! `plantao patient list|get|find|register|amend|merge`.
 //!
 //! Names and numbers of people come from files or the standard input, or from flags where the operator accepts that
 //! they stand in the shell's history.
@@ -16,11 +16,15 @@ use crate::session::{Change, Session};
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::id::LabelKind;
+use plantao_client::words::fold;
+use plantao_proto::public::v1::MergePatientsRequest;
 use plantao_proto::public::v1::{
     AmendPatientRequest, AsOf, Demographics, Patient, PatientSummary, RegisterPatientRequest,
 };
+use plantao_text::remarks;
 use plantao_text::{Lang, Say, Word, size};
 use serde::Deserialize;
+use serde_json::Map;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -46,12 +50,17 @@ pub(crate) enum PatientCommand {
     Register(RegisterArgs),
     /// Correct a patient's data, as a new version
     Amend(AmendArgs),
+    /// Join two registrations of one person
+    Merge(MergeArgs),
 }
 
 /// By what.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct FindArgs {
+    /// Words of a name, a CPF, or the last digits of a phone number
+    #[arg(value_name = "TEXT")]
+    text: Option<String>,
     /// By CPF; - reads it from the standard input
     #[arg(long)]
     cpf: Option<String>,
@@ -92,12 +101,30 @@ pub(crate) struct AmendArgs {
     write: Write,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct MergeArgs {
+    /// The registration that searches stop showing
+    #[arg(value_name = "PATIENT")]
+    duplicate: String,
+    /// The registration that stays
+    #[arg(long, value_name = "PATIENT")]
+    into: String,
+    /// Separate them again
+    #[arg(long)]
+    undo: bool,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    write: Write,
+}
+
 /// Demographics, from a file or from flags.
 #[derive(Debug, Args)]
 pub(crate) struct Who {
     /// JSON file with name, cpf, phones, email, birth_date; - is the standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "cpf", "phone", "email", "birth_date"],
-        required_unless_present = "name")]
+        required_unless_present_any = ["name", "cpf", "phone", "email", "birth_date"])]
     from: Option<PathBuf>,
     /// Full name
     #[arg(long)]
@@ -164,6 +191,22 @@ impl Who {
             document: document.into(),
         })
     }
+
+    /// Without a name, the flags correct single fields and the others stay.
+    fn over(self, old: Demographics) -> Result<Demographics, Failure> {
+        Ok(Demographics {
+            cpf: self.cpf.unwrap_or(old.cpf),
+            phones: if self.phone.is_empty() { old.phones } else { self.phone },
+            email: self.email.unwrap_or(old.email),
+            birth_date: self.birth_date.map_or(old.birth_date, |day| when::birth_date(&day)),
+            document: self
+                .document
+                .map(|path| input::file(&path, input::DOCUMENT_BYTES_MAX))
+                .transpose()?
+                .map_or(old.document, Into::into),
+            name: old.name,
+        })
+    }
 }
 
 /// Runs one of them.
@@ -173,6 +216,7 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
             let cluster = session.cluster()?;
             let (at, patients) = cluster.patients().await?;
             let names = Names::of_directory(session, &cluster).await;
+            let names = names.and_patients(session, &cluster, patients.iter().map(|one| &*one.id)).await;
             session.list(&list_view(at.as_ref(), &patients, &names))
         }
         PatientCommand::Get { patient, version } => {
@@ -180,8 +224,12 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
             let id = ids::patient(&cluster, &patient).await?;
             let (at, patient) = cluster.patient(id, version).await?;
             let names = Names::of_directory(session, &cluster).await;
+            if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
+                session.out.remark(&remarks::merged_into(session.out.lang, ids::text(&patient.merged_into_id)));
+            }
             session.list(&patient_view(session.out.lang, at.as_ref(), &patient, &names))
         }
+        PatientCommand::Merge(args) => merge(args, session).await,
         PatientCommand::Find(args) => find(args, session).await,
         PatientCommand::Register(args) => register(args, session).await,
         PatientCommand::Amend(args) => amend(args, session).await,
@@ -192,7 +240,11 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
     let by = match (args.cpf, args.phone, args.name) {
         (Some(cpf), ..) => Find::Cpf(input::value(cpf)?),
         (_, Some(phone), _) => Find::Phone(input::value(phone)?),
-        (.., name) => Find::Name(input::value(name.unwrap_or_default())?),
+        (.., Some(name)) => Find::Name(input::value(name)?),
+        _ => match input::value(args.text.unwrap_or_default())? {
+            text if text.contains(char::is_alphabetic) => Find::Name(text),
+            digits => Find::Text(digits),
+        },
     };
     let found = session.cluster()?.find_patients(by).await?;
     if found.more {
@@ -215,19 +267,62 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
         unit_id: unit.to_wire(),
         demographics: Some(args.who.read()?),
     };
+    // Only advice: an older node does not know this search.
+    let like = cluster.find_patients(Find::Like(request.demographics.clone().unwrap_or_default())).await;
+    let mut like = like.map(|found| found.patients).unwrap_or_default();
     let written = cluster.register_patient(&header, request).await;
-    session.written(Change { action: "patient.register", object: patient }, &header, written)
+    like.retain(|known| written.is_ok() && known.id != patient.to_wire());
+    for known in like.iter().filter(|_| !session.out.format.is_json()) {
+        session.out.remark(&remarks::probable_duplicate(
+            session.out.lang,
+            described(known, session.out.lang),
+            patient,
+            ids::text(&known.id),
+        ));
+    }
+    let head = (!like.is_empty())
+        .then(|| ("probable_duplicates".to_owned(), like.iter().map(|known| ids::text(&known.id)).collect()));
+    session.written_with(Map::from_iter(head), Change { action: "patient.register", object: patient }, &header, written)
+}
+
+fn described(patient: &Patient, lang: Lang) -> String {
+    let who = patient.demographics.clone().unwrap_or_default();
+    format!("{} {}", who.name, when::birth_date_told(&who.birth_date, lang)).trim_end().to_owned()
+}
+
+async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.cluster()?, session.out.lang);
+    let (duplicate, main) = (ids::patient(&cluster, &args.duplicate).await?, ids::patient(&cluster, &args.into).await?);
+    if !args.yes && !args.undo {
+        let (one, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
+        session.confirm_text(false, &remarks::merge(lang, described(&one, lang), described(&other, lang)))?;
+    }
+    let header = session.header(&args.write)?;
+    let request = MergePatientsRequest {
+        header: None,
+        duplicate_id: duplicate.to_wire(),
+        main_id: main.to_wire(),
+        undo: args.undo,
+    };
+    let written = cluster.merge_patients(&header, request).await;
+    session.written(Change { action: "patient.merge", object: duplicate }, &header, written)
 }
 
 async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let patient = ids::patient(&cluster, &args.patient).await?;
     let header = session.header(&args.write)?;
+    let who = match (&args.who.name, &args.who.from) {
+        (None, None) => {
+            args.who.over(cluster.patient(patient, args.seen_version).await?.1.demographics.unwrap_or_default())?
+        }
+        _ => args.who.read()?,
+    };
     let request = AmendPatientRequest {
         header: None,
         patient_id: patient.to_wire(),
         seen_version: args.seen_version,
-        demographics: Some(args.who.read()?),
+        demographics: Some(who),
     };
     let written = cluster.amend_patient(&header, request).await;
     session.written(Change { action: "patient.amend", object: patient }, &header, written)
@@ -237,15 +332,26 @@ fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> R
     let values = patients
         .iter()
         .map(|one| json!({"id": ids::text(&one.id), "unit_id": ids::text(&one.unit_id), "version": one.version}));
-    let rows = patients
-        .iter()
-        .map(|one| vec![ids::text(&one.id).into(), names.of(&one.unit_id).into(), one.version.to_string().into()]);
+    let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
+    sorted.sort_by_cached_key(|one| fold(&names.of(&one.id)));
+    // A pipe gets no names: each is an audited read.
+    let skipped = usize::from(!names.are_for_people());
+    let rows = sorted.into_iter().map(|one| {
+        [names.of(&one.id), ids::text(&one.id), names.of(&one.unit_id), one.version.to_string()]
+            .into_iter()
+            .skip(skipped)
+            .map(Cell::from)
+            .collect()
+    });
     Report {
         kind: "patient_list",
         head: list_head(at),
         items: Items::Many("patients", values.collect()),
         table: Table::new(
-            vec![Column::of(Word::Id), Column::of(Word::Unit), Column::number(Word::Version)],
+            [Column::of(Word::Name), Column::of(Word::Id), Column::of(Word::Unit), Column::number(Word::Version)]
+                .into_iter()
+                .skip(skipped)
+                .collect(),
             rows.collect(),
         ),
     }
@@ -257,6 +363,7 @@ fn value(patient: &Patient) -> Value {
         "id": ids::text(&patient.id),
         "unit_id": ids::text(&patient.unit_id),
         "version": patient.version,
+        "merged_into_id": Some(ids::text(&patient.merged_into_id)).filter(|id| !id.is_empty()),
         "name": who.name,
         "cpf": who.cpf,
         "phones": who.phones,
@@ -337,6 +444,7 @@ pub(crate) mod samples {
 
     fn ana() -> Patient {
         Patient {
+            merged_into_id: Default::default(),
             id: id(9),
             unit_id: id(1),
             version: 2,

@@ -6,20 +6,22 @@
 //! all answers ──────► links between nodes: what a node says of its own calls before what others say of them
 //! ```
 
+mod ask;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 mod show;
 
+pub(crate) use ask::{Asked, ask};
 pub(crate) use show::View;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, chain};
+use crate::failure::Failure;
 use crate::ids;
 use crate::session::Session;
 use crate::when;
+use ask::FRESH_MS;
 use clap::Args;
-use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
 use plantao_text::see::See;
 use plantao_text::{CopiesOfNode, CutLink, LeadSay, Say};
@@ -28,6 +30,12 @@ use std::time::Duration;
 
 /// A node that the leader has not heard for longer counts as lost: four election maxima of the slow timers.
 const SILENT_MS: u64 = 5_000;
+/// An election that takes longer than this is stuck.
+const ELECTION_MS_MAX: u64 = 15_000;
+/// A node's own warning that it knows no leader.
+const KNOWS_NO_LEADER: u32 = 2101;
+const MEMBER_SILENT: u32 = 2303;
+const MEMBER_BEHIND: u32 = 2304;
 /// Entries that a healthy follower may lack at any moment.
 const BEHIND_ENTRIES: u64 = 200;
 /// Between two pictures of `-W`.
@@ -55,29 +63,6 @@ pub(crate) struct StatusArgs {
     /// Repeat every SEC seconds
     #[arg(short = 'w', long, value_name = "SEC", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     interval: Option<u64>,
-}
-
-/// What one endpoint said.
-pub(crate) struct Asked {
-    /// `host:port`.
-    pub(crate) address: String,
-    /// Its answer, or why there is none.
-    pub(crate) answer: Result<GetStatusResponse, String>,
-}
-
-/// Asks every admin endpoint at once.
-pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
-    let mut asking = tokio::task::JoinSet::new();
-    for (position, node) in Session::nodes(cluster).into_iter().enumerate() {
-        asking.spawn(async move { (position, node.address().to_owned(), status_of(&node).await) });
-    }
-    let mut asked: Vec<_> = asking.join_all().await;
-    asked.sort_by_key(|(position, ..)| *position);
-    asked.into_iter().map(|(_, address, answer)| Asked { address, answer }).collect()
-}
-
-async fn status_of(node: &AdminNode) -> Result<GetStatusResponse, String> {
-    node.get_status().await.map_err(|error| chain(&error))
 }
 
 /// Runs it.
@@ -118,6 +103,8 @@ pub(crate) struct Status {
     cluster_name: String,
     /// Number, name and term of the node that leads.
     pub(crate) leader: Option<Leader>,
+    /// Since any node last heard a leader, or started.
+    leaderless_ms: u64,
     last_log_index: u64,
     nodes: Vec<Node>,
     /// By both ends' numbers.
@@ -174,25 +161,43 @@ impl Status {
         let answers: Vec<_> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
         // A deposed leader may not know it yet: the higher term is the later one.
         let leading = answers.iter().filter(|one| one.role() == NodeRole::Leader).max_by_key(|one| one.term);
-        // Without a leader the one that has applied most knows the newest membership.
-        let source = leading.or_else(|| answers.iter().max_by_key(|one| one.applied_index))?;
         let own: BTreeMap<u64, &GetStatusResponse> = answers.iter().map(|one| (one.node_id, *one)).collect();
+        // The leader works, and this tool does not reach it.
+        let following = answers.iter().find(|one| {
+            leading.is_none()
+                && one.leader_id != 0
+                && one.leader_contact_ms <= FRESH_MS
+                && !own.contains_key(&one.leader_id)
+        });
+        // Without a leader the one that has applied most knows the newest membership.
+        let source = leading.or(following).or_else(|| answers.iter().max_by_key(|one| one.applied_index))?;
         let last_log_index = leading.map_or(0, |leader| leader.last_log_index);
+        let all_answer = answers.len() == asked.len();
+        let trusts_links = following.is_some() || (leading.is_none() && asked.len() < source.members.len());
         let mut nodes: Vec<Node> = source
             .members
             .iter()
             .map(|member| {
                 let own = own.get(&member.node_id).copied().cloned();
-                let heard = member.last_contact_ms.is_some_and(|ms| ms <= SILENT_MS);
+                let heard =
+                    member.last_contact_ms.is_some_and(|ms| ms <= if all_answer { SILENT_MS } else { FRESH_MS });
+                let greeted = source.links.iter().any(|link| {
+                    (link.from_node_id, link.to_node_id, link.reachable) == (source.node_id, member.node_id, true)
+                });
                 let has = match &own {
                     Some(own) => Some(own.applied_index),
                     None => (member.matched_index != 0).then_some(member.matched_index),
                 };
+                // A new leader still searches for what the others have. Their own word is newer.
+                let is_current = has.is_some_and(|has| has > member.matched_index && has + 1 >= last_log_index);
                 Node {
                     lag: leading.and(has).map(|has| last_log_index.saturating_sub(has)),
-                    alive: own.is_some() || (leading.is_some() && heard),
+                    alive: own.is_some() || (leading.is_some() && heard) || (trusts_links && greeted),
                     silence: None,
-                    member: member.clone(),
+                    member: Member {
+                        behind_ms: member.behind_ms.map(|ms| if is_current { 0 } else { ms }),
+                        ..member.clone()
+                    },
                     own,
                 }
             })
@@ -209,11 +214,12 @@ impl Status {
         Some(Self {
             cluster_id: ids::hex(&source.cluster_id).chars().take(8).collect(),
             cluster_name: source.cluster_name.clone(),
-            leader: leading.map(|leader| Leader {
-                id: leader.node_id,
-                name: leader.node_name.clone(),
-                term: leader.term,
+            leader: leading.map(|one| one.node_id).or(following.map(|one| one.leader_id)).map(|id| Leader {
+                id,
+                name: nodes.iter().find(|node| node.member.node_id == id).map_or_else(|| id.to_string(), Node::name),
+                term: source.term,
             }),
+            leaderless_ms: answers.iter().map(|one| one.leader_contact_ms.min(one.uptime_ms)).min().unwrap_or(u64::MAX),
             last_log_index,
             voters: nodes.iter().filter(is_voter).count(),
             alive: nodes.iter().filter(is_voter).filter(|node| node.alive).count(),
@@ -232,8 +238,15 @@ impl Status {
         })
     }
 
+    fn is_electing(&self) -> bool {
+        self.leader.is_none()
+            && self.spare().is_some()
+            && self.lead.pause.is_none()
+            && self.leaderless_ms <= ELECTION_MS_MAX
+    }
+
     /// How many voters more may be lost; `None`: there is no quorum.
-    fn spare(&self) -> Option<usize> {
+    pub(crate) fn spare(&self) -> Option<usize> {
         self.alive.checked_sub(self.voters / 2 + 1)
     }
 
@@ -328,7 +341,9 @@ impl Status {
     /// What needs attention, the worst first; `moment` writes an instant.
     fn warnings(&self, moment: &dyn Fn(i64) -> String) -> Vec<Say> {
         let mut warnings = Vec::new();
-        if self.leader.is_none() {
+        if self.is_electing() {
+            warnings.push(Say::Electing);
+        } else if self.leader.is_none() {
             let to = self.candidate().map(|to| Say::Lead(LeadSay::NoLeaderInPause { to }));
             warnings.push(to.unwrap_or(Say::NoLeader));
         }
@@ -354,7 +369,19 @@ impl Status {
             if node.member.keyed && !own.unsealed {
                 warnings.push(Say::NodeSealed { node: name.clone() });
             }
-            for warning in own.warnings.iter().filter(|warning| warning.code != LINK_CUT) {
+            // The first line says it for all, and a node may have answered a moment before the election ended.
+            let is_stranded = self.leader.is_some() && own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS;
+            for warning in own.warnings.iter().filter(|warning| match warning.code {
+                LINK_CUT => false,
+                KNOWS_NO_LEADER => is_stranded,
+                // A new leader has not heard yet what the nodes have told this command.
+                MEMBER_SILENT => self.nodes.iter().any(|one| {
+                    one.own.as_ref().is_none_or(|own| own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS)
+                        || one.member.last_contact_ms > Some(SILENT_MS)
+                }),
+                MEMBER_BEHIND => self.nodes.iter().any(|one| one.lag > Some(BEHIND_ENTRIES)),
+                _ => true,
+            }) {
                 // Every node tells of a machine that it refuses. What a node says of itself ("this …") is told for each.
                 if matches!(warning.code, TWICE | OLD_COPY) && !warning.message.starts_with("this ") {
                     let is_told =
@@ -409,7 +436,7 @@ impl Status {
     fn exit(&self) -> Exit {
         if self.leader.is_none() || self.spare().is_none() {
             Exit::NoLeader
-        } else if self.warnings(&|_| String::new()).is_empty() {
+        } else if self.warnings(&|_| String::new()).is_empty() && self.lead.pause.is_none() {
             Exit::Done
         } else {
             Exit::Degraded
@@ -462,6 +489,7 @@ impl Node {
             // A deposed leader that does not know it yet is a voter.
             (Some(own), Some(_)) if own.role() == NodeRole::Leader => NodeRole::Voter,
             (Some(own), _) => own.role(),
+            (None, _) if votes(self.member.role()) => NodeRole::Voter,
             (None, _) => self.member.role(),
         }
     }

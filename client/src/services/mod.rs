@@ -15,6 +15,7 @@ mod history;
 mod labels;
 mod lead;
 mod members;
+mod notices;
 mod pages;
 mod public;
 mod quorum;

@@ -6,6 +6,7 @@ use crate::error::Error;
 use crate::transport::MESSAGE_BYTES_MAX;
 use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
 use plantao_proto::public::v1::audit_service_client::AuditServiceClient;
+use plantao_proto::public::v1::condition_service_client::ConditionServiceClient;
 use plantao_proto::public::v1::consent_service_client::ConsentServiceClient;
 use plantao_proto::public::v1::directory_service_client::DirectoryServiceClient;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
@@ -78,6 +79,10 @@ writes! {
     register_patient(PatientServiceClient, RegisterPatientRequest);
     /// Replaces a patient's demographics by a new version.
     amend_patient(PatientServiceClient, AmendPatientRequest);
+    /// Links two registrations of one person, or separates them.
+    merge_patients(PatientServiceClient, MergePatientsRequest);
+    /// Sets the time zone of a unit.
+    set_unit_zone(DirectoryServiceClient, SetUnitZoneRequest);
     /// Books.
     book(AgendaServiceClient, BookRequest);
     /// Moves a booking.
@@ -95,6 +100,8 @@ writes! {
 }
 
 reads! {
+    /// Whether a node can work.
+    get_condition(ConditionServiceClient, GetConditionRequest) -> v1::GetConditionResponse;
     /// One page of units.
     list_units(DirectoryServiceClient, ListUnitsRequest) -> v1::ListUnitsResponse;
     /// One page of professionals.

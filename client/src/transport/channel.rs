@@ -23,6 +23,7 @@ use std::pin::Pin;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
+use std::time::Instant;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tonic::transport::{Channel, Endpoint};
@@ -138,6 +139,8 @@ pub struct ChannelOptions {
     /// How much the system may hold to be sent; `None`: as much as it finds good. A small one keeps what is sent later
     /// on other connections of a slow link from waiting behind it.
     pub send_buffer_bytes: Option<u32>,
+    /// The server hung a moment ago: until then, connecting fails at once.
+    pub shunned_until: Option<Instant>,
 }
 
 impl Default for ChannelOptions {
@@ -150,6 +153,7 @@ impl Default for ChannelOptions {
             stream_window_bytes: 1 << 20,
             connection_window_bytes: 4 << 20,
             send_buffer_bytes: None,
+            shunned_until: None,
         }
     }
 }
@@ -214,6 +218,7 @@ pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Re
         expected: target.expected,
         timeout: options.connect_timeout,
         send_buffer_bytes: options.send_buffer_bytes,
+        shunned_until: options.shunned_until,
     }))
 }
 
@@ -231,6 +236,7 @@ pub async fn connect(tls: &ClientTls, target: &Target, timeout: Duration) -> Res
         expected: target.expected,
         timeout,
         send_buffer_bytes: None,
+        shunned_until: None,
     };
     connector.connect().await
 }
@@ -242,10 +248,14 @@ struct Connector {
     expected: ExpectedServer,
     timeout: Duration,
     send_buffer_bytes: Option<u32>,
+    shunned_until: Option<Instant>,
 }
 
 impl Connector {
     async fn connect(self) -> Result<ClientConnection, ConnectError> {
+        if self.shunned_until.is_some_and(|until| Instant::now() < until) {
+            return Err(ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, "no answer in time")));
+        }
         let configuration = self.tls.configuration(self.expected).map_err(ConnectError::Configuration)?;
         let connecting = async {
             let connecting = self.tls.network.connect(&self.address, self.send_buffer_bytes);

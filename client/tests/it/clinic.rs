@@ -209,6 +209,13 @@ impl v1::directory_service_server::DirectoryService for Clinic {
         let rooms = self.0.lock().unwrap().rooms.clone();
         Ok(Response::new(v1::ListRoomsResponse { rooms, ..Default::default() }))
     }
+
+    async fn set_unit_zone(
+        &self,
+        _: Request<v1::SetUnitZoneRequest>,
+    ) -> Result<Response<v1::SetUnitZoneResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
+    }
 }
 
 #[tonic::async_trait]
@@ -231,6 +238,7 @@ impl v1::patient_service_server::PatientService for Clinic {
         let document = demographics.document.clone();
         let outcome = self.write(request.header, &request.patient_id, document, |state| {
             let patient = v1::Patient {
+                merged_into_id: Default::default(),
                 id: request.patient_id.clone(),
                 unit_id: request.unit_id.clone(),
                 version: 1,
@@ -268,6 +276,13 @@ impl v1::patient_service_server::PatientService for Clinic {
     not_here! {
         amend_patient(AmendPatientRequest) -> AmendPatientResponse;
         find_patients(FindPatientsRequest) -> FindPatientsResponse;
+    }
+
+    async fn merge_patients(
+        &self,
+        _: Request<v1::MergePatientsRequest>,
+    ) -> Result<Response<v1::MergePatientsResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
     }
 }
 

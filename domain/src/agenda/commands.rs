@@ -5,6 +5,7 @@ use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, ids};
 use crate::id::{AppointmentId, PatientId};
+use crate::level::{LEVEL_PEOPLE, level};
 use crate::outcome::{Rejection, What};
 use crate::patients;
 use crate::planted::{Bug, planted};
@@ -144,7 +145,12 @@ impl Rule for ChangeAppointmentState<'_> {
         if before.state == state {
             return Ok(Done::unchanged(before.version));
         }
-        if !is_step(before.state, state) {
+        if (before.state, state) == (AppointmentState::NoShow, AppointmentState::Booked)
+            && level(case.view)? >= LEVEL_PEOPLE
+        {
+            // The no-show freed the slot.
+            check_vacancy(case.view, &before.slot, before.patient, &Overlap::with(before.encaixe.clone()), Some(id))?;
+        } else if !is_step(before.state, state) {
             return Err(Rejection::NotAStep { from: before.state, to: state }.into());
         }
         let after = AppointmentRow {

@@ -5,6 +5,7 @@ use super::slot::{Overlap, Slot};
 use crate::directory;
 use crate::id::{AppointmentId, PatientId};
 use crate::outcome::{Rejection, Resource, What};
+use crate::patients;
 use crate::planted::{Bug, planted};
 use crate::rule::Stop;
 use crate::time::{ClusterTime, Interval};
@@ -50,13 +51,9 @@ pub(super) fn check_vacancy(
     overlap: &Overlap,
     except: Option<AppointmentId>,
 ) -> Result<(), Stop> {
-    let patient = Resource::Patient(patient);
-    let all = [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room), patient];
-    let held: &[Resource] = match overlap {
-        Overlap::Refuse => &all,
-        Overlap::Encaixe { .. } => &[patient],
-    };
-    for &resource in held {
+    let shared = [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)];
+    let shared = shared.into_iter().filter(|_| *overlap == Overlap::Refuse);
+    for resource in shared.chain(patients::rows::same_person(view, patient)?.into_iter().map(Resource::Patient)) {
         let is_spared = match resource {
             Resource::Room(_) => planted(Bug::OverlapRoom),
             Resource::Practitioner(_) => planted(Bug::OverlapProfessional),

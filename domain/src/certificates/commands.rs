@@ -10,7 +10,7 @@ use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// The format level of these commands.
-pub const LEVEL: u32 = 3;
+pub const LEVEL: u32 = crate::level::LEVEL_PEOPLE;
 /// Certificates in one command.
 pub const BATCH_MAX: usize = 100;
 /// RFC 5280 allows 20 bytes.
@@ -107,7 +107,7 @@ impl Rule for NoteUse {
                 table.put(&CertificateRow { used_day: table.clock.day, ..row });
             }
         }
-        Ok(Done { reads: Some(Vec::new()), ..table.finish() })
+        Ok(Done::unlisted(table.finish().changes))
     }
 }
 

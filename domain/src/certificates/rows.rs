@@ -5,7 +5,7 @@
 //! 1f serial         CertificateRow
 //! ```
 
-use crate::row::{KeyRange, decode, key, read};
+use crate::row::{KeyRange, all, key, read};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -158,6 +158,5 @@ pub fn certificate(view: &dyn View, serial: &str) -> Result<Option<CertificateRo
 /// All certificates, by serial number.
 pub fn certificates(view: &dyn View) -> Result<Vec<CertificateRow>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::CERTIFICATE, &[]));
-    let found = view.range(&range.from, &range.to, Order::Ascending, CERTIFICATES_MAX)?;
-    found.iter().map(|(key, value)| decode(key, value)).collect()
+    all(view, range, Order::Ascending, CERTIFICATES_MAX)
 }

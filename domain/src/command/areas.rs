@@ -110,6 +110,12 @@ impl Command {
             Self::AdmitCertificate(admit) => ask(admit),
             Self::RevokeCertificates(revoke) => ask(revoke),
             Self::NoteCertificateUse(note) => ask(note),
+            Self::NoteOutage(command) => ask(command),
+            Self::SetMail(command) => ask(command),
+            Self::QueueNotice(command) => ask(command),
+            Self::NoteSent(command) => ask(command),
+            Self::MergePatients(command) => ask(command),
+            Self::SetUnitZone(command) => ask(command),
         }
     }
 }

@@ -5,12 +5,14 @@ use crate::bounds::{contents, hold, ids, is_name};
 use crate::id::{PractitionerId, RoomId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key};
+use crate::level::LEVEL_PEOPLE;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
 
 /// A clinic. A short name that another unit has is refused as existing.
 pub(crate) struct RegisterUnit<'a> {
@@ -118,6 +120,31 @@ impl Rule for RegisterRoom<'_> {
         let mut changes = Changes::new();
         put(&mut changes, rows::room_key(id), &row);
         mark(&mut changes, rows::room_by_unit_key(unit, id));
+        Ok(Done::changed(1, changes))
+    }
+}
+
+/// Sets the time zone in which people read a unit's agenda, such as `America/Manaus`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SetUnitZone(#[n(0)] pub UnitId, #[n(1)] pub String);
+
+impl Rule for SetUnitZone {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { action: Action::Amend, ..right_in(self.0, Object::Unit(self.0)) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        crate::bounds::reason(&self.1)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        rows::unit(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+        let mut changes = Changes::new();
+        put(&mut changes, rows::unit_zone_key(self.0), &self.1);
         Ok(Done::changed(1, changes))
     }
 }

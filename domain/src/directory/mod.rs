@@ -7,3 +7,5 @@ pub(crate) mod rows;
 
 pub(crate) use commands::{RegisterPractitioner, RegisterRoom, RegisterUnit};
 pub(crate) use rights::scope;
+
+pub use commands::SetUnitZone;

@@ -7,6 +7,7 @@
 //! 23 unit[16] | practitioner[16]      mark
 //! 24 room[16]                         RoomRow
 //! 25 unit[16] | room[16]              mark
+//! 26 unit[16]                         name of its time zone
 //! ```
 //! A unit's slug is public (it stands in certificates) and is the one text in a key.
 
@@ -26,6 +27,7 @@ pub(crate) mod prefix {
     pub const PRACTITIONER_BY_UNIT: u8 = 0x23;
     pub const ROOM: u8 = 0x24;
     pub const ROOM_BY_UNIT: u8 = 0x25;
+    pub const UNIT_ZONE: u8 = 0x26;
 }
 
 /// A clinic.
@@ -87,6 +89,15 @@ pub fn unit_key(id: UnitId) -> Vec<u8> {
 /// A unit.
 pub fn unit(view: &dyn View, id: UnitId) -> Result<Option<UnitRow>, ViewFault> {
     read(view, &unit_key(id))
+}
+
+pub(super) fn unit_zone_key(id: UnitId) -> Vec<u8> {
+    key(prefix::UNIT_ZONE, &[id.as_bytes()])
+}
+
+/// The name of a unit's time zone, if one was set. No rule reads it.
+pub fn unit_zone(view: &dyn View, id: UnitId) -> Result<Option<String>, ViewFault> {
+    read(view, &unit_zone_key(id))
 }
 
 /// Key of the row that leads from a slug to its unit.

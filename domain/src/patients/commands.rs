@@ -6,7 +6,7 @@ use crate::directory;
 use crate::id::{PatientId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key};
-use crate::level::LEVEL_FIRST;
+use crate::level::{LEVEL_FIRST, LEVEL_PEOPLE, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -75,7 +75,7 @@ pub(crate) struct AmendPatient<'a> {
 impl Rule for AmendPatient<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let unit = rows::patient(view, *self.patient)?.map(|row| row.unit);
-        Ok(Right { unit, ..right(Action::Amend, *self.patient) })
+        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_PEOPLE, ..right(Action::Amend, *self.patient) })
     }
 
     fn level(&self) -> u32 {

@@ -5,6 +5,7 @@
 //! shared freely.
 
 mod commands;
+mod merge;
 mod rights;
 pub(crate) mod rows;
 
@@ -12,3 +13,4 @@ pub(crate) use commands::{AmendPatient, RegisterPatient};
 pub(crate) use rights::scope;
 
 pub use commands::TOKENS_MAX;
+pub use merge::Merge;

@@ -1,5 +1,5 @@
 //! Who may find, register and amend patients. They move between units, so who works with patients finds them everywhere;
-//! they are written where they were registered.
+//! below format level 4, only the unit that registered them amends them.
 
 use crate::rule::Scope;
 use crate::terms::Role;
@@ -10,6 +10,7 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     match (role, action) {
         (Role::Reception | Role::Clinician | Role::Manager | Role::Integration | Role::Dpo, Read) => Scope::Network,
         (Role::Reception | Role::Clinician | Role::Manager | Role::Integration, Create | Amend) => Scope::OwnUnit,
+        (Role::Manager | Role::Integration, Action::Merge | Action::Separate) => Scope::OwnUnit,
         _ => Scope::Nowhere,
     }
 }

@@ -4,6 +4,7 @@
 //! 30 patient[16]                      PatientRow
 //! 31 patient[16] | version u32        PatientVersionRow
 //! 32 token[32] | patient[16]          PatientTokenRow
+//! 33 patient[16]                      all registrations of that person, the main one first
 //! ```
 
 use crate::id::{ActorId, PatientId, UnitId};
@@ -19,6 +20,7 @@ pub(crate) mod prefix {
     pub const PATIENT: u8 = 0x30;
     pub const PATIENT_VERSION: u8 = 0x31;
     pub const PATIENT_TOKEN: u8 = 0x32;
+    pub const SAME_PERSON: u8 = 0x33;
 }
 
 /// A patient: structure only. Demographics are in the row of each version.
@@ -111,4 +113,13 @@ pub fn patients_by_token(
     }
     let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     found.iter().map(|(key, value)| Ok((PatientId::from_bytes(last_id(key)?), decode(key, value)?))).collect()
+}
+
+pub(super) fn same_person_key(id: PatientId) -> Vec<u8> {
+    key(prefix::SAME_PERSON, &[id.as_bytes()])
+}
+
+/// All registrations that were merged with this one, itself included, the main one first.
+pub fn same_person(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+    Ok(read(view, &same_person_key(id))?.unwrap_or_else(|| vec![id]))
 }

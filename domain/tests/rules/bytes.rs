@@ -183,6 +183,12 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::DRILL => check::<DrillRow>(value),
         prefix::LEASE_CLOCK => check::<rows::LeaseClock>(value),
         prefix::CERTIFICATE => check::<rows::CertificateRow>(value),
+        prefix::MAIL => check::<rows::Mail>(value),
+        prefix::INCIDENT => check::<plantao_domain::notices::Incident>(value),
+        prefix::NOTICE => check::<rows::Notice>(value),
+        prefix::OUTAGE => check::<rows::Outage>(value),
+        prefix::SAME_PERSON => check::<Vec<plantao_domain::PatientId>>(value),
+        prefix::UNIT_ZONE => check::<String>(value),
         prefix::UPLOAD_LEASE
         | prefix::UPLOAD_BY_PATIENT
         | prefix::UPLOAD_CLOSED

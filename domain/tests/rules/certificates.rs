@@ -40,7 +40,7 @@ fn validities(world: &World) -> Vec<Validity> {
 }
 
 fn admitted() -> World {
-    let mut world = World::with_versions();
+    let mut world = World::newest();
     (0..4).for_each(|n| assert_eq!(world.send(admit(n)), confirmed(0, true)));
     world
 }
@@ -72,7 +72,7 @@ fn a_clock_that_jumps_by_years_ends_no_lease() {
 
 #[test]
 fn use_admits_nothing_and_a_revocation_is_final() {
-    let mut world = World::with_versions();
+    let mut world = World::newest();
     for command in [used(0), used(2), revoke(1), used(1)] {
         world.send(command);
     }
@@ -82,7 +82,7 @@ fn use_admits_nothing_and_a_revocation_is_final() {
 
 #[test]
 fn formats_of_certificates_are_total_and_the_golden_ones() {
-    let (mut text, mut world) = (printed(samples(), REFUSALS.into()), World::with_versions());
+    let (mut text, mut world) = (printed(samples(), REFUSALS.into()), World::newest());
     samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0, true)));
     print_rows(&mut text, &world, |first| [prefix::LEASE_CLOCK, prefix::CERTIFICATE].contains(&first));
     assert_eq!(text, include_str!("../certificates.golden"), "the file now:\n{text}");

@@ -93,7 +93,9 @@ fn items() -> BTreeSet<String> {
         (imaging(), recovery::samples()),
         (World::with_versions(), restore::samples()),
         (World::with_versions(), crate::archive::samples()),
-        (World::with_versions(), crate::certificates::samples()),
+        (World::newest(), crate::certificates::samples()),
+        (World::newest(), crate::notices::samples()),
+        (World::newest(), crate::desk::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -146,6 +148,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(upgrade::refusals());
     refusals.extend(crate::archive::REFUSALS);
     refusals.extend(crate::certificates::REFUSALS);
+    refusals.push(Rejection::NotOnePerson);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));
     refusals.extend(held.map(|resource| Rejection::SlotTaken { resource, holder: appointment(1) }));

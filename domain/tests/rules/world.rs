@@ -176,6 +176,9 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         NoteCopy(_) | BeginDrill(_) | AdmitCertificate(_) | RevokeCertificates(_) => Role::Operator,
         BeginHandover { .. } | SetLead { .. } => Role::Operator,
         RegisterUnit { .. } | RegisterPractitioner { .. } | RegisterRoom { .. } => Role::Manager,
+        NoteOutage(_) | QueueNotice(_) | NoteSent(_) => Role::Node,
+        SetMail(_) => Role::Operator,
+        MergePatients(_) | SetUnitZone(_) => Role::Manager,
         _ => Role::Clinician,
     };
     who(role, None)
@@ -223,6 +226,10 @@ impl World {
     /// The same, with versions of bookings.
     pub(crate) fn with_versions() -> Self {
         Self::begun_by(create_cluster_at(3))
+    }
+
+    pub(crate) fn newest() -> Self {
+        Self::begun_by(create_cluster_at(4))
     }
 
     fn begun_by(first: Command) -> Self {

@@ -130,6 +130,9 @@ impl AdminServices {
             );
         }
         super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
+        if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
+            warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
+        }
         for (task, failed) in self.about.tasks.failed_lately() {
             let (name, times) = (task.name(), failed.times);
             let message = format!("the background task {name} of this node failed; failures since its start: {times}");
@@ -176,8 +179,10 @@ impl AdminServices {
                 warn(2106, message, "wait; meanwhile it votes and passes requests on to another node");
             }
             let lag = member.matched.map(|matched| status.last_index.saturating_sub(matched));
-            // A leader that never had an answer knows no time either.
-            let silent = member.silent_for.is_none_or(|silent| silent > SILENT_WARN);
+            // A new leader has had no answers yet, but it greeted the others before.
+            let greets =
+                links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, member.id, true));
+            let silent = member.silent_for.map_or(!greets, |silent| silent > SILENT_WARN);
             // A cut link was told above, by what it is.
             if status.leads() && member.id != status.node && silent && !cut(status.node, member.id) {
                 let message = format!("{} does not answer", member.member.name);

@@ -7,6 +7,7 @@ pub(crate) mod convert;
 mod copies;
 mod lead;
 mod members;
+mod notices;
 mod proof;
 mod quorum;
 mod upgrade;

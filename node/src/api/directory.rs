@@ -12,6 +12,7 @@ writes! {
         convert::practitioner_draft;
     register_room: RegisterRoomRequest -> RegisterRoomResponse, "RegisterRoom",
         convert::room_draft;
+    set_unit_zone: SetUnitZoneRequest -> SetUnitZoneResponse, "SetUnitZone", convert::zone_draft;
     ;
     async fn list_units(
         &self,
@@ -22,8 +23,10 @@ writes! {
         let after = convert::optional(&token, |t| convert::unit_id("page.token", t)).map_err(refuse)?;
         let found = self.0.units(&actor, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
+        let zones = convert::zones(&**self.0.state(), found.iter().map(|(id, ..)| *id)).map_err(refuse)?;
+        let as_of = convert::as_of(&reading, self.0.node());
         let units = found.into_iter().map(|(id, row, content)| convert::unit(id, &row, content)).collect();
-        Ok(Response::new(v1::ListUnitsResponse { as_of: convert::as_of(&reading, self.0.node()), units, next_page_token }))
+        Ok(Response::new(v1::ListUnitsResponse { as_of, units, next_page_token, zones }))
     }
 
     async fn list_practitioners(

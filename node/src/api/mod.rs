@@ -5,6 +5,7 @@ mod agenda;
 mod audit;
 mod changes;
 mod check;
+mod condition;
 mod consents;
 pub(crate) mod convert;
 mod directory;
@@ -14,6 +15,7 @@ mod patients;
 mod records;
 
 pub use about::{Serving, add_reflection};
+pub(crate) use condition::ConditionServices;
 pub use images::ImageServices;
 
 use crate::requests::{Asked, Error, Requests};

@@ -1,8 +1,6 @@
 //! Patients and how they are found.
 
-use super::convert::Search;
 use super::{convert, refuse, writes};
-use crate::crypto::SearchTerm;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
@@ -10,6 +8,7 @@ writes! {
     v1::patient_service_server::PatientService;
     register_patient: RegisterPatientRequest -> RegisterPatientResponse, "RegisterPatient", convert::patient_draft;
     amend_patient: AmendPatientRequest -> AmendPatientResponse, "AmendPatient", convert::amend_patient_draft;
+    merge_patients: MergePatientsRequest -> MergePatientsResponse, "MergePatients", convert::merge_draft;
     ;
     async fn get_patient(
         &self,
@@ -27,12 +26,8 @@ writes! {
         request: Request<v1::FindPatientsRequest>,
     ) -> Result<Response<v1::FindPatientsResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let (found, more) = match convert::search(request.get_ref().by.as_ref()).map_err(refuse)? {
-            Search::Cpf(digits) => self.0.find_by_token(&actor, SearchTerm::Cpf, &digits).await,
-            Search::Phone(digits) => self.0.find_by_token(&actor, SearchTerm::Phone, &digits).await,
-            Search::Name(part) => self.0.find_by_name(&actor, &part).await,
-        }
-        .map_err(refuse)?;
+        let search = convert::search(request.get_ref().by.as_ref()).map_err(refuse)?;
+        let (found, more) = self.0.find_patients(&actor, &search).await.map_err(refuse)?;
         let patients = found.into_iter().map(convert::patient).collect();
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::FindPatientsResponse { as_of, patients, more }))

@@ -5,6 +5,7 @@ use crate::cmd::init::begin;
 use crate::config::{self, Sources};
 use crate::requests::propose_as_node;
 use crate::tasks::Policy;
+use crate::tasks::Task;
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};

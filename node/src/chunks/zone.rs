@@ -24,10 +24,15 @@ impl Zone {
         TimeZone::get(name).map(Self).map_err(|_| UnknownZone)
     }
 
+    /// The local date and time.
+    #[must_use]
+    pub fn local(&self, time: ClusterTime) -> jiff::Zoned {
+        Timestamp::from_millisecond(time.millis()).unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.0.clone())
+    }
+
     /// The minute of the day that it is there.
     pub fn minute(&self, time: ClusterTime) -> DayMinute {
-        let timestamp = Timestamp::from_millisecond(time.millis()).unwrap_or(Timestamp::UNIX_EPOCH);
-        let local = self.0.to_datetime(timestamp);
+        let local = self.local(time);
         let minutes = u16::try_from(i32::from(local.hour()) * 60 + i32::from(local.minute())).unwrap_or_default();
         DayMinute::new(minutes).expect("a day has 1,440 minutes")
     }

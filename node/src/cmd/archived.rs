@@ -61,7 +61,7 @@ impl Progress {
     pub(super) fn show(&self, line: std::fmt::Arguments<'_>) {
         if self.0.get().elapsed() >= PROGRESS_EVERY {
             self.0.set(Instant::now());
-            eprintln!("{line}");
+            eprintln!("{}", super::console::Console::current().translate(line));
         }
     }
 }

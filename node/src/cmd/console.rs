@@ -5,6 +5,10 @@ use plantao_text::{Lang, reasons};
 use std::fmt::Display;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _};
 use std::str::FromStr;
+use std::sync::OnceLock;
+
+/// Of this process; English until [`Console::install`].
+static LANG: OnceLock<Lang> = OnceLock::new();
 
 const ANSWER_BYTES_MAX: u64 = 4_096;
 
@@ -16,6 +20,15 @@ pub struct Console {
 }
 
 impl Console {
+    /// Sets the language of [`Self::current`].
+    pub(super) fn install(lang: Lang) -> Self {
+        Self { lang: *LANG.get_or_init(|| lang) }
+    }
+
+    pub(super) fn current() -> Self {
+        Self { lang: LANG.get().copied().unwrap_or(Lang::En) }
+    }
+
     /// Prints a line of the result. A closed pipe stops no command halfway.
     pub(super) fn say(self, line: impl Display) {
         let _ = writeln!(std::io::stdout().lock(), "{line}");
@@ -24,7 +37,7 @@ impl Console {
     /// An English sentence in the console's language.
     pub(super) fn translate(self, english: impl Display) -> String {
         match self.lang {
-            Lang::PtBr => reasons::portuguese(&english.to_string()),
+            Lang::PtBr => english.to_string().lines().map(reasons::portuguese).collect::<Vec<_>>().join("\n"),
             Lang::En => english.to_string(),
         }
     }
@@ -55,5 +68,24 @@ impl Console {
                 Err(why) => bail!("{flag}: {why}"),
             }
         }
+    }
+}
+
+/// The standard output for a report that is written in English: it translates each line.
+#[derive(Default)]
+pub(super) struct Translated(Vec<u8>);
+
+impl std::io::Write for Translated {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.extend_from_slice(bytes);
+        if self.0.pop_if(|last| *last == b'\n').is_some() {
+            let lines = std::mem::take(&mut self.0);
+            writeln!(std::io::stdout(), "{}", Console::current().translate(String::from_utf8_lossy(&lines)))?;
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        std::io::stdout().flush()
     }
 }

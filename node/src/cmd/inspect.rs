@@ -4,6 +4,7 @@ use super::log_copies::Entries;
 use super::ownership::KeepOwner;
 use super::{ConfigArguments, exit};
 use crate::app::{log_identity, owner, storage_key};
+use crate::cmd::console::{Console, Translated};
 use crate::crypto::{JournalSeal, StorageSeal};
 use crate::entropy::SystemEntropy;
 use crate::journal::{Journal, Options as JournalOptions};
@@ -83,7 +84,7 @@ fn check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (Check, Option<T
 fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
     let (runtime, place) = (tokio::runtime::Builder::new_current_thread().build()?, Place::private(data.root())?);
     match runtime.block_on(archive::verify(&place, Recheck::Content, &|_, _| ())) {
-        Ok(verified) if verified.damaged.is_empty() => Ok(format!("{} files", verified.files)),
+        Ok(verified) if verified.damaged.is_empty() => Ok(format!("{} intact files", verified.files)),
         Ok(verified) => anyhow::bail!("missing or damaged: {}", verified.damaged.join(", ")),
         Err(archive::Error::Empty { .. }) => Ok("none yet".to_owned()),
         Err(error) => Err(error.into()),
@@ -201,9 +202,9 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
 }
 
 fn print(report: &Report, output: Output) -> anyhow::Result<()> {
-    let mut out = std::io::stdout().lock();
+    let mut out = Translated::default();
     if output == Output::Json {
-        writeln!(out, "{}", serde_json::to_string_pretty(report)?)?;
+        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(report)?)?;
         return Ok(());
     }
     writeln!(out, "network {} ({}), incarnation {}", report.cluster, report.cluster_id, report.incarnation)?;
@@ -211,7 +212,9 @@ fn print(report: &Report, output: Output) -> anyhow::Result<()> {
     writeln!(out, "node {} ({}), {keyed}", report.node, report.name)?;
     for check in &report.checks {
         let mark = if check.ok { "ok" } else { "DAMAGED" };
-        writeln!(out, "{:<9} {mark:<8} {}", check.part, check.found)?;
+        let [part, mark, found] =
+            [check.part.as_str(), mark, &check.found].map(|text| Console::current().translate(text));
+        writeln!(std::io::stdout(), "{part:<9} {mark:<8} {found}")?;
     }
     if let Some(entries) = report.log_entries.as_ref().filter(|entries| !entries.lost.is_empty()) {
         writeln!(out, "log entries that do not read back: {}", super::log_copies::ranges(&entries.lost))?;

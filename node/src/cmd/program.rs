@@ -94,7 +94,7 @@ impl Arguments {
             }
             _ => false,
         };
-        Console { lang: self.lang.unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En }) }
+        Console::install(self.lang.unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En }))
     }
 }
 
@@ -189,7 +189,10 @@ mod tests {
         for example in &examples {
             // What stands behind a gap is said of the example.
             let line = example.trim_start().split("  ").next().unwrap();
-            assert!(path == "plantaod" || line.starts_with(&format!("{path} ")), "{line} is no example of {path}");
+            assert!(
+                path == "plantaod" || line == path || line.starts_with(&format!("{path} ")),
+                "{line} is no example of {path}"
+            );
             if let Err(error) = Arguments::try_parse_from(words(line)) {
                 panic!("{line}: {error}");
             }

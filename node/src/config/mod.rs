@@ -29,6 +29,7 @@ use crate::consensus::RaftSettings;
 use crate::crypto::SlotSettings;
 use crate::drill::DrillSettings;
 use crate::members::MemberSettings;
+use crate::notices::NoticeSettings;
 use crate::storage::{StorageSettings, UpgradeSettings};
 use crate::telemetry::LogSettings;
 use crate::transport::TlsSettings;
@@ -70,6 +71,7 @@ components! {
     links: LinkSettings,
     archive: ArchiveSettings,
     drills: DrillSettings,
+    notices: NoticeSettings,
     raft: RaftSettings,
     members: MemberSettings,
     upgrade: UpgradeSettings,

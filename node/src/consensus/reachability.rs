@@ -189,6 +189,13 @@ impl Reachability {
         }
     }
 
+    /// For how long this node's own calls have not reached `peer`.
+    #[must_use]
+    pub fn silent_for(&self, peer: u64) -> Option<Duration> {
+        let young = self.young(Instant::now());
+        young.get(&self.node)?.peers.get(&peer).filter(|reach| !reach.reachable).map(|reach| reach.since.elapsed())
+    }
+
     /// Every link that is told about, with which are cut, by number; `voters` are all voters.
     pub fn links(&self, voters: &[u64], now: Instant) -> Vec<Link> {
         let young = self.young(now);

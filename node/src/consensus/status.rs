@@ -87,7 +87,11 @@ impl Status {
             member: member.clone(),
             voter: voters.contains(id),
             matched: metrics.replication.as_ref().and_then(|replication| {
-                if *id == metrics.id { metrics.last_log_index } else { Some(index(replication.get(id)?)) }
+                if *id == metrics.id {
+                    metrics.last_log_index
+                } else {
+                    replication.get(id)?.as_ref().map(|matched| matched.index)
+                }
             }),
             silent_for: if *id == metrics.id { None } else { silent_for(id) },
             clock: clocks.get(*id),

@@ -1,6 +1,7 @@
 //! A request after its form was checked and before its content is sealed: domain ids and plain content.
 
 use super::content::{DemographicsContent, DirectoryContent};
+use plantao_domain::Command;
 use plantao_domain::command::{AppointmentState, Purpose, Slot};
 use plantao_domain::*;
 
@@ -140,4 +141,6 @@ pub enum Draft {
         /// Why; may be empty.
         reason: String,
     },
+    /// A command without content to seal.
+    Plain(Command),
 }

@@ -174,6 +174,7 @@ impl Requests {
         let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Images, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
-        Ok(rows::images_of_patient(&**self.state(), patient, None, order, after, limit)?)
+        let list = |id| rows::images_of_patient(&**self.state(), id, None, order, after, limit);
+        Ok(super::read::of_person(&**self.state(), patient, (order, limit), list, |(id, row)| (row.taken_at, *id))?)
     }
 }

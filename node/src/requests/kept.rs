@@ -69,6 +69,7 @@ impl Requests {
                 None => None,
             },
             Draft::AmendPatient { .. }
+            | Draft::Plain(_)
             | Draft::Move { .. }
             | Draft::State { .. }
             | Draft::AmendRecord { .. }

@@ -15,11 +15,11 @@ mod images;
 mod kept;
 mod keys;
 mod late;
-mod names;
 mod patient_labels;
 mod plaintext;
 mod read;
 mod seal;
+mod search;
 mod submit;
 mod trail;
 pub mod undo;
@@ -31,6 +31,7 @@ pub use error::Error;
 pub use late::Late;
 pub use plaintext::Plaintext;
 pub use read::{Consistency, OpenPatient, OpenRecord, Reading};
+pub use search::Search;
 pub use submit::{node_actor, node_envelope, propose_as_node, submit_reads};
 pub use trail::{Following, TrailCheck, TrailFilter, TrailPage};
 pub use write::{Header, Written};
@@ -85,7 +86,7 @@ pub struct Requests(Arc<Inner>);
 struct Inner {
     parts: Parts,
     permits: Semaphore,
-    names: names::NameIndex,
+    index: search::Index,
     earlier: ahead::Memory,
 }
 
@@ -93,7 +94,7 @@ impl Requests {
     /// Wires it.
     pub fn new(parts: Parts) -> Self {
         let permits = Semaphore::new(parts.requests_max);
-        Self(Arc::new(Inner { parts, permits, names: names::NameIndex::default(), earlier: ahead::Memory::default() }))
+        Self(Arc::new(Inner { parts, permits, index: search::Index::default(), earlier: ahead::Memory::default() }))
     }
 
     /// This node.
@@ -177,6 +178,11 @@ impl Requests {
     /// The state cannot be read.
     pub fn lead_policy(&self) -> Result<plantao_domain::lead::LeadPolicy, Error> {
         Ok(rows::lead_policy(&*self.0.parts.state)?)
+    }
+
+    /// Whom the staff calls.
+    pub fn contact(&self) -> Result<String, Error> {
+        Ok(rows::mail(&*self.0.parts.state)?.contact)
     }
 
     /// The format level of the network, as this node's rows have it: at most what it is by now.

@@ -2,11 +2,10 @@
 
 use super::content::{DemographicsContent, DirectoryContent};
 use super::{Error, REQUEST_TIME_MAX, Requests};
-use crate::crypto::{Kind, SearchTerm};
+use crate::crypto::Kind;
 use crate::deadline;
 use crate::journal::Read;
 use plantao_client::identity::Identity;
-use plantao_client::words::fold;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::outcome::What;
@@ -50,6 +49,8 @@ pub struct OpenPatient {
     pub version: u32,
     /// Demographics.
     pub content: DemographicsContent,
+    /// The main registration, if this one is a duplicate.
+    pub merged_into: Option<PatientId>,
 }
 
 /// A version of a record, opened.
@@ -72,9 +73,6 @@ pub struct OpenRecord {
 
 /// A booking with its id.
 pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
-
-/// Most patients that a search answers with.
-const FOUND_MAX: usize = 50;
 
 impl Requests {
     /// Waits until this node has applied what any node had committed when the call began.
@@ -196,68 +194,16 @@ impl Requests {
         self.open_patient(id, &row, version)
     }
 
-    fn open_patient(&self, id: PatientId, row: &rows::PatientRow, version: u32) -> Result<OpenPatient, Error> {
+    pub(super) fn open_patient(
+        &self,
+        id: PatientId,
+        row: &rows::PatientRow,
+        version: u32,
+    ) -> Result<OpenPatient, Error> {
         let kept = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Patient))?;
         let content = self.open_demographics(id, version, &kept.content)?;
-        Ok(OpenPatient { id, unit: row.unit, version, content })
-    }
-
-    /// Patients who hold a CPF or a telephone number.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn find_by_token(
-        &self,
-        actor: &Actor,
-        term: SearchTerm,
-        digits: &str,
-    ) -> Result<(Vec<OpenPatient>, bool), Error> {
-        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
-        let token = self.with_keys(|| self.keyring().search_token(term, digits))?;
-        let found = rows::patients_by_token(&**self.state(), &token, None, FOUND_MAX + 1)?;
-        self.open_found(actor, found.into_iter().map(|(id, _)| id).collect()).await
-    }
-
-    /// Patients whose name holds `part`, whatever its case and accents.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn find_by_name(&self, actor: &Actor, part: &str) -> Result<(Vec<OpenPatient>, bool), Error> {
-        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
-        let needle = fold(part);
-        let (mut found, mut after) = (Vec::new(), None);
-        loop {
-            let page = rows::patients(&**self.state(), after, 500)?;
-            let Some((last, _)) = page.last() else { break };
-            after = Some(*last);
-            for (id, row) in &page {
-                let open = || match self.open_patient(*id, row, row.version) {
-                    Err(Error::Erased) => Ok(String::new()),
-                    opened => opened.map(|patient| patient.content.name),
-                };
-                let matches = self.0.names.matches(*id, row.version, &needle, open)?;
-                if matches {
-                    found.push(*id);
-                }
-            }
-            if found.len() > FOUND_MAX {
-                break;
-            }
-            tokio::task::yield_now().await;
-        }
-        self.open_found(actor, found).await
-    }
-
-    async fn open_found(&self, actor: &Actor, mut ids: Vec<PatientId>) -> Result<(Vec<OpenPatient>, bool), Error> {
-        let more = ids.len() > FOUND_MAX;
-        ids.truncate(FOUND_MAX);
-        let mut patients = Vec::with_capacity(ids.len());
-        for id in ids {
-            let row = rows::patient(&**self.state(), id)?.ok_or(Error::NotFound(What::Patient))?;
-            self.note(actor, Object::Patient(id), Some(id), Some(row.version)).await?;
-            patients.push(self.open_patient(id, &row, row.version)?);
-        }
-        Ok((patients, more))
+        let merged_into = rows::same_person(&**self.state(), id)?.first().copied().filter(|main| *main != id);
+        Ok(OpenPatient { id, unit: row.unit, version, content, merged_into })
     }
 
     /// Patients without content.
@@ -321,7 +267,19 @@ impl Requests {
         // At one index: a page is many reads, and a booking that is moved or cancelled between them would show twice, or as
         // it never was beside the others.
         let mut page = Ok(Vec::new());
-        self.state().read(&mut |view, _| page = rows::agenda(view, of, interval, AgendaShow::All, after, limit));
+        self.state().read(&mut |view, _| {
+            let list = |of| rows::agenda(view, of, interval, AgendaShow::All, after, limit);
+            page = match of {
+                AgendaOf::Patient(patient) => of_person(
+                    view,
+                    patient,
+                    (Order::Ascending, limit),
+                    |id| list(AgendaOf::Patient(id)),
+                    |(id, row)| (row.slot.interval.start, *id),
+                ),
+                other => list(other),
+            };
+        });
         #[cfg(feature = "planted")]
         if planted(Bug::AgendaOfTwoTimes) {
             let held = rows::agenda(view, of, interval, AgendaShow::Held, after, limit)?;
@@ -442,7 +400,8 @@ impl Requests {
         let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
-        Ok(rows::records_of_patient(&**self.state(), patient, None, order, after, limit)?)
+        let list = |id| rows::records_of_patient(&**self.state(), id, None, order, after, limit);
+        Ok(of_person(&**self.state(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
     }
 
     /// The step of a record that its head names: when it was written, and by whom.
@@ -483,7 +442,8 @@ impl Requests {
         let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
-        Ok(rows::consents_of_patient(&**self.state(), patient, after, limit)?)
+        let list = |id| rows::consents_of_patient(&**self.state(), id, after, limit);
+        Ok(of_person(&**self.state(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
     }
 }
 
@@ -495,4 +455,24 @@ fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
         asked if asked <= current => Ok(asked),
         _ => Err(Error::NotFound(what)),
     }
+}
+
+/// One page of a list over all registrations of a person. `place` is what the list's cursor holds.
+pub(super) fn of_person<T, P: Ord>(
+    view: &dyn View,
+    patient: PatientId,
+    (order, limit): (Order, usize),
+    list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
+    place: impl Fn(&T) -> P,
+) -> Result<Vec<T>, ViewFault> {
+    let mut all = Vec::new();
+    for id in rows::same_person(view, patient)? {
+        all.extend(list(id)?);
+    }
+    all.sort_by_key(place);
+    if order == Order::Descending {
+        all.reverse();
+    }
+    all.truncate(limit);
+    Ok(all)
 }

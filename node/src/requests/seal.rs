@@ -150,6 +150,8 @@ impl Requests {
             return Err(Error::Sealed);
         }
         Ok(match draft {
+            Draft::Plain(command) => command,
+
             Draft::Unit { id, slug, content } => {
                 // A unit that is registered again keeps its key: the frame must open with what the state holds.
                 let owner = KeyOwner::Unit(id);

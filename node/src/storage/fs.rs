@@ -222,6 +222,12 @@ impl DataDir {
         self.root.join("superseded")
     }
 
+    /// When the node last confirmed a read.
+    #[must_use]
+    pub fn confirmed(&self) -> PathBuf {
+        self.root.join("confirmed")
+    }
+
     /// File: how often the directory was started.
     pub fn starts(&self) -> PathBuf {
         self.root.join("starts")

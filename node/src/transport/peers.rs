@@ -50,6 +50,7 @@ impl Lane {
             keep_alive_interval: time,
             keep_alive_timeout: time,
             request_timeout: None,
+            shunned_until: None,
             stream_window_bytes,
             connection_window_bytes,
             send_buffer_bytes: (self == Self::Thin).then_some(THIN_BYTES),

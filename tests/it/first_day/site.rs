@@ -178,7 +178,8 @@ impl Site {
     }
 
     pub(crate) fn signal(&self, machine: &str, signal: Signal) {
-        kill_process(Pid::from_raw(self.nodes[machine]).unwrap(), signal).unwrap();
+        let sent = kill_process(Pid::from_raw(self.nodes[machine]).unwrap(), signal);
+        assert!(sent.is_ok() || signal == Signal::KILL, "{machine}: {sent:?}");
     }
 
     pub(crate) fn stop(&mut self, machine: &str, signal: Signal) {
@@ -235,6 +236,10 @@ impl Site {
             fs::write(self.path("papel.txt"), setup.word_after("de novo:")).unwrap();
         }
         setup.succeed()
+    }
+
+    pub(crate) fn json(&self, machine: &str, line: &str) -> serde_json::Value {
+        serde_json::from_str(&self.run(machine, &format!("{line} -q -o json"))).unwrap()
     }
 }
 

@@ -134,6 +134,12 @@ pub(super) mod row {
             prefix::DRILL => check!(rows::DrillRow),
             prefix::LEASE_CLOCK => check!(rows::LeaseClock),
             prefix::CERTIFICATE => check!(rows::CertificateRow),
+            prefix::MAIL => check!(rows::Mail),
+            prefix::INCIDENT => check!(plantao_domain::notices::Incident),
+            prefix::NOTICE => check!(rows::Notice),
+            prefix::OUTAGE => check!(rows::Outage),
+            prefix::SAME_PERSON => check!(Vec<plantao_domain::PatientId>),
+            prefix::UNIT_ZONE => check!(String),
             _ => check!(command::ReadNote),
         }
     }

@@ -27,7 +27,7 @@ pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Fa
     let id = appointment(&args.appointment)?;
     let found = cluster.appointment_versions(id).await?;
     let names = directory(session, &cluster).await;
-    let people = People { lang: session.out.lang, zone: &session.zone, names: &names };
+    let people = People { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
     session.list(&view(&people, &ids::text(id.as_bytes()), &found))
 }
 
@@ -56,7 +56,7 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
         vec![
             Cell::from(one.version.to_string()),
             people.zone.minute(one.at_ms, people.lang).into(),
-            people.zone.minute(slot.start_ms, people.lang).into(),
+            people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang).into(),
             people.names.of(&slot.practitioner_id).into(),
             people.names.of(&slot.room_id).into(),
             people.state(&booking(one)),

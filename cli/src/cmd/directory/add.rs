@@ -1,4 +1,4 @@
-//! Adds a unit, a professional or a room. Ids follow from labels as in `plantao import`, so a later import finds them.
+//! Commands that change the directory. Ids follow from labels as in `plantao import`, so a later import finds them.
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -35,6 +35,26 @@ pub(crate) struct InUnitArgs {
     name: String,
     #[command(flatten)]
     write: Write,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ZoneArgs {
+    /// Short name for commands and certificates, such as centro
+    #[arg(value_name = "UNIT")]
+    unit: String,
+    /// Such as America/Manaus
+    #[arg(value_name = "ZONE")]
+    name: String,
+    #[command(flatten)]
+    write: Write,
+}
+
+pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
+    let (name, cluster) = (crate::when::Zone::named(&args.name)?.name().to_owned(), session.cluster()?);
+    let (unit, header) = (ids::unit(&cluster, &args.unit).await?, session.header(&args.write)?);
+    let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
+    let written = cluster.set_unit_zone(&header, v1::SetUnitZoneRequest { header: None, zone }).await;
+    session.written(Change { action: "unit.zone", object: unit }, &header, written)
 }
 
 pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {

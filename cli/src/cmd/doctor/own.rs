@@ -2,6 +2,7 @@
 //! Pure.
 
 use super::Finding;
+use crate::cmd::status::{Asked, Status};
 use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, GetStatusResponse, Member, NodeRole};
 use std::collections::BTreeSet;
 
@@ -143,7 +144,14 @@ fn voters(gathered: &Gathered) -> Vec<Finding> {
     let votes = |member: &&Member| !matches!(member.role(), NodeRole::Learner | NodeRole::Unspecified);
     let voters: Vec<_> = source.members.iter().filter(votes).collect();
     let count = voters.len();
+    let asked = gathered
+        .nodes
+        .iter()
+        .map(|node| Asked { address: node.address.clone(), answer: node.status.clone().ok_or_else(String::new) });
+    let spare = Status::merge(&asked.collect::<Vec<_>>()).and_then(|status| status.spare()).unwrap_or(0);
     let (case, verdict, value) = match count {
+        _ if spare < count.saturating_sub(1) / 2 => ("silent", Attention, spare),
+        _ if source.lead.as_ref().is_some_and(|lead| lead.pause.is_some()) => ("paused", Attention, 0),
         ..3 => ("few", Attention, 0),
         count if count.is_multiple_of(2) => ("even", Attention, count - 1),
         count => ("ok", Fine, (count - 1) / 2),

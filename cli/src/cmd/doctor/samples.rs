@@ -141,12 +141,16 @@ fn each_fault_that_only_the_caller_sees_is_found_and_nothing_else() {
             &["D34 other"],
             Box::new(|gathered| gathered.nodes[2].status.as_mut().unwrap().cluster_id = vec![8; 16].into()),
         ),
-        (&["D34 twice"], Box::new(|gathered| gathered.nodes[2].status.as_mut().unwrap().node_id = 1)),
+        (&["D34 twice", "D36 silent"], Box::new(|gathered| gathered.nodes[2].status.as_mut().unwrap().node_id = 1)),
         (&["D35 skew"], Box::new(|gathered| gathered.nodes[2].answer.as_mut().unwrap().version = "0.2.0".into())),
         (&["D36 few"], Box::new(move |gathered| status(gathered, |status| drop(status.members.remove(0))))),
         (
             &["D36 even"],
-            Box::new(move |gathered| status(gathered, |status| status.members.push(member(4, "moema", "ssd")))),
+            Box::new(move |gathered| {
+                status(gathered, |status| {
+                    status.members.push(Member { last_contact_ms: Some(40), ..member(4, "moema", "ssd") })
+                })
+            }),
         ),
         (&["D36 unknown"], Box::new(|gathered| gathered.nodes.iter_mut().for_each(|node| node.status = None))),
         (

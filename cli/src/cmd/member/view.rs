@@ -252,7 +252,7 @@ impl Picture {
     fn footer(&self, lang: Lang) -> Vec<String> {
         let voters = self.voters();
         let version = self.members.layout_version;
-        let may_lose = self.spare().unwrap_or_else(|| may_lose(voters));
+        let may_lose = self.spare().unwrap_or(0);
         let mut footer = vec![say(lang, MembersSay::Voters { voters, may_lose, version })];
         if !self.members.staged.is_empty() {
             footer.push(say(lang, MembersSay::Staged { changes: self.members.staged.len() }));
@@ -283,7 +283,7 @@ impl Picture {
             "leader_id": (self.members.leader_id != 0).then_some(self.members.leader_id),
             "layout_version": self.members.layout_version,
             "voters": voters,
-            "may_lose": may_lose(voters),
+            "may_lose": self.spare().unwrap_or(0),
             "staged": self.members.staged.iter().map(staged).collect::<Vec<_>>(),
             "steps": self.members.steps.iter().map(step).collect::<Vec<_>>(),
             "replace_silent_after_ms": self.members.replace_silent_after_ms,

@@ -59,7 +59,8 @@ pub(crate) async fn run(command: RestoreCommand, session: &Session) -> Result<Ex
     match command {
         RestoreCommand::Plan(args) => {
             let (shown, names) = ask(&args, session).await?;
-            let people = People { lang: session.out.lang, zone: &session.zone, names: &names };
+            let people =
+                People { lang: session.out.lang, zone: &session.unit_zones(&session.cluster()?).await?, names: &names };
             session.out.report(&shown.plan_report(&people))?;
             Ok(Exit::Done)
         }
@@ -69,7 +70,8 @@ pub(crate) async fn run(command: RestoreCommand, session: &Session) -> Result<Ex
 
 async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     let (shown, names) = ask(&args.scope, session).await?;
-    let people = People { lang: session.out.lang, zone: &session.zone, names: &names };
+    let people =
+        People { lang: session.out.lang, zone: &session.unit_zones(&session.cluster()?).await?, names: &names };
     let digest = ids::hex(&shown.plan.summary.plan_digest);
     if args.plan.as_ref().is_some_and(|seen| !digest.starts_with(seen)) {
         let why = format!("{} ≠ {}", args.plan.unwrap_or_default(), digest.get(..PLAN_DIGITS).unwrap_or(&digest));

@@ -237,7 +237,8 @@ fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
 fn place(people: &People<'_>, one: &Appointment, other: Option<&Appointment>) -> String {
     let slot = one.slot.clone().unwrap_or_default();
     let other = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
-    let mut text = format!("{} {}", people.zone.minute(slot.start_ms, people.lang), people.state(one).text);
+    let mut text =
+        format!("{} {}", people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang), people.state(one).text);
     for (mine, others) in [(&slot.practitioner_id, &other.practitioner_id), (&slot.room_id, &other.room_id)] {
         if mine != others {
             text.push_str(&format!(" · {}", people.names.of(mine)));

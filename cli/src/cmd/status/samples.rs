@@ -192,6 +192,7 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
     let told = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
         let mut own = [own(2, NodeRole::Candidate, 918_204), own(3, NodeRole::Candidate, 918_204)];
         for one in &mut own {
+            (one.leader_id, one.leader_contact_ms) = (0, 41_000);
             let pause = LeadPause { until_ms: MOMENT + 3_600_000, ..LeadPause::default() };
             one.lead = Some(LeadPolicy { pause: Some(pause), ..LeadPolicy::default() });
         }

@@ -26,8 +26,11 @@ impl Status {
     pub(crate) fn view(&self, view: &View<'_>) -> Report {
         let warnings = self.warnings(&|at| view.zone.second(at, view.lang));
         let word = match self.exit() {
+            // Nothing is broken, so `--check` passes: scripts wait with it for their first node.
+            Exit::Done if self.spare() == Some(0) => Word::Fragile,
             Exit::Done => Word::Ok,
             // An election takes seconds; a lost majority is another matter.
+            Exit::NoLeader if self.is_electing() => Word::Electing,
             Exit::NoLeader if self.spare().is_some() => Word::NoLeader,
             Exit::NoLeader => Word::NoQuorum,
             _ => Word::Attention,
@@ -80,7 +83,9 @@ impl Status {
         let moment = |at| when::rfc3339(at).unwrap_or_default();
         let situation = match word {
             Word::Ok => "ok",
-            Word::NoQuorum | Word::NoLeader => "no_quorum",
+            Word::Electing => "electing",
+            Word::NoLeader => "no_leader",
+            Word::NoQuorum => "no_quorum",
             _ => "attention",
         };
         let value = json!({

@@ -4,6 +4,7 @@ use crate::api::convert::coming_time;
 use crate::lead::Handover;
 use crate::requests::Error;
 use crate::storage::state::StateStore;
+use plantao_domain::View;
 use plantao_domain::cluster::NodeRow;
 use plantao_domain::lead::{
     HISTORY_MAX, LeadCause, LeadChange, LeadKind, LeadPolicy, LeadershipRow, Pause, REASON_BYTES_MAX,
@@ -176,4 +177,24 @@ pub(crate) fn policy(policy: &LeadPolicy, now: ClusterTime, stands_for_election:
         stands_for_election,
         drained_node_ids: policy.drained.iter().map(|node| node.0).collect(),
     }
+}
+
+pub(super) fn stoppages(
+    view: &dyn View,
+    nodes: &[(NodeId, NodeRow)],
+    since_ms: i64,
+) -> Result<Vec<v1::Stoppage>, Error> {
+    let found =
+        plantao_domain::notices::stoppages(&rows::outages(view, ClusterTime::saturating_from_millis(since_ms))?);
+    let wire = found.into_iter().map(|stoppage| v1::Stoppage {
+        start_ms: stoppage.during.start.millis(),
+        end_ms: stoppage.during.end.millis(),
+        node_id: stoppage.node.map_or(0, |node| node.0),
+        node_name: nodes
+            .iter()
+            .find(|(id, _)| Some(*id) == stoppage.node)
+            .map(|(_, row)| row.description.name.clone())
+            .unwrap_or_default(),
+    });
+    Ok(wire.collect())
 }

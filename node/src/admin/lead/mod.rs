@@ -64,6 +64,7 @@ impl v1::lead_service_server::LeadService for LeadServices {
             leader_id: self.requests.consensus().status().leader.unwrap_or(0),
             changes,
             recoveries,
+            stoppages: convert::stoppages(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?,
         }))
     }
 

@@ -60,3 +60,21 @@ pub(crate) fn room(id: RoomId, unit: UnitId, content: DirectoryContent) -> v1::R
         document: content.document.into(),
     }
 }
+
+pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> Checked<Draft> {
+    let v1::UnitZone { unit_id: unit, name } = request.zone.clone().unwrap_or_default();
+    if jiff::tz::TimeZone::get(&name).is_err() {
+        return invalid("zone.name", "is no time zone such as America/Manaus");
+    }
+    Ok(Draft::Plain(Command::SetUnitZone(plantao_domain::directory::SetUnitZone(
+        unit_id("zone.unit_id", &unit)?,
+        name,
+    ))))
+}
+
+pub(crate) fn zones(view: &dyn View, units: impl Iterator<Item = UnitId>) -> Checked<Vec<v1::UnitZone>> {
+    let zone = |unit: UnitId| {
+        Ok(rows::unit_zone(view, unit)?.map(|name| v1::UnitZone { unit_id: wire(unit.as_bytes()), name }))
+    };
+    units.map(zone).filter_map(Result::transpose).collect()
+}

@@ -1,6 +1,8 @@
 //! Patients, and how they are looked for.
 
 use super::*;
+use crate::requests::Search;
+use plantao_client::words::fold;
 
 fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<DemographicsContent> {
     let Some(d) = demographics else { return invalid("demographics", "is missing") };
@@ -35,11 +37,12 @@ pub(crate) fn amend_patient_draft(request: &v1::AmendPatientRequest) -> Checked<
 }
 
 pub(crate) fn patient(open: OpenPatient) -> v1::Patient {
-    let OpenPatient { id, unit, version, content } = open;
+    let OpenPatient { id, unit, version, content, merged_into } = open;
     v1::Patient {
         id: wire(id.as_bytes()),
         unit_id: wire(unit.as_bytes()),
         version,
+        merged_into_id: merged_into.map(|main| wire(main.as_bytes())).unwrap_or_default(),
         demographics: Some(v1::Demographics {
             name: content.name,
             cpf: content.cpf,
@@ -69,21 +72,35 @@ pub(crate) fn labels(labels: &[String]) -> Checked<&[String]> {
     if labels.iter().all(is_plain) { Ok(labels) } else { invalid("labels", "are not all 1 to 160 bytes of text") }
 }
 
-/// By what patients are looked for.
-pub(crate) enum Search {
-    Cpf(String),
-    Phone(String),
-    Name(String),
-}
-
 pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Search> {
     use v1::find_patients_request::By;
     match by {
         None => invalid("by", "is missing: give a CPF, a telephone number or a part of a name"),
         Some(By::Cpf(text)) if text.is_empty() => invalid("by.cpf", "must not be empty"),
         Some(By::Cpf(text)) => Ok(Search::Cpf(cpf("by.cpf", text)?)),
-        Some(By::Phone(text)) => Ok(Search::Phone(phone("by.phone", text)?)),
-        Some(By::Name(text)) if text.chars().count() < 3 => invalid("by.name", "has fewer than 3 characters"),
-        Some(By::Name(text)) => Ok(Search::Name(line("by.name", text, 3, NAME_CHARS_MAX)?)),
+        Some(By::Phone(text)) => last_digits(text).map(Search::Phone),
+        Some(By::Text(text)) if !text.contains(char::is_alphabetic) => {
+            cpf("by.cpf", &last_digits(text)?).map(Search::CpfOrPhone).or_else(|_| last_digits(text).map(Search::Phone))
+        }
+        Some(By::Name(text) | By::Text(text)) if text.chars().count() < 3 => {
+            invalid("by.name", "has fewer than 3 characters")
+        }
+        Some(By::Name(text) | By::Text(text)) => Ok(Search::Name(fold(&line("by.name", text, 3, NAME_CHARS_MAX)?))),
+        Some(By::Like(who)) => demographics_content(Some(who)).map(Search::Like),
     }
+}
+
+fn last_digits(text: &str) -> Checked<String> {
+    let digits: String = text.chars().filter(char::is_ascii_digit).take(16).collect();
+    if (4..=15).contains(&digits.len()) && !text.contains(char::is_alphabetic) {
+        Ok(digits)
+    } else {
+        invalid("by.phone", "needs the last 4 to 15 digits")
+    }
+}
+
+pub(crate) fn merge_draft(request: &v1::MergePatientsRequest) -> Checked<Draft> {
+    let (duplicate, main) =
+        (patient_id("duplicate_id", &request.duplicate_id)?, patient_id("main_id", &request.main_id)?);
+    Ok(Draft::Plain(Command::MergePatients(plantao_domain::patients::Merge { duplicate, main, undo: request.undo })))
 }

@@ -52,6 +52,8 @@ fn action(action: Action) -> &'static str {
         Action::Expire => "expire",
         Action::Restore => "restore",
         Action::Drill => "drill",
+        Action::Merge => "merge",
+        Action::Separate => "separate",
     }
 }
 

@@ -15,6 +15,7 @@ use super::ConfigArguments;
 use super::archived::{ArchiveArguments, Progress, zone};
 use super::unseal::read_phrase;
 use crate::archive::{ReadError, replay, scratch_state};
+use crate::cmd::console::Translated;
 use crate::crypto::{Keyring, RootKey, Slot, chunk_id};
 use crate::entropy::SystemEntropy;
 use crate::requests::Plaintext;
@@ -83,7 +84,7 @@ impl Extract {
             Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
         };
         let absent = self.write(&view, node.cluster, root, &chunks)?;
-        let mut out = std::io::stdout().lock();
+        let mut out = Translated::default();
         if tail.uncertain > 0 {
             writeln!(
                 out,
@@ -115,7 +116,7 @@ impl Extract {
         keyring.unseal(root)?;
         let versions = if self.versions { Versions::All } else { Versions::Current };
         let walk = Walk::new(Plaintext::new(&keyring, view)?, Output::create(&self.out, zone()?)?, chunks, versions);
-        let (found, mut out) = (walk.run()?, std::io::stdout().lock());
+        let (found, mut out) = (walk.run()?, Translated::default());
         let counts = found.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
         writeln!(out, "{documents} documents written to {}\n{counts}", self.out.display())?;
@@ -127,6 +128,6 @@ impl Extract {
 
     fn report_loss(&self, lost: Vec<String>) -> anyhow::Result<()> {
         ensure!(lost.is_empty() || self.archive.accept_loss, ReadError::Loss(lost));
-        Ok(lost.iter().try_for_each(|what| writeln!(std::io::stdout().lock(), "lost: {what}"))?)
+        Ok(lost.iter().try_for_each(|what| writeln!(Translated::default(), "lost: {what}"))?)
     }
 }

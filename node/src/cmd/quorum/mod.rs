@@ -14,6 +14,7 @@ use super::ownership::KeepOwner;
 use super::{ConfigArguments, exit};
 use crate::app::storage_key;
 use crate::clock::{Clock, SystemClock};
+use crate::cmd::console::{Console, Translated};
 use crate::config::Config;
 use crate::consensus::offline;
 use crate::crypto::StorageSeal;
@@ -135,11 +136,11 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     }
     let all: Vec<&Shown> = std::iter::once(&ours).chain(&others).collect();
     let keep = Shown::best(&all).map(|best| best.name.clone());
-    let mut out = std::io::stdout().lock();
+    let mut out = Translated::default();
     if arguments.output == Output::Json {
         let mut value = serde_json::to_value(&ours)?;
         value["keep"] = keep.into();
-        writeln!(out, "{}", serde_json::to_string_pretty(&value)?)?;
+        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(&value)?)?;
         return Ok(ExitCode::SUCCESS);
     }
     print(&mut out, &ours)?;
@@ -337,8 +338,8 @@ fn plan(
 #[expect(clippy::print_stderr, reason = "what is asked for is no result")]
 fn propose(survivor: &Survivor) -> anyhow::Result<()> {
     let shown = survivor.shown(false);
-    print(&mut std::io::stdout().lock(), &shown)?;
-    eprintln!(
+    print(&mut Translated::default(), &shown)?;
+    let question = format!(
         "Nothing was done. This network would go on as incarnation {} with {} as its only voter; every other member is \
          refused from then on, for good. First try to start any other voter, and compare survivors with `plantaod quorum \
          show --against`. To do it, add: --confirm {} --reason TEXT",
@@ -346,6 +347,7 @@ fn propose(survivor: &Survivor) -> anyhow::Result<()> {
         shown.name,
         shown.cluster
     );
+    eprintln!("{}", Console::current().translate(question));
     Ok(())
 }
 
@@ -353,9 +355,9 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
     let next = vec![
         "plantaod run".to_owned(),
         "plantao status".to_owned(),
-        "plantao token create, then plantaod join, for each node that comes anew".to_owned(),
+        "plantao member add NAME for each new computer".to_owned(),
     ];
-    let mut out = std::io::stdout().lock();
+    let mut out = Translated::default();
     if output == Output::Json {
         let recovered = Recovered {
             schema_version: 1,
@@ -367,7 +369,7 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
             last: plan.base,
             next,
         };
-        writeln!(out, "{}", serde_json::to_string_pretty(&recovered)?)?;
+        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(&recovered)?)?;
         return Ok(());
     }
     let (name, network) = (&identity.name, &identity.cluster_name);

@@ -15,6 +15,7 @@ use super::ownership::KeepOwner;
 use super::{ConfigArguments, init};
 use crate::app::{Platform, certificates, log_identity, owner};
 use crate::archive::{Replayed, Sources, replay};
+use crate::cmd::console::Translated;
 use crate::config::Config;
 use crate::storage::fs::DataDir;
 use crate::storage::identity::{NodeIdentity, Raised};
@@ -59,7 +60,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     restore(&arguments.config.load()?, &arguments.archive, arguments.output, runtime)?;
     if arguments.output == Output::Text {
-        writeln!(std::io::stdout(), "next: plantaod run; then plantao member add NAME for each other computer")?;
+        writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other computer")?;
     }
     Ok(())
 }
@@ -81,7 +82,7 @@ pub(super) fn restore(
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
     let identity = node.finish(runtime)?;
 
-    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout().lock());
+    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), Translated::default());
     if output == Output::Json {
         let report = json!({
             "schema_version": 1, "kind": "restored",
@@ -90,7 +91,7 @@ pub(super) fn restore(
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
         });
-        return Ok(writeln!(out, "{report:#}")?);
+        return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, incarnation, node, name, .. } = identity;
     writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;

@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// How long another node may take to say what it holds: a status is there within a second.
-const ANSWER_TIME_MAX: Duration = Duration::from_millis(500);
+const ANSWER_TIME_MAX: Duration = Duration::from_millis(250);
 
 /// The copies of one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -65,7 +65,13 @@ impl Keeper {
     /// The state cannot be read.
     pub async fn report(&self) -> Result<ImagesReport, Error> {
         let mut report = self.rows_report(|_| true)?;
-        let nodes: Vec<NodeId> = report.nodes.iter().map(|copies| copies.node).collect();
+        // A hung node must not slow down the status of the others.
+        let nodes = report
+            .nodes
+            .iter()
+            .map(|copies| copies.node)
+            .filter(|node| self.requests.consensus().reachability().silent_for(node.0).is_none())
+            .collect();
         let mut directories = self.directories(nodes).await;
         for copies in &mut report.nodes {
             copies.directory = directories.remove(&copies.node);

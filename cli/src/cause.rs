@@ -1,0 +1,179 @@
+//! Names the cause when a command cannot reach the network, once for all commands.
+//!
+//! ```text
+//! knock ─► every answer is a refusal that waiting cannot cure ─► that failure, before anything was sent
+//!       └► the command runs, and skips hung nodes ─► slow? knock, and say why ─► failed? knock, and name the cause
+//! ```
+
+use crate::exit::Exit;
+use crate::failure::{Failure, chain};
+use crate::names::Subject;
+use crate::session::Session;
+use crate::told::Told;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_client::retry::RetryPolicy;
+use plantao_client::{Cluster, Error};
+use plantao_proto::admin::v1::NodeRole;
+use plantao_proto::public::v1::GetConditionRequest;
+use plantao_text::remarks;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+
+/// A node counts as hung if it takes this long, and four times as long as the quickest. A longer `--timeout` allows more.
+const HUNG_AFTER: Duration = Duration::from_millis(600);
+const KNOCK_TIME_MAX: Duration = Duration::from_millis(1_200);
+const SLOW_AFTER: Duration = Duration::from_millis(1_300);
+const SHUNNED_FOR: Duration = Duration::from_secs(5);
+const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
+const WITHOUT_LEASE: u32 = 1003;
+
+/// What a command needs of the network.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Needs {
+    /// Nothing, or that depends on its flags.
+    Unknown,
+    PublicPort,
+    AdminPorts,
+    /// The leader's admin port: it waits for an election.
+    Leader,
+}
+
+enum Knock {
+    Leads,
+    Works,
+    NoLeader,
+    Refused(Failure),
+    Down(String),
+    Hung,
+}
+
+pub(crate) async fn run(
+    needs: Needs,
+    session: &Session,
+    command: impl Future<Output = Result<Exit, Failure>>,
+) -> Result<Exit, Failure> {
+    let (began, mut command) = (Instant::now(), Box::pin(command));
+    let mut knocks = if needs == Needs::Unknown { Vec::new() } else { knock(needs, session).await };
+    while needs == Needs::Leader
+        && is_electing(&knocks)
+        && began.elapsed() < ELECTION_TIME_MAX.min(session.patience())
+        && !session.global.stale
+    {
+        sleep(Duration::from_millis(200)).await;
+        knocks = knock(needs, session).await;
+    }
+    if knocks.iter().any(|(_, knock)| matches!(knock, Knock::Leads | Knock::Works | Knock::NoLeader)) {
+        let hung = knocks.iter().filter(|(_, knock)| matches!(knock, Knock::Hung));
+        session.shunned.get_or_init(|| {
+            hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SHUNNED_FOR)).collect()
+        });
+    } else if let Some(refusal) = cause(knocks).filter(|failure| !matches!(failure, Failure::Connect { .. })) {
+        return Err(refusal);
+    }
+    let explain = async {
+        sleep_until(began + SLOW_AFTER).await;
+        let is_wanted = |failure: &Failure| {
+            matches!(failure, Failure::Connect { .. }) || (needs == Needs::PublicPort && !session.global.stale)
+        };
+        if let Some(failure) = cause(knock(needs, session).await).filter(is_wanted) {
+            let Told { what, now, .. } = Told::of(&failure, session.out.lang, &Subject::default());
+            session.out.remark(&remarks::still_trying(session.out.lang, failure.code(), what, now));
+        }
+    };
+    let ended = tokio::select! {
+        ended = &mut command => ended,
+        () = explain, if needs != Needs::Unknown && !session.out.format.is_json() => command.await,
+    };
+    let Err(failure @ (Failure::Connect { .. } | Failure::Unavailable { .. } | Failure::NoLeader)) = ended else {
+        return ended;
+    };
+    Err(match (cause(knock(needs, session).await), &failure) {
+        (Some(Failure::NoLeader), _) if needs != Needs::PublicPort || session.global.stale => failure,
+        (Some(found @ Failure::Connect { .. }), Failure::NoLeader) => found,
+        (Some(Failure::Connect { .. }) | None, _) => failure,
+        (Some(found), _) => found,
+    })
+}
+
+/// `None` if some node works.
+fn cause(knocks: Vec<(String, Knock)>) -> Option<Failure> {
+    let rank = |(_, knock): &(String, Knock)| match knock {
+        Knock::Leads | Knock::Works => 0,
+        Knock::NoLeader => 1,
+        Knock::Refused(_) => 2,
+        Knock::Down(_) | Knock::Hung => 3,
+    };
+    match knocks.into_iter().min_by_key(rank)? {
+        (_, Knock::Leads | Knock::Works) => None,
+        (_, Knock::NoLeader) => Some(Failure::NoLeader),
+        (_, Knock::Refused(failure)) => Some(failure),
+        (address, Knock::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
+        (address, Knock::Hung) => Some(Failure::Connect { why: format!("{address}: no answer in time") }),
+    }
+}
+
+/// Most nodes answer, none of them leads, and the leader that they name is gone.
+fn is_electing(knocks: &[(String, Knock)]) -> bool {
+    let count = |fits: fn(&Knock) -> bool| knocks.iter().filter(|(_, knock)| fits(knock)).count();
+    count(|knock| matches!(knock, Knock::Leads)) == 0
+        && count(|knock| matches!(knock, Knock::Works | Knock::NoLeader)) > knocks.len() / 2
+        && count(|knock| matches!(knock, Knock::Works)) < knocks.len()
+}
+
+/// Asks all nodes at once. Empty if the context cannot be used, which the command itself reports.
+async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
+    let Ok(cluster) = session.cluster_with(|_| 1) else { return Vec::new() };
+    // One attempt for each address.
+    let cluster = &cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
+    let addresses = match needs {
+        Needs::PublicPort => cluster.addresses(),
+        _ => cluster.admin_nodes().iter().map(|node| node.address()).collect(),
+    };
+    let mut knocks: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), Knock::Hung)).collect();
+    let asking = addresses
+        .iter()
+        .enumerate()
+        .map(|(at, address)| async move { (at, knock_at(cluster, needs, at, address).await) });
+    let (mut asking, began) = (asking.collect::<FuturesUnordered<_>>(), Instant::now());
+    let mut until = None;
+    while let Ok(Some((at, knock))) = timeout_at(until.unwrap_or(began + KNOCK_TIME_MAX), asking.next()).await {
+        if !matches!(knock, Knock::Down(_)) {
+            until.get_or_insert(began + hung_after(session.patience(), began.elapsed()));
+        }
+        // Calls go to the first address until it fails.
+        if (needs, at) == (Needs::PublicPort, 0) && matches!(knock, Knock::Works) {
+            return vec![(String::new(), knock)];
+        }
+        knocks[at].1 = knock;
+    }
+    knocks
+}
+
+pub(crate) fn hung_after(patience: Duration, quickest: Duration) -> Duration {
+    HUNG_AFTER.max(patience / 50).max(quickest * 4)
+}
+
+async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> Knock {
+    let led = |is_led| if is_led { Knock::Works } else { Knock::NoLeader };
+    let answer = match cluster.only(address).filter(|_| needs == Needs::PublicPort) {
+        Some(node) => node.get_condition(GetConditionRequest {}).await.map(|condition| led(condition.confirmed)),
+        None => cluster.admin_nodes()[at]
+            .get_health()
+            .await
+            .map(|health| if health.role() == NodeRole::Leader { Knock::Leads } else { led(health.leader_id != 0) }),
+    };
+    match answer {
+        Ok(knock) => knock,
+        Err(error @ Error::Denied(_)) => Knock::Refused(error.into()),
+        Err(error) if error.code() == Some(WITHOUT_LEASE) => {
+            Knock::Refused(Failure::Unadmitted { help: error.help().to_owned() })
+        }
+        // A node of an older version, or one that is starting.
+        Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => Knock::Works,
+        Err(error) => match cluster.distrust_at(address).await {
+            Some(distrust) => Knock::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
+            None => Knock::Down(chain(&error)),
+        },
+    }
+}

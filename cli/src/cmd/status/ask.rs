@@ -1,0 +1,59 @@
+//! Asks all nodes for their status, so that the answers describe one moment.
+
+use crate::cause::hung_after;
+use crate::failure::chain;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_client::Cluster;
+use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// A node that runs was heard within this time: a heartbeat's interval, and a slow line.
+pub(super) const FRESH_MS: u64 = 500;
+
+/// What one endpoint said.
+pub(crate) struct Asked {
+    /// `host:port`.
+    pub(crate) address: String,
+    /// Its answer, or why there is none.
+    pub(crate) answer: Result<GetStatusResponse, String>,
+}
+
+/// In the order of the context.
+pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
+    let asked = ask_once(cluster).await;
+    let answers: Vec<&GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
+    let is_hearsay =
+        |node: u64, heard_ms: u64| node != 0 && heard_ms <= FRESH_MS && answers.iter().all(|one| one.node_id != node);
+    let vouches = |one: &&GetStatusResponse| match one.role() {
+        NodeRole::Leader => {
+            one.members.iter().any(|other| is_hearsay(other.node_id, other.last_contact_ms.unwrap_or(u64::MAX)))
+        }
+        _ => is_hearsay(one.leader_id, one.leader_contact_ms),
+    };
+    if answers.len() == asked.len() || !answers.iter().any(vouches) {
+        return asked;
+    }
+    // A node died this instant, or only its admin port is closed to us. A second look tells which.
+    sleep(Duration::from_millis(FRESH_MS)).await;
+    ask_once(cluster).await
+}
+
+async fn ask_once(cluster: &Cluster) -> Vec<Asked> {
+    let (nodes, began, policy) = (cluster.admin_nodes(), Instant::now(), cluster.policy());
+    let mut asked: Vec<_> = nodes
+        .iter()
+        .map(|node| Asked { address: node.address().to_owned(), answer: Err("no answer in time".to_owned()) })
+        .collect();
+    let mut asking: FuturesUnordered<_> =
+        nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();
+    let mut until = began + policy.attempt_timeout;
+    while let Ok(Some((at, answer))) = timeout_at(until, asking.next()).await {
+        if answer.is_ok() {
+            until = until.min(began + hung_after(policy.read_deadline, began.elapsed()));
+        }
+        asked[at].answer = answer.map_err(|error| chain(&error));
+    }
+    asked
+}

@@ -1,0 +1,139 @@
+//! Reporting outages, and filling and emptying the outbox.
+
+use super::Incident;
+use super::rows::{self, Mail, Notice, OUTBOX_MAX, Outage, prefix};
+use crate::bounds::{hold, reason, times};
+use crate::id::NodeId;
+use crate::level::LEVEL_PEOPLE;
+use crate::outcome::{Field, Rejection};
+use crate::row::{delete, put};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const OUTAGES_KEPT_MS: i64 = 400 * 86_400_000;
+const RECIPIENTS_MAX: usize = 20;
+const TEXT_BYTES_MAX: usize = 16 << 10;
+
+impl Rule for Outage {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        times(&[self.during.start, self.during.end])?;
+        if self.during.start < self.during.end { Ok(()) } else { Err(Rejection::EmptyInterval) }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        hold(self.node == case.via, Field::Node)?;
+        let mut changes = Changes::new();
+        let kept = rows::outage_key(ClusterTime::saturating_from_millis(case.at.millis() - OUTAGES_KEPT_MS), NodeId(0));
+        for (old, _) in case.view.range(&[prefix::OUTAGE], &kept, Order::Ascending, 2)? {
+            delete(&mut changes, old);
+        }
+        put(&mut changes, rows::outage_key(self.during.end, self.node), self);
+        Ok(Done::unlisted(changes))
+    }
+}
+
+impl Rule for Mail {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.to.len() <= RECIPIENTS_MAX && self.roots.len() <= TEXT_BYTES_MAX, Field::Content)?;
+        [&self.server, &self.user, &self.password.0, &self.from, &self.contact]
+            .into_iter()
+            .chain(&self.to)
+            .try_for_each(|line| reason(line))
+    }
+
+    fn decide(&self, _: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        put(&mut changes, rows::mail_key(), self);
+        Ok(Done::changed(0, changes))
+    }
+}
+
+/// Puts a notice into the outbox, unless another node has changed the incident meanwhile.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct QueueNotice {
+    /// The topic's row as the proposer saw it.
+    #[n(0)]
+    pub seen: Option<Incident>,
+    /// Its next row.
+    #[n(1)]
+    pub incident: Incident,
+    /// `None` changes only the row.
+    #[n(2)]
+    pub notice: Option<Notice>,
+}
+
+impl Rule for QueueNotice {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        reason(&self.incident.topic)?;
+        let texts = self
+            .notice
+            .iter()
+            .flat_map(|notice| [&notice.id, &notice.subject, &notice.body])
+            .chain([&self.incident.title]);
+        hold(texts.map(String::len).sum::<usize>() <= TEXT_BYTES_MAX, Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        if rows::incident(case.view, &self.incident.topic)? == self.seen {
+            put(&mut changes, rows::incident_key(&self.incident.topic), &self.incident);
+            if let Some(notice) = &self.notice {
+                let waiting = rows::outbox(case.view)?;
+                if let Some(oldest) = waiting.first().filter(|_| waiting.len() >= OUTBOX_MAX) {
+                    delete(&mut changes, rows::notice_key(oldest.at, &oldest.id));
+                }
+                put(&mut changes, rows::notice_key(notice.at, &notice.id), notice);
+            }
+        }
+        Ok(Done::unlisted(changes))
+    }
+}
+
+/// Takes a notice out of the outbox, by its date and id.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteSent(#[n(0)] pub ClusterTime, #[n(1)] pub String);
+
+impl Rule for NoteSent {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        reason(&self.1)
+    }
+
+    fn decide(&self, _: &Case<'_>) -> Ruling {
+        Ok(Done::unlisted(Changes::from([(rows::notice_key(self.0, &self.1), None)])))
+    }
+}

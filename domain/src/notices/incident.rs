@@ -1,0 +1,55 @@
+//! When trouble is worth a message. A line that keeps failing costs three: it failed, it is back, it is unstable.
+
+use crate::time::ClusterTime;
+use minicbor::{Decode, Encode};
+
+/// Trouble that returns within this time is a relapse, and a relapse ends only after this much calm.
+const RELAPSE_MS: i64 = 3_600_000;
+
+/// The latest trouble of one topic.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Incident {
+    /// Such as `silent-2`.
+    #[n(0)]
+    pub topic: String,
+    /// What happened, for the message at its end.
+    #[n(1)]
+    pub title: String,
+    /// When the trouble began.
+    #[n(2)]
+    pub since: ClusterTime,
+    /// When it was last seen, once the incident is over.
+    #[n(3)]
+    pub ended: Option<ClusterTime>,
+    /// It came soon after the previous one.
+    #[n(4)]
+    pub is_relapse: bool,
+}
+
+/// What an observer sees of a topic.
+#[derive(Clone, Copy, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Turn<'a> {
+    Trouble { title: &'a str, since: ClusterTime },
+    Calm { since: ClusterTime },
+}
+
+impl Incident {
+    /// The row that follows `last`, if a message is due. Trouble and calm both count once they have lasted `patience_ms`.
+    #[must_use]
+    pub fn next(topic: &str, last: Option<&Self>, turn: Turn<'_>, now: ClusterTime, patience_ms: i64) -> Option<Self> {
+        let age_ms = |since: ClusterTime| now.millis().saturating_sub(since.millis());
+        match (turn, last.filter(|last| last.ended.is_none())) {
+            (Turn::Trouble { title, since }, None) if age_ms(since) >= patience_ms => {
+                let is_relapse = last.and_then(|last| last.ended).is_some_and(|ended| age_ms(ended) < RELAPSE_MS);
+                Some(Self { topic: topic.to_owned(), title: title.to_owned(), since, ended: None, is_relapse })
+            }
+            (Turn::Calm { since }, Some(open))
+                if age_ms(since) >= if open.is_relapse { RELAPSE_MS } else { patience_ms } =>
+            {
+                Some(Self { ended: Some(since), ..open.clone() })
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! What the clinic hears about trouble: outages that nodes measured, incidents, and e-mails that wait to be sent.
+//!
+//! ```text
+//! QueueNotice: an incident's row changes and its message enters the outbox, in one entry ──► mail server ──► NoteSent
+//! ```
+//! So two leaders cannot both announce one incident, and a message outlives the leader that wrote it.
+
+mod commands;
+mod incident;
+mod outages;
+pub(crate) mod rows;
+
+pub use commands::{NoteSent, QueueNotice};
+pub use incident::{Incident, Turn};
+pub use outages::{Stoppage, stoppages};
+pub use rows::{Mail, Notice, Outage, Password, Security};

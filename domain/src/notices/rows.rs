@@ -1,0 +1,157 @@
+//! Rows of notices. None holds patients' data, and none is sealed with the root key: the off-site node sends mail too.
+//!
+//! ```text
+//! 90                          Mail          92 time[8] | id             Notice
+//! 91 topic                    Incident      93 end[8] | node u64        Outage
+//! ```
+
+use super::Incident;
+use crate::id::NodeId;
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, read};
+use crate::time::{ClusterTime, Interval};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A mail server that is away for months must not fill the disks.
+pub(super) const OUTBOX_MAX: usize = 500;
+const OUTAGES_READ_MAX: usize = 20_000;
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const MAIL: u8 = 0x90;
+    pub const INCIDENT: u8 = 0x91;
+    pub const NOTICE: u8 = 0x92;
+    pub const OUTAGE: u8 = 0x93;
+}
+
+/// Where notices go.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
+pub struct Mail {
+    /// `host:port`; empty sends nothing.
+    #[n(0)]
+    pub server: String,
+    /// How TLS begins.
+    #[n(1)]
+    pub security: Security,
+    /// PEM roots for a server that the system's roots do not cover.
+    #[n(2)]
+    pub roots: String,
+    /// Empty for a server without login.
+    #[n(3)]
+    pub user: String,
+    /// Of that user.
+    #[n(4)]
+    pub password: Password,
+    /// The sender's address.
+    #[n(5)]
+    pub from: String,
+    /// The recipients' addresses.
+    #[n(6)]
+    pub to: Vec<String>,
+    /// Whom to call, in e-mails and on the status page.
+    #[n(7)]
+    pub contact: String,
+}
+
+/// Kept out of debug output.
+#[derive(Clone, PartialEq, Eq, Default, Encode, Decode)]
+#[cbor(transparent)]
+pub struct Password(#[n(0)] pub String);
+
+impl std::fmt::Debug for Password {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Password(..)")
+    }
+}
+
+/// How TLS with the mail server begins.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Security {
+    /// After a greeting, usually on port 587. The node sends nothing without it.
+    #[default]
+    #[n(0)]
+    StartTls,
+    /// At once, usually on port 465.
+    #[n(1)]
+    Tls,
+    /// Never; for a relay on the node itself.
+    #[n(2)]
+    Plain,
+}
+
+/// One e-mail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Notice {
+    /// The local part of its Message-ID, the same at each attempt.
+    #[n(0)]
+    pub id: String,
+    /// Its date, and its place in the outbox.
+    #[n(1)]
+    pub at: ClusterTime,
+    /// One line.
+    #[n(2)]
+    pub subject: String,
+    /// Plain text.
+    #[n(3)]
+    pub body: String,
+}
+
+/// A time in which one node could not confirm a read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Outage {
+    /// The node that measured it.
+    #[n(0)]
+    pub node: NodeId,
+    /// In the network's time.
+    #[n(1)]
+    pub during: Interval,
+    /// How many voters make a majority; `None` if this node has no vote.
+    #[n(2)]
+    pub majority: Option<u32>,
+    /// The node was switched off for some of it.
+    #[n(3)]
+    pub was_stopped: bool,
+}
+
+pub(super) fn mail_key() -> Vec<u8> {
+    key(prefix::MAIL, &[])
+}
+
+/// Where notices go.
+pub fn mail(view: &dyn View) -> Result<Mail, ViewFault> {
+    Ok(read(view, &mail_key())?.unwrap_or_default())
+}
+
+pub(super) fn incident_key(topic: &str) -> Vec<u8> {
+    key(prefix::INCIDENT, &[topic.as_bytes()])
+}
+
+/// The latest incident of a topic.
+pub fn incident(view: &dyn View, topic: &str) -> Result<Option<Incident>, ViewFault> {
+    read(view, &incident_key(topic))
+}
+
+/// The latest incident of each topic.
+pub fn incidents(view: &dyn View) -> Result<Vec<Incident>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::INCIDENT, &[])), Order::Ascending, PAGE_ROWS_MAX)
+}
+
+pub(super) fn notice_key(at: ClusterTime, id: &str) -> Vec<u8> {
+    key(prefix::NOTICE, &[&at.to_key(), id.as_bytes()])
+}
+
+/// The notices that wait, oldest first.
+pub fn outbox(view: &dyn View) -> Result<Vec<Notice>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::NOTICE, &[])), Order::Ascending, OUTBOX_MAX)
+}
+
+pub(super) fn outage_key(end: ClusterTime, node: NodeId) -> Vec<u8> {
+    key(prefix::OUTAGE, &[&end.to_key(), &node.0.to_be_bytes()])
+}
+
+/// The outages that ended after `since`, newest first.
+pub fn outages(view: &dyn View, since: ClusterTime) -> Result<Vec<Outage>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::OUTAGE, &[])).after(&outage_key(since, NodeId(0)));
+    all(view, range, Order::Descending, OUTAGES_READ_MAX)
+}

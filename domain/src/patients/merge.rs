@@ -1,0 +1,86 @@
+//! Two registrations of one person. A merge links them and rewrites nothing, so it can be undone.
+
+use super::rows;
+use crate::bounds::{NO_TOKEN, hold};
+use crate::id::PatientId;
+use crate::level::LEVEL_PEOPLE;
+use crate::outcome::{Field, Rejection, What};
+use crate::row::put;
+use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Each list of a patient reads this many at most.
+const REGISTRATIONS_MAX: usize = 8;
+
+/// Links `duplicate` to `main`, or separates it again.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Merge {
+    /// Searches stop showing it.
+    #[n(0)]
+    pub duplicate: PatientId,
+    /// Searches show this one.
+    #[n(1)]
+    pub main: PatientId,
+    /// They are two people after all.
+    #[n(2)]
+    pub undo: bool,
+}
+
+impl Rule for Merge {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let unit = |id| Ok(rows::patient(view, id)?.map(|row| row.unit));
+        let right = Right::new(
+            Module::Patients,
+            if self.undo { Action::Separate } else { Action::Merge },
+            Object::Patient(self.duplicate),
+        );
+        Ok(Right { unit: unit(self.duplicate)?, also: unit(self.main)?, patient: Some(self.duplicate), ..right })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.duplicate != self.main, Field::Id)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (mut group, mut changes) = (rows::same_person(case.view, self.main)?, Changes::new());
+        let mut about = Vec::new();
+        for (id, other) in [(self.duplicate, self.main), (self.main, self.duplicate)] {
+            let row = rows::patient(case.view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+            about.push(About {
+                object: Object::Patient(other),
+                patient: Some(id),
+                unit: Some(row.unit),
+                version: None,
+            });
+        }
+        if group.contains(&self.duplicate) != self.undo {
+            return Ok(Done::unchanged(0));
+        }
+        if self.undo {
+            group.retain(|id| *id != self.duplicate);
+            put(&mut changes, rows::same_person_key(self.duplicate), &[self.duplicate]);
+        } else {
+            group.extend(rows::same_person(case.view, self.duplicate)?);
+            check_one_person(case.view, &group)?;
+        }
+        group.iter().for_each(|id| put(&mut changes, rows::same_person_key(*id), &group));
+        Ok(Done { about, ..Done::changed(0, changes) })
+    }
+}
+
+/// No two patients share a CPF, so two CPFs are two people.
+fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
+    let mut with_cpf = 0;
+    for id in group {
+        let version = rows::patient(view, *id)?.map_or(0, |row| row.version);
+        let first = rows::patient_version(view, *id, version)?.and_then(|row| row.tokens.first().copied());
+        with_cpf += usize::from(first.is_some_and(|token| token != NO_TOKEN));
+    }
+    if with_cpf > 1 || group.len() > REGISTRATIONS_MAX { Err(Rejection::NotOnePerson.into()) } else { Ok(()) }
+}

@@ -1,0 +1,94 @@
+//! E-mail, against a real SMTP server with STARTTLS.
+
+use super::leader;
+use crate::first_day::OFFICE;
+use crate::first_day::site::{Running, Site, eventually};
+use crate::machine::{FAKETIME, skip};
+use rustix::process::Signal;
+use std::time::Duration;
+
+const READ: &str = r#"python3 -c '
+import email, email.policy, glob, os
+for name in sorted(glob.glob("box/new/*"), key=os.path.getmtime):
+    message = email.message_from_binary_file(open(name, "rb"), policy=email.policy.default)
+    print(message["subject"], "|", *message.get_content().split())'"#;
+
+fn server(site: &Site) -> Running {
+    site.spawn("centro", "python3 -m aiosmtpd -n -l 10.0.0.1:2525 --tlscert tls/node.crt --tlskey tls/node.key -c aiosmtpd.handlers.Mailbox box")
+}
+
+/// Exactly these messages arrive, in this order. Empties the box.
+#[track_caller]
+fn expect(site: &Site, subjects: &[&str]) -> String {
+    eventually(|| {
+        Some(site.run("centro", READ))
+            .filter(|mail| mail.lines().count() >= subjects.len())
+            .ok_or(format!("no {subjects:?}"))
+    });
+    // A message too many would come within this time.
+    std::thread::sleep(Duration::from_secs(4));
+    let mail = site.run("centro", &format!("{READ}; rm -f box/new/*"));
+    let fits = mail.lines().zip(subjects).all(|(line, subject)| {
+        line.starts_with(&format!("[estetica-sul] {subject}")) && line.ends_with("TI: 5555-0100")
+    });
+    assert!(fits && mail.lines().count() == subjects.len(), "{subjects:?}:\n{mail}");
+    mail
+}
+
+#[test]
+fn an_incident_costs_one_message_and_its_end_another() {
+    let mut site = Site::new();
+    if site.spawn("centro", "python3 -c 'import aiosmtpd'").end().0 != 0 {
+        return skip("Python's aiosmtpd is not installed");
+    }
+    site.environment.push(("PLANTAO_NOTICES_AFTER", "5s".into()));
+    site.follow(include_str!("../../../docs/operations/install.md"));
+    let smtp = server(&site);
+    let set = "plantao notice set --smtp 10.0.0.1:2525 --from plantao@clinica.example --to dona@clinica.example --contact 'TI: 5555-0100'";
+    site.run(OFFICE, set);
+    site.until(OFFICE, "plantao notice test", 6, "autoridade desconhecida");
+    site.run(
+        OFFICE,
+        &format!(
+            "{set} --smtp-ca estetica-sul/ca.crt && plantao notice test && plantao notice test --report --node cofre"
+        ),
+    );
+    let report = expect(&site, &["Teste de aviso", "Relatório de"]);
+    assert!(
+        ["3-2-1): Cumprida", "simulado", "RPO", "RTO", "sem gravar", "Certificados"]
+            .iter()
+            .all(|topic| report.contains(topic)),
+        "{report}"
+    );
+
+    let dead = leader(&site);
+    site.stop(&dead, Signal::KILL);
+    assert!(expect(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
+
+    // The message waits for the server, and outlives the leader that wrote it.
+    drop(smtp);
+    site.start(&dead);
+    site.until(OFFICE, "plantao notice show", 0, "Aguardando envio: Resolvido");
+    let author = leader(&site);
+    site.stop(&author, Signal::KILL);
+    site.start(&author);
+    let _smtp = server(&site);
+    expect(&site, &[&format!("Resolvido: {dead}")]);
+
+    ["centro", "jardins"].into_iter().for_each(|unit| site.stop(unit, Signal::KILL));
+    expect(&site, &["cofre perdeu o contato com centro, jardins"]);
+    ["centro", "jardins"].into_iter().for_each(|unit| site.start(unit));
+    expect(&site, &["Resolvido: cofre perdeu"]);
+
+    if std::fs::exists(FAKETIME).unwrap() {
+        ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.stop(node, Signal::KILL));
+        site.environment = vec![
+            ("LD_PRELOAD", FAKETIME.into()),
+            ("FAKETIME", "+31d".into()),
+            ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+        ];
+        ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
+        site.environment.clear();
+        expect(&site, &["Relatório de"]);
+    }
+}

@@ -1,0 +1,112 @@
+//! E-mails for the clinic's owner: what happened, whether the clinic can work, what to do, whom to call.
+
+use crate::protection::{Line, duration};
+use crate::{Lang, faults};
+
+/// Something that a person should act on.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Trouble {
+    /// What happened.
+    pub title: String,
+    can_work: String,
+    what_to_do: String,
+}
+
+impl Trouble {
+    /// A node does not answer the leader. `spare` is the number of voters that may still fail.
+    #[must_use]
+    pub fn silent_unit(name: &str, spare: usize) -> Self {
+        let can_work = format!("Sim, nas outras unidades. Em {name}, use outra unidade ou anote em papel.");
+        Self::silent(name, &can_work, spare)
+    }
+
+    /// As [`Self::silent_unit`], for the off-site node.
+    #[must_use]
+    pub fn silent_off_site(name: &str, spare: usize) -> Self {
+        Self::silent(name, "Sim, mas os dados novos estão sem cópia externa.", spare)
+    }
+
+    fn silent(name: &str, can_work: &str, spare: usize) -> Self {
+        let risk = if spare == 0 { " Se mais um computador parar, nada é gravado." } else { "" };
+        Self {
+            title: format!("{name} não responde"),
+            can_work: format!("{can_work} Nenhum dado se perdeu.{risk}"),
+            what_to_do: format!(
+                "Confira a energia e a internet de {name}. Se o computador se perdeu, a TI o substitui:\n\
+                 plantao member replace {name} --invite --reason perdido"
+            ),
+        }
+    }
+
+    /// The sender reaches no majority, and cannot know whether the others do.
+    #[must_use]
+    pub fn no_majority(sender: &str, silent: &[String]) -> Self {
+        Self {
+            title: if silent.is_empty() {
+                "a rede está sem líder".into()
+            } else {
+                format!("{sender} perdeu o contato com {}", silent.join(", "))
+            },
+            can_work: format!(
+                "Provavelmente só para consulta: anote em papel. Se a falha é só na conexão de {sender}, as outras unidades trabalham."
+            ),
+            what_to_do: "Ligue para as unidades e confira a energia e a internet. A TI começa por: plantao status"
+                .to_owned(),
+        }
+    }
+
+    /// A warning of `plantao status`, in the node's English.
+    #[must_use]
+    pub fn warning(node: Option<&str>, code: u32, message: &str, help: &str) -> Self {
+        let place = node.map(|node| format!("{node}: ")).unwrap_or_default();
+        Self {
+            title: format!("{place}{} (PLT-{code})", faults::what(Lang::PtBr, code, message)),
+            can_work: if code == 2105 { "Só para consulta: anote em papel." } else { "Sim." }.to_owned(),
+            what_to_do: format!("Encaminhe à TI: {}", faults::help(Lang::PtBr, code, help)),
+        }
+    }
+
+    /// The body of the first message.
+    #[must_use]
+    pub fn began(&self, since: &str) -> String {
+        let Self { title, can_work, what_to_do } = self;
+        format!(
+            "O que aconteceu\n{title}, desde {since}.\n\nA clínica pode trabalhar?\n{can_work}\n\nO que fazer\n{what_to_do}\n"
+        )
+    }
+}
+
+/// Added to a relapse.
+pub const UNSTABLE: &str =
+    "\nO problema voltou em menos de uma hora. O próximo aviso só vem depois de uma hora sem falhas.\n";
+/// Subject and body of `plantao notice test`.
+pub const TEST: (&str, &str) = ("Teste de aviso", "Os avisos chegam a este endereço. Não é preciso fazer nada.\n");
+
+/// Subject and body of the last message of an incident.
+#[must_use]
+pub fn ended(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
+    let body = format!(
+        "O que aconteceu\nO problema “{title}” terminou em {at}, depois de {}.\n\n\
+         A clínica pode trabalhar?\nSim, se não houver outro aviso em aberto.\n\n\
+         O que fazer\nSe algo foi anotado em papel, passe para o sistema.\n",
+        duration(lasted_ms)
+    );
+    (format!("Resolvido: {title}"), body)
+}
+
+/// Subject and body of the monthly report.
+#[must_use]
+pub fn report(month: &str, lines: &[Line]) -> (String, String) {
+    let verdict = if lines.iter().all(|line| line.advice.is_none()) { "tudo em ordem" } else { "há pendências" };
+    let told = lines.iter().map(|Line { topic, answer, detail, advice }| match advice {
+        None => format!("✓ {topic}: {answer}. {detail}\n"),
+        Some(advice) => format!("! {topic}: {answer}. {detail}\n  {advice}\n"),
+    });
+    (format!("Relatório de {month}: {verdict}"), told.collect::<Vec<_>>().join("\n"))
+}
+
+/// The end of every message.
+#[must_use]
+pub fn whom_to_call(contact: &str) -> String {
+    format!("\nPara quem ligar\n{}\n", if contact.is_empty() { "Para a TI da clínica." } else { contact })
+}

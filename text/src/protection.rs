@@ -1,0 +1,189 @@
+//! How well the clinic's data is protected, for its owner: the lines of the monthly report and of the page *Proteção*.
+
+#![expect(missing_docs, reason = "the names say it")]
+
+use crate::pt_br::count;
+
+const DAY_MS: i64 = 86_400_000;
+/// Drills and backup disks are due monthly.
+const OVERDUE_MS: i64 = 35 * DAY_MS;
+
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    /// `None`: the proof did not finish.
+    pub copies: Option<Copies>,
+    /// How far back the archive reaches without a gap; `None` if it does not run.
+    pub archived_ms: Option<i64>,
+    pub attached_ms_ago: Option<i64>,
+    pub drill: Option<Drill>,
+    pub stoppages_ms: Vec<i64>,
+    pub certificates: Certificates,
+}
+
+#[derive(Clone, Debug)]
+pub struct Copies {
+    pub holds: bool,
+    pub is_simulated: bool,
+    /// Name, and whether it answered.
+    pub nodes: Vec<(String, bool)>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Drill {
+    pub ms_ago: i64,
+    pub has_restored: bool,
+    /// Measured, and the goal.
+    pub rpo_ms: (i64, i64),
+    pub rto_ms: (i64, i64),
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Certificates {
+    pub in_use: usize,
+    pub leased: usize,
+    pub ending: usize,
+}
+
+/// One topic. It is in order if it has no advice.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Line {
+    pub topic: &'static str,
+    pub answer: String,
+    pub detail: String,
+    pub advice: Option<&'static str>,
+}
+
+fn line(
+    topic: &'static str,
+    answer: impl Into<String>,
+    detail: impl Into<String>,
+    advice: Option<&'static str>,
+) -> Line {
+    Line { topic, answer: answer.into(), detail: detail.into(), advice }
+}
+
+impl Facts {
+    #[must_use]
+    pub fn lines(&self) -> Vec<Line> {
+        let Certificates { in_use, leased, ending } = self.certificates;
+        let goal = |topic, measured: Option<(i64, i64)>, advice| match measured {
+            Some((took, goal)) => {
+                line(topic, duration(took), format!("Meta: {}.", duration(goal)), (took > goal).then_some(advice))
+            }
+            None => line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
+        };
+        let restored = self.drill.filter(|drill| drill.has_restored);
+        vec![
+            self.copies(),
+            match self.archived_ms {
+                Some(reach) => line(
+                    "Voltar no tempo",
+                    format!("Até {} atrás", duration(reach)),
+                    "Qualquer segundo pode ser restaurado.",
+                    None,
+                ),
+                None => line(
+                    "Voltar no tempo",
+                    "Backup parado",
+                    "",
+                    Some("Peça à TI para ver a causa: plantao archive status"),
+                ),
+            },
+            line(
+                "Backup fora da rede",
+                self.attached_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
+                "Disco ou bucket, contra ransomware.",
+                self.attached_ms_ago
+                    .is_none_or(|ago| ago > OVERDUE_MS)
+                    .then_some("Peça à TI para conectar o disco: plantao archive attach /media/cofre"),
+            ),
+            line(
+                "Último simulado",
+                self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
+                self.drill.map(|drill| format!("Há {}.", duration(drill.ms_ago))).unwrap_or_default(),
+                restored
+                    .is_none_or(|drill| drill.ms_ago > OVERDUE_MS)
+                    .then_some("Peça à TI um simulado: plantao drill run deletion"),
+            ),
+            goal(
+                "Perda em um desastre (RPO)",
+                restored.map(|drill| drill.rpo_ms),
+                "Atualize o backup com mais frequência.",
+            ),
+            goal(
+                "Tempo para restaurar (RTO)",
+                restored.map(|drill| drill.rto_ms),
+                "Use um disco ou computador mais rápido.",
+            ),
+            line(
+                "Minutos sem gravar",
+                if self.stoppages_ms.is_empty() { "Nenhum".into() } else { duration(self.stoppages_ms.iter().sum()) },
+                format!("{} de toda a rede no período.", count(self.stoppages_ms.len() as u64, "parada", "paradas")),
+                None,
+            ),
+            line(
+                "Certificados",
+                if ending == 0 { "Em dia".into() } else { format!("{ending} no fim da validade") },
+                format!("Em uso: {in_use}; sem necessidade de renovação: {}.", leased.min(in_use)),
+                (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
+            ),
+        ]
+    }
+
+    fn copies(&self) -> Line {
+        let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
+        let Some(Copies { holds, is_simulated, nodes }) = &self.copies else {
+            return line(topic, "Sem informação", "", Some(advice));
+        };
+        let names: Vec<String> = nodes
+            .iter()
+            .map(|(name, answers)| if *answers { name.clone() } else { format!("{name} (não responde)") })
+            .collect();
+        let answer = match (holds, is_simulated) {
+            (false, _) => "Não cumprida",
+            (true, true) => "Cumprida, em teste",
+            (true, false) => "Cumprida",
+        };
+        line(topic, answer, format!("Em {}.", names.join(", ")), (!holds).then_some(advice))
+    }
+}
+
+/// As people say it: "6 min 42 s", "2 dias".
+#[must_use]
+pub fn duration(milliseconds: i64) -> String {
+    let pair = |large, unit, small, small_unit| {
+        if small == 0 { format!("{large} {unit}") } else { format!("{large} {unit} {small} {small_unit}") }
+    };
+    match milliseconds.max(0) / 1_000 {
+        0 => "menos de 1 s".to_owned(),
+        seconds @ ..60 => format!("{seconds} s"),
+        seconds @ ..3_600 => pair(seconds / 60, "min", seconds % 60, "s"),
+        seconds @ ..172_800 => pair(seconds / 3_600, "h", seconds / 60 % 60, "min"),
+        seconds => format!("{} dias", seconds / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_unknown_or_late_is_in_order() {
+        let in_order = |facts: &Facts| {
+            facts
+                .lines()
+                .iter()
+                .filter(|line| line.advice.is_none())
+                .map(|line| line.answer.clone())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(in_order(&Facts::default()), ["Nenhum", "Em dia"]);
+        let drill = Some(Drill {
+            ms_ago: 40 * DAY_MS,
+            has_restored: true,
+            rpo_ms: (901_000, 900_000),
+            rto_ms: (402_000, 900_000),
+        });
+        assert_eq!(in_order(&Facts { drill, ..Facts::default() }), ["6 min 42 s", "Nenhum", "Em dia"]);
+    }
+}

@@ -1,0 +1,18 @@
+//! Single sentences of commands: while they wait, or beside their result.
+
+crate::sentences::sentences! {
+    still_trying(code, what, advice) = "Ainda tentando (PLT-{code}): {what} → {advice}", "Still trying (PLT-{code}): {what} → {advice}";
+    probable_duplicate(name, new, known) =
+        "Atenção: talvez seja a mesma pessoa que {name}. Se for: plantao patient merge {new} --into {known}",
+        "Warning: probably a duplicate of {name}. If so: plantao patient merge {new} --into {known}";
+    merged_into(main) = "Este cadastro foi unificado com {main}.", "This registration was merged into {main}.";
+    merge(duplicate, main) = "{duplicate} e {main} são a mesma pessoa? [s/N]", "Are {duplicate} and {main} the same person? [y/N]";
+    outage() = "parada", "outage";
+    whole_network() = "toda a rede", "whole network";
+    only_node(node) = "só {node}", "only {node}";
+    no_majority() = "sem contato com a maioria", "no contact with a majority";
+    ask_smtp_password() = "Senha do servidor de e-mail: ", "Password of the mail server: ";
+    mail_set() = "Vale para todos os nós → plantao notice test", "It applies to all nodes → plantao notice test";
+    mail_accepted(node) = "O servidor de e-mail aceitou a mensagem de {node}.", "The mail server accepted the message from {node}.";
+    mail_waiting(subject) = "Aguardando envio: {subject}", "Waiting to be sent: {subject}";
+}
