@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
 
-const FILES: [&str; 26] = [
+const FILES: [&str; 27] = [
     "plantao/admin/v1/archive.proto",
     "plantao/admin/v1/certificates.proto",
     "plantao/admin/v1/cluster.proto",
@@ -34,6 +34,7 @@ const FILES: [&str; 26] = [
     "plantao/public/v1/history.proto",
     "plantao/public/v1/images.proto",
     "plantao/public/v1/patients.proto",
+    "plantao/public/v1/people.proto",
     "plantao/public/v1/records.proto",
 ];
 

@@ -109,6 +109,9 @@ pub(crate) enum Command {
     /// The audit trail
     #[command(subcommand)]
     Audit(cmd::audit::AuditCommand),
+    /// People who sign in to the page
+    #[command(subcommand)]
+    Person(cmd::person::PersonCommand),
     /// Certificates of the built-in authority
     #[command(subcommand)]
     Pki(cmd::pki::PkiCommand),
@@ -149,7 +152,7 @@ impl Command {
         use Command::*;
         match self {
             Watch(_) | Import(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | Unit(_)
-            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) => Needs::PublicPort,
+            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
             Member(_) | Token(_) | Switchover(_) | Failback(_) | History(_) | Notice(_) => Needs::Leader,
             Pki(cmd::pki::PkiCommand::Admit(_) | cmd::pki::PkiCommand::List { dir: None, .. }) => Needs::AdminPorts,
             Pki(_)
@@ -165,6 +168,7 @@ impl Command {
 
     async fn dispatch(self, session: &Session) -> Result<Exit, Failure> {
         match self {
+            Self::Person(command) => cmd::person::run(command, session).await,
             Self::Notice(command) => cmd::notice::run(command, session).await,
             Self::Status(args) => cmd::status::run(args, session).await,
             Self::Top => cmd::top::run(session).await,

@@ -157,7 +157,9 @@ pub(crate) fn hung_after(patience: Duration, quickest: Duration) -> Duration {
 async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> Knock {
     let led = |is_led| if is_led { Knock::Works } else { Knock::NoLeader };
     let answer = match cluster.only(address).filter(|_| needs == Needs::PublicPort) {
-        Some(node) => node.get_condition(GetConditionRequest {}).await.map(|condition| led(condition.confirmed)),
+        Some(node) => {
+            node.get_condition(GetConditionRequest::default()).await.map(|condition| led(condition.confirmed))
+        }
         None => cluster.admin_nodes()[at]
             .get_health()
             .await

@@ -613,4 +613,21 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao unit zone centro America/Sao_Paulo -o json",
         WRITE,
     ),
+    of("person", "plantao person list", "plantao person invite renata --name 'Renata Lima' --role manager", WRITE),
+    of("person list", "plantao person list", "plantao person list --due -o json", READ),
+    of(
+        "person invite",
+        "plantao person invite renata --name 'Renata Lima' --role manager",
+        "plantao person invite julia --name 'Júlia Prado' --role reception --unit centro",
+        WRITE,
+    ),
+    of("person confirm", "plantao person confirm renata", "plantao person confirm renata -o json", WRITE),
+    of("person reset", "plantao person reset renata", "plantao person reset renata -o json", WRITE),
+    of("person end", "plantao person end julia", "plantao person end julia --yes", WRITE),
+    of(
+        "audit who",
+        "plantao audit who --patient 875a --since 30d",
+        "plantao audit who --patient 875a --since 2026-11-01 -o tsv",
+        READ,
+    ),
 ];

@@ -89,7 +89,7 @@ impl Exit {
     /// What a code (`PLT-nnnn`) means for a script: what a command ends with that meets it.
     pub(crate) const fn of_code(code: u32) -> Self {
         match code {
-            1001..=1003 | 1502 => Self::Denied,
+            1001..=1003 | 1801..=1803 | 1502 => Self::Denied,
             1102 | 1203 | 1209 | 1210 | 1301 | 1302 | 1501 | 1601..=1607 | 1609 | 1620..=1627 | 1701 | 1703 | 1704 => {
                 Self::Refused
             }

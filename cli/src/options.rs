@@ -14,6 +14,11 @@ pub(crate) fn role() -> impl TypedValueParser<Value = Kind> {
     PossibleValuesParser::new(Kind::ALL.map(Kind::as_str)).try_map(|name| name.parse::<Kind>())
 }
 
+pub(crate) fn role_of_person() -> impl TypedValueParser<Value = Kind> {
+    let roles = Kind::ALL.into_iter().filter(|role| !matches!(role, Kind::Integration | Kind::Web));
+    PossibleValuesParser::new(roles.map(Kind::as_str)).try_map(|name| name.parse::<Kind>())
+}
+
 /// Takes the name of a language.
 fn lang() -> impl TypedValueParser<Value = Lang> {
     let names = [PossibleValue::new("pt-br").alias("pt"), PossibleValue::new("en")];

@@ -235,6 +235,24 @@ impl Ports {
         self.nth(2)
     }
 
+    /// The page, by plain HTTP: it only says whether the unit can work.
+    #[must_use]
+    pub fn http(&self) -> String {
+        self.nth(80)
+    }
+
+    /// The page.
+    #[must_use]
+    pub fn https(&self) -> String {
+        self.nth(43)
+    }
+
+    /// From a node's public address.
+    #[must_use]
+    pub fn of_public(address: &str) -> Option<Self> {
+        Self::of_peer(address).map(|ports| Self { first: ports.first + 2, ..ports })
+    }
+
     fn nth(&self, offset: u16) -> String {
         let (host, port) = (&self.host, self.first.saturating_add(offset));
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }

@@ -7,6 +7,7 @@ use crate::config::{Context, ContextFault};
 use crate::identity::Slug;
 use crate::network_clock::NetworkClock;
 use crate::retry::RetryPolicy;
+use crate::services::Acting;
 use crate::transport::Distrust;
 use crate::transport::{
     self, ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
@@ -17,6 +18,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 use std::time::SystemTime;
+use tonic::metadata::MetadataMap;
 use tonic::transport::Channel;
 
 /// Most connections to one endpoint.
@@ -154,6 +156,8 @@ pub struct Cluster {
     shared: Arc<Shared>,
     current: Arc<AtomicUsize>,
     lane: usize,
+    /// Names the person of each call.
+    person: Option<Arc<MetadataMap>>,
 }
 
 impl fmt::Debug for Cluster {
@@ -202,7 +206,7 @@ impl Cluster {
             })
             .collect::<Result<_, OpenError>>()?;
         let shared = Shared { endpoints, admin, policy: options.retry.clone(), clock: NetworkClock::default() };
-        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0 })
+        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0, person: None })
     }
 
     /// The public endpoints, `host:port`, in order.
@@ -231,14 +235,19 @@ impl Cluster {
             policy: self.shared.policy.clone(),
             clock: self.shared.clock.clone(),
         };
-        Some(Self { shared: Arc::new(shared), current: Arc::default(), lane: self.lane })
+        Some(Self { shared: Arc::new(shared), current: Arc::default(), ..self.clone() })
     }
 
     /// The same connections for the `nth` of several callers: begins at another endpoint, takes another of its
     /// connections, and fails over alone.
     pub fn spread(&self, nth: usize) -> Self {
         let count = self.shared.endpoints.len();
-        Self { shared: Arc::clone(&self.shared), current: Arc::new(AtomicUsize::new(nth % count)), lane: nth / count }
+        Self {
+            shared: Arc::clone(&self.shared),
+            current: Arc::new(AtomicUsize::new(nth % count)),
+            lane: nth / count,
+            person: self.person.clone(),
+        }
     }
 
     /// The same connections with other deadlines.
@@ -249,7 +258,7 @@ impl Cluster {
             policy,
             clock: self.shared.clock.clone(),
         };
-        Self { shared: Arc::new(shared), current: Arc::clone(&self.current), lane: self.lane }
+        Self { shared: Arc::new(shared), current: Arc::clone(&self.current), ..self.clone() }
     }
 
     /// The admin endpoints with retries and failover, for calls that are harmless when repeated.
@@ -264,13 +273,29 @@ impl Cluster {
             policy: self.shared.policy.clone(),
             clock: self.shared.clock.clone(),
         };
-        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0 })
+        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0, person: None })
     }
 
     /// The same connections, beginning where this one is, with a choice of its own: what holds on to one node for a
     /// while must not be moved by others' failures.
     pub(crate) fn apart(&self) -> Self {
         Self { current: Arc::new(AtomicUsize::new(self.current())), ..self.clone() }
+    }
+
+    /// The same connections, with each call made for a person. Uploads of images stay the program's own.
+    pub fn acting_for(&self, person: &Acting<'_>) -> Result<Self, crate::Error> {
+        Ok(Self {
+            person: Some(Arc::new(person.metadata().ok_or(crate::Error::Protocol("the id is not valid"))?)),
+            ..self.clone()
+        })
+    }
+
+    pub(crate) fn request<M>(&self, message: M) -> tonic::Request<M> {
+        tonic::Request::from_parts(
+            self.person.as_deref().cloned().unwrap_or_default(),
+            tonic::Extensions::default(),
+            message,
+        )
     }
 
     /// Its deadlines.

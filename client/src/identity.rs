@@ -125,11 +125,13 @@ pub enum Kind {
     Dpo,
     /// Clinic software.
     Integration,
+    /// `plantao-web`: no rights but those of the person who signed in.
+    Web,
 }
 
 impl Kind {
     /// Every kind, in the order of the roles.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Reception,
         Self::Clinician,
         Self::Finance,
@@ -138,6 +140,7 @@ impl Kind {
         Self::Auditor,
         Self::Dpo,
         Self::Integration,
+        Self::Web,
     ];
 
     /// The word in the URI.
@@ -151,6 +154,7 @@ impl Kind {
             Self::Auditor => "auditor",
             Self::Dpo => "dpo",
             Self::Integration => "integration",
+            Self::Web => "web",
         }
     }
 }

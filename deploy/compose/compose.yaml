@@ -36,6 +36,22 @@ services:
       - ./network/cofre/etc:/etc/plantao
       - ./network/cofre/keys:/keys:ro
       - ./network/cofre/data:/var/lib/plantao
+  centro-web:
+    <<: *node
+    entrypoint: ["/usr/bin/plantao-web"]
+    command: ["--node=centro:7400,jardins:7400", "--https=0.0.0.0:7443", "--other-page=http://localhost:7481"]
+    ports: ["127.0.0.1:7480:7480", "127.0.0.1:7443:7443"]
+    volumes:
+      - ./network/centro/web:/var/lib/plantao-web
+    healthcheck: { disable: true }
+  jardins-web:
+    <<: *node
+    entrypoint: ["/usr/bin/plantao-web"]
+    command: ["--node=jardins:7400,centro:7400", "--https=0.0.0.0:7444", "--other-page=http://localhost:7480"]
+    ports: ["127.0.0.1:7481:7480", "127.0.0.1:7444:7444"]
+    volumes:
+      - ./network/jardins/web:/var/lib/plantao-web
+    healthcheck: { disable: true }
   # The operator's tool and the steps before a node runs: `docker compose run --rm tool status`.
   tool:
     image: plantao:0.2.0

@@ -121,4 +121,11 @@ else
     $compose up -d centro jardins cofre
     await '"leader_id":[0-9]'
 fi
+for name in centro jardins; do
+    if [ ! -e "network/$name/web/web.crt" ]; then
+        tool pki issue --dir authority --out "$name/web" --name web --role web --days 398 -q >/dev/null
+    fi
+done
+$compose up -d centro-web jardins-web
 tool status
+echo "the units' pages: http://localhost:7480 and http://localhost:7481"

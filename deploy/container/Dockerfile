@@ -1,10 +1,10 @@
-# An image of two static programs and nothing else: no shell, no package, no root. The directory that it is built from holds
-# `plantaod` and `plantao`, as deploy/container/build.sh makes them:
+# An image of three static programs and nothing else: no shell, no package, no root. The directory that it is built from holds
+# `plantaod`, `plantao` and `plantao-web`, as deploy/container/build.sh makes them:
 #   deploy/container/build.sh                 x86_64
 #   deploy/container/build.sh aarch64         arm64
 # syntax: plain Dockerfile, so that the builders of Docker, Podman and Buildah take it.
 FROM scratch
-COPY --chown=0:0 plantaod plantao /usr/bin/
+COPY --chown=0:0 plantaod plantao plantao-web /usr/bin/
 # Empty, so that a named volume that is mounted there belongs to the node.
 COPY --chown=10001:10001 empty /var/lib/plantao
 USER 10001:10001
@@ -12,7 +12,7 @@ ENV PLANTAO_CONFIG_FILE=/etc/plantao/plantaod.toml
 # As in deploy/systemd/plantaod.service.
 ENV MIMALLOC_PURGE_DELAY=100
 VOLUME /var/lib/plantao
-EXPOSE 7400 7401 7402 7403
+EXPOSE 7400 7401 7402 7403 7443 7480
 STOPSIGNAL SIGTERM
 # A start reads the whole log before the node answers.
 HEALTHCHECK --interval=10s --timeout=6s --start-period=60s --retries=3 CMD ["/usr/bin/plantaod", "probe"]

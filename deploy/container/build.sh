@@ -22,14 +22,14 @@ if [ -z "${PLANTAO_BIN:-}" ]; then
         : "${CC_aarch64_unknown_linux_musl:?a C compiler for musl on arm64}"
         export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_MUSL_LINKER="${CC_aarch64_unknown_linux_musl}"
     fi
-    cargo build --profile dist --locked --workspace --features s3 --bin plantaod --bin plantao --target "$target"
+    cargo build --profile dist --locked --workspace --features s3 --bin plantaod --bin plantao --bin plantao-web --target "$target"
     PLANTAO_BIN=${CARGO_TARGET_DIR:-target}/$target/dist
 fi
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
 mkdir "$context/empty"
-for program in plantaod plantao; do
+for program in plantaod plantao plantao-web; do
     install -m 0755 "$PLANTAO_BIN/$program" "$context/$program"
     # What a debugger reads is five times the program.
     "$strip" --strip-debug "$context/$program"

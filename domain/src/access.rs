@@ -36,6 +36,7 @@ pub const fn scope(role: Role, module: Module, action: Action) -> Scope {
         Module::Cluster => members::scope(role, action),
         Module::Keys => keys::scope(role, action),
         Module::Images => images::scope(role, action),
+        Module::People => crate::people::scope(role, action),
     }
 }
 
@@ -56,7 +57,7 @@ mod tests {
         Role::Integration,
         Role::Node,
     ];
-    const MODULES: [Module; 9] = [
+    const MODULES: [Module; 10] = [
         Module::Directory,
         Module::Patients,
         Module::Agenda,
@@ -66,8 +67,9 @@ mod tests {
         Module::Cluster,
         Module::Keys,
         Module::Images,
+        Module::People,
     ];
-    const ACTIONS: [Action; 17] = [
+    const ACTIONS: [Action; 24] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -85,6 +87,13 @@ mod tests {
         Action::Drill,
         Action::Merge,
         Action::Separate,
+        Action::SignIn,
+        Action::SignOut,
+        Action::Confirm,
+        Action::Reset,
+        Action::Review,
+        Action::Emergency,
+        Action::Block,
     ];
 
     fn print() -> String {
@@ -115,7 +124,7 @@ mod tests {
         for role in ROLES {
             for module in MODULES {
                 for action in ACTIONS {
-                    let at = |unit| Actor { id: ActorId::from_bytes([9; 16]), role, unit };
+                    let at = |unit| Actor { id: ActorId::from_bytes([9; 16]), role, unit, through: None };
                     let ask = |actor: Option<UnitId>, unit| decide(&at(actor), module, action, unit);
                     let answers = [
                         ask(Some(own), Some(own)),

@@ -183,7 +183,12 @@ fn rule(
             trail.add(changes, entry(&right, envelope, at, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
-        Ok(Done { version, changed, node, about, reads, changes: written }) => {
+        Ok(Done { refusal: Some(rejection), changes: written, .. }) => {
+            changes.extend(written);
+            trail.add(changes, entry(&right, envelope, at, Err(&rejection)));
+            Ok(Outcome::Rejected(rejection))
+        }
+        Ok(Done { version, changed, node, about, reads, changes: written, refusal: None }) => {
             changes.extend(written);
             if let Some(node) = node {
                 right.object = Object::Node(node);

@@ -14,14 +14,14 @@ use crate::members::layout::MemberChange;
 use crate::members::recovery::Recovery;
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
-use crate::{archive, certificates, directory, notices, patients};
+use crate::{agenda, archive, certificates, directory, notices, patients, people};
 use minicbor::{Decode, Encode};
 
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
 pub use crate::audit::ReadNote;
 pub use crate::consents::rows::Purpose;
 pub use crate::keys::rows::{KeyOwner, WrappedKey};
-pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag};
+pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag, Through};
 
 /// A command with what makes it safe to send twice and possible to answer for.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -650,4 +650,25 @@ pub enum Command {
     /// A unit's time zone.
     #[n(52)]
     SetUnitZone(#[n(0)] directory::SetUnitZone),
+    /// A new person.
+    #[n(53)]
+    InvitePerson(#[n(0)] people::Invite),
+    /// Confirms, resets, keeps or ends a person's access.
+    #[n(54)]
+    ManagePerson(#[n(0)] people::Manage),
+    /// A node has checked what a person typed.
+    #[n(55)]
+    Authenticate(#[n(0)] people::Authenticate),
+    /// The name of a person whom a program named.
+    #[n(56)]
+    NoteName(#[n(0)] people::NoteName),
+    /// Emergency access to a chart.
+    #[n(57)]
+    BreakGlass(#[n(0)] people::BreakGlass),
+    /// Somebody has looked at an emergency access.
+    #[n(58)]
+    ReviewEmergency(#[n(0)] people::ReviewEmergency),
+    /// Takes time of a professional or room out of the agenda, or gives it back.
+    #[n(59)]
+    BlockTime(#[n(0)] agenda::BlockTime),
 }

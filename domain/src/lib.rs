@@ -12,7 +12,8 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! notices, certificates, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
+//! people, notices, certificates,
+//! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
 //! How a command is added: `docs/add-a-command.md`.
@@ -41,6 +42,7 @@ mod members;
 pub mod notices;
 pub mod outcome;
 pub mod patients;
+pub mod people;
 pub mod planted;
 mod records;
 mod row;

@@ -310,6 +310,14 @@ pub enum Rejection {
     #[n(51)]
     #[error("these registrations have different CPFs, or are more than eight")]
     NotOnePerson,
+    /// One answer for every cause, so that it tells a stranger nothing.
+    #[n(52)]
+    #[error("the sign-in was refused")]
+    SignInRefused,
+    /// Nobody approves their own request or access.
+    #[n(53)]
+    #[error("this needs a second person")]
+    NeedsSecondPerson,
 }
 
 /// Kinds of objects, for messages.
@@ -341,6 +349,8 @@ pub enum What {
     Part,
     #[n(11)]
     Store,
+    #[n(12)]
+    Person,
 }
 
 impl std::fmt::Display for What {
@@ -358,6 +368,7 @@ impl std::fmt::Display for What {
             Self::Upload => "the upload",
             Self::Part => "the part of the manifest",
             Self::Store => "the chunk store",
+            Self::Person => "the person",
         })
     }
 }
@@ -476,6 +487,8 @@ impl Rejection {
             Self::CertificateEnded => 1751,
             Self::TooManyCertificates => 1752,
             Self::NotOnePerson => 1213,
+            Self::SignInRefused => 1801,
+            Self::NeedsSecondPerson => 1802,
         }
     }
 
@@ -522,6 +535,8 @@ impl Rejection {
             Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
             Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
             Self::NotOnePerson => "check who they are, and correct a wrong CPF first",
+            Self::SignInRefused => "check what you typed; after ten failures, wait 15 minutes or ask a manager",
+            Self::NeedsSecondPerson => "ask another manager, the data protection officer or an operator",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {

@@ -4,9 +4,9 @@
 //! Keys hold big-endian numbers, times that sort ([`ClusterTime::to_key`](crate::ClusterTime::to_key)) and opaque ids:
 //! nothing that names a person. Prefixes below 0x10 and above 0xEF belong to the storage below.
 //! ```text
-//! 10 to 1b  members, keys, lead, level      40 to 44  agenda                60, 61    answers
-//! 1c, 1d    archive                         1e, 1f    certificates          90 to 93  notices
-//! 20 to 26  directory                       50 to 52  records               70 to 73  audit
+//! 10 to 1b  members, keys, lead, level      40 to 45  agenda                60, 61    answers
+//! 1c, 1d    archive                         1e, 1f    certificates          90 to 93  notices; a0 to a3  people
+//! 20 to 26  directory                       50 to 52  records               70 to 74  audit
 //! 30 to 33  patients                        58 to 5a  consents              80 to 8f  images; 81, 82: members
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
@@ -28,6 +28,7 @@ pub use crate::level::{level_key, level_row as level};
 pub use crate::members::rows::*;
 pub use crate::notices::rows::*;
 pub use crate::patients::rows::*;
+pub use crate::people::rows::*;
 pub use crate::records::rows::*;
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 
@@ -47,6 +48,7 @@ pub mod prefix {
     pub use crate::members::rows::prefix::*;
     pub use crate::notices::rows::prefix::*;
     pub use crate::patients::rows::prefix::*;
+    pub use crate::people::rows::prefix::*;
     pub use crate::records::rows::prefix::*;
 }
 
@@ -64,5 +66,6 @@ pub fn is_put_once(key: &[u8]) -> bool {
             | prefix::OUTCOME_EXPIRY
             | prefix::AUDIT
             | prefix::AUDIT_BY_PATIENT
+            | prefix::AUDIT_BY_DAY
     )
 }

@@ -118,6 +118,8 @@ pub(crate) struct Done {
     pub(crate) reads: Option<Vec<AuditEntry>>,
     /// Rows of the object itself; not the trail's.
     pub(crate) changes: Changes,
+    /// The answer is no, and yet the changes are written: a failed sign-in is counted.
+    pub(crate) refusal: Option<Rejection>,
 }
 
 /// One of several objects of a command.
@@ -133,6 +135,13 @@ impl Done {
     /// Everything is as the command wants it.
     pub(crate) fn unchanged(version: u32) -> Self {
         Self { version, ..Self::default() }
+    }
+
+    /// A change of one row.
+    pub(crate) fn row(key: Vec<u8>, value: &impl minicbor::Encode<()>) -> Self {
+        let mut changes = Changes::new();
+        crate::row::put(&mut changes, key, value);
+        Self::changed(1, changes)
     }
 
     /// For a node's bookkeeping, which the trail does not list.

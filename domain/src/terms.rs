@@ -80,6 +80,20 @@ pub struct Actor {
     /// From the certificate.
     #[n(2)]
     pub unit: Option<UnitId>,
+    /// Set if the actor is a person; from format level 4 on.
+    #[n(3)]
+    pub through: Option<Through>,
+}
+
+/// The program through which a person acts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Through {
+    /// The actor of its certificate.
+    #[n(0)]
+    pub program: ActorId,
+    /// The program named the person, who did not sign in with Plantão.
+    #[n(1)]
+    pub is_asserted: bool,
 }
 
 /// The life cycle of an appointment. The first three occupy their slot; cancelled and no-show free it.

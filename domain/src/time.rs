@@ -60,7 +60,7 @@ impl ClusterTime {
 }
 
 /// Half open: `start` belongs to it, `end` does not, so that one booking may end when the next begins.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 pub struct Interval {
     /// First instant inside.
     #[n(0)]

@@ -3,7 +3,7 @@
 
 use crate::id::*;
 use crate::terms::Actor;
-use crate::time::ClusterTime;
+use crate::time::{ClusterTime, Interval};
 use minicbor::{Decode, Encode};
 
 /// Areas of the system, for rights and for filters.
@@ -29,6 +29,8 @@ pub enum Module {
     Keys,
     #[n(8)]
     Images,
+    #[n(9)]
+    People,
 }
 
 /// What was done to an object.
@@ -76,6 +78,20 @@ pub enum Action {
     Merge,
     #[n(16)]
     Separate,
+    #[n(17)]
+    SignIn,
+    #[n(18)]
+    SignOut,
+    #[n(19)]
+    Confirm,
+    #[n(20)]
+    Reset,
+    #[n(21)]
+    Review,
+    #[n(22)]
+    Emergency,
+    #[n(23)]
+    Block,
 }
 
 /// What an entry is about.
@@ -105,6 +121,18 @@ pub enum Object {
     Many,
     #[n(10)]
     Image(#[n(0)] ImageId),
+    #[n(11)]
+    Person(#[n(0)] ActorId),
+    /// Days of a unit's agenda with patients' names, as the rows were at `as_of`.
+    #[n(12)]
+    Agenda {
+        #[n(0)]
+        unit: UnitId,
+        #[n(1)]
+        days: Interval,
+        #[n(2)]
+        as_of: ClusterTime,
+    },
 }
 
 /// One line of the trail. Ids, roles and codes only: nothing that names a person, nothing clinical.

@@ -147,6 +147,7 @@ impl App {
             clock: clock.clone(),
             entropy: core.entropy.clone(),
             requests_max: config.limits.requests_max,
+            treats_within: config.people.treats_within,
         });
         requests.install_keys().context("the keys of the network cannot be read from the state")?;
         let bandwidth =

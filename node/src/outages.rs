@@ -60,6 +60,7 @@ impl Outages {
             }
             _ => None,
         };
+        confirmed_at.into_iter().for_each(|at| requests.note_confirmed(at));
         let state = State { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
         Self { requests, identity, file, state: Arc::new(Mutex::new(state)) }
     }
@@ -99,6 +100,7 @@ impl Outages {
             if let Some(outage) = self.end_wait(now) {
                 let _ = measured.try_send(outage);
             }
+            self.requests.note_confirmed(now);
             self.save(now).await;
             let silence = loop {
                 sleep(LOOK_EVERY).await;

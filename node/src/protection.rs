@@ -10,7 +10,7 @@ use plantao_domain::archive::Verdict;
 use plantao_domain::certificates::Lease;
 use plantao_domain::notices::stoppages;
 use plantao_domain::{ClusterTime, Interval, View, rows};
-use plantao_text::protection::{Certificates, Copies, Drill, Facts};
+use plantao_text::protection::{Certificates, Copies, Drill, Facts, People};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,7 +46,15 @@ impl Protection {
             stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
         let within =
             whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
+        let everybody = rows::people(view)?;
+        let people = People {
+            failed_sign_ins: rows::failed_sign_ins(view, period)?,
+            locked: everybody.iter().filter(|one| one.is_locked(now)).count(),
+            reviews_due: everybody.iter().filter(|one| one.is_review_due(now)).count(),
+            emergencies: self.requests.unreviewed_emergencies()?,
+        };
         Ok(Facts {
+            people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
             copies,
             archived_ms: archive
                 .periods
@@ -61,6 +69,12 @@ impl Protection {
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             certificates: self.certificates(view, now)?,
         })
+    }
+
+    /// The facts of the last 30 days.
+    pub(crate) async fn recent(&self) -> Result<Facts, Error> {
+        let end = self.requests.consensus().time();
+        self.facts(Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }).await
     }
 
     async fn copies(&self) -> Option<Copies> {

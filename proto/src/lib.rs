@@ -5,6 +5,7 @@
 //! break a program or a node of another version.
 
 pub mod limits;
+pub mod person;
 pub mod refusal;
 pub mod strict;
 

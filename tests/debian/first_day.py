@@ -30,6 +30,8 @@ if [ ! -e /etc/plantao/plantaod.toml ]; then
 fi
 trap 'systemctl poweroff' EXIT
 plantao unit list --timeout 120 | grep Centro
+page() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/7480; printf "GET / HTTP/1.0\\n\\n" >&3; cat <&3'; }
+until page | grep 'PODE TRABALHAR'; do sleep 1; done
 echo "runs as $(stat -c %U /proc/$(systemctl show -P MainPID plantaod)) after a reboot"
 """
 UNIT = """[Unit]

@@ -19,8 +19,9 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 use tonic::Code;
 
-fn role_of(kind: Kind) -> Role {
-    match kind {
+fn role_of(kind: Kind) -> Option<Role> {
+    Some(match kind {
+        Kind::Web => return None,
         Kind::Reception => Role::Reception,
         Kind::Clinician => Role::Clinician,
         Kind::Finance => Role::Finance,
@@ -29,7 +30,7 @@ fn role_of(kind: Kind) -> Role {
         Kind::Auditor => Role::Auditor,
         Kind::Dpo => Role::Dpo,
         Kind::Integration => Role::Integration,
-    }
+    })
 }
 
 /// What the deeds below work on, in one unit.
@@ -175,16 +176,17 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
         things.push(Things { unit: place.unit, patient, record, consent, place });
     }
     let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
-    for kind in Kind::ALL {
+    for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
         // Through the other unit's node: rights follow the certificate, not the place.
         let who = world.network.client(&format!("centro/{kind}/tabela"), &["jardins"]);
         for (at, on) in things.iter().enumerate() {
             for deed in DEEDS {
                 n += 1;
-                let right = scope(role_of(kind), deed.0, deed.1);
+                let right = scope(role, deed.0, deed.1);
                 let expected = match right {
                     Scope::Network => true,
-                    Scope::OwnUnit => at == 0,
+                    // From format level 4 on, a patient is amended in the unit of the caller.
+                    Scope::OwnUnit => at == 0 || deed == (Module::Patients, Action::Amend),
                     Scope::Nowhere => false,
                 };
                 let (allowed, said) = match attempt(&who, deed, on, n).await {

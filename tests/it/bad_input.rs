@@ -54,8 +54,14 @@ pub(crate) async fn quiet_digest(world: &World) -> (Vec<u8>, u64) {
         Ok(())
     })
     .await;
-    let digest = world.network.digests_agree().await;
-    (digest.content, digest.rows)
+    // A node notes the first use of a certificate within a quarter of a second.
+    until("the rows to rest", || async {
+        let first = world.network.digests_agree().await;
+        tokio::time::sleep(std::time::Duration::from_millis(700)).await;
+        let is_same = world.network.digests_agree().await.content == first.content;
+        is_same.then_some((first.content, first.rows)).ok_or("they change".to_owned())
+    })
+    .await
 }
 
 pub(crate) async fn what_has_no_good_form_never_reaches_the_log(world: &World) {
@@ -64,7 +70,7 @@ pub(crate) async fn what_has_no_good_form_never_reaches_the_log(world: &World) {
     for (what, demographics) in [
         ("an empty name", named("")),
         ("a name of spaces", named("   ")),
-        ("a name that is too long", named(&"x".repeat(201))),
+        ("a name that is too long", named(&"x".repeat(301))),
         ("NUL in a name", named("Ana\0Maria")),
         ("a direction mark in a name", named("Ana\u{202e}airaM")),
         ("a zero-width character in a name", named("Ana\u{200b}Maria")),

@@ -208,14 +208,14 @@ fn version() -> String {
 }
 
 #[test]
-fn the_image_is_empty_but_for_two_programs_and_every_manifest_names_it() {
+fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
     let dockerfile = read("deploy/container/Dockerfile");
     let of = |word: &str| -> Vec<&str> {
         dockerfile.lines().filter_map(|line| line.strip_prefix(word)?.strip_prefix(' ')).collect()
     };
     assert_eq!(of("FROM"), ["scratch"]);
     assert_eq!(of("USER"), ["10001:10001"]);
-    assert!(of("COPY").iter().any(|line| line.ends_with("plantaod plantao /usr/bin/")));
+    assert!(of("COPY").iter().any(|line| line.ends_with("plantaod plantao plantao-web /usr/bin/")));
     let image = format!("image: plantao:{}", version());
     for file in ["deploy/compose/compose.yaml", "deploy/kubernetes/offsite.yaml", "deploy/kubernetes/offsite-join.yaml"]
     {

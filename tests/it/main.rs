@@ -34,6 +34,8 @@ mod lead;
 mod links;
 mod machine;
 mod members;
+mod pages;
+mod people;
 mod planted;
 mod proof;
 mod quorum;

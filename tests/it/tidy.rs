@@ -168,7 +168,16 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("raft_log", &["node/src/storage/wal.rs", "node/src/storage/wal/"]),
     ("openraft", &["node/src/consensus/"]),
     ("aes_gcm", &["node/src/crypto/"]),
-    ("ring", &["node/src/crypto/aead.rs", "client/src/archive/signature.rs", "client/src/pki/vault.rs", "/transport/"]),
+    (
+        "ring",
+        &[
+            "node/src/crypto/aead.rs",
+            "node/src/crypto/factors.rs",
+            "client/src/archive/signature.rs",
+            "client/src/pki/vault.rs",
+            "/transport/",
+        ],
+    ),
     ("x25519_dalek", &["node/src/crypto/"]),
     ("object_store", &["client/src/archive/bucket.rs"]),
     ("reqwest", &["client/src/archive/bucket.rs"]),
@@ -228,9 +237,10 @@ fn arrows_between_crates_are_those_of_the_architecture() {
         // To the client: docs/decisions/crates.md.
         ("node", &["client", "domain", "proto", "text"]),
         ("cli", &["client", "proto", "text"]),
+        ("web", &["client", "proto", "text"]),
         // To the wire: docs/decisions/crates.md.
         ("chaos", &["client", "domain", "node", "proto"]),
-        ("tests", &["chaos", "cli", "client", "domain", "node", "proto"]),
+        ("tests", &["chaos", "cli", "client", "domain", "node", "proto", "web"]),
     ]);
     let manifest = |name: &str| -> toml::Table {
         std::fs::read_to_string(root().join(name).join("Cargo.toml")).unwrap().parse().unwrap()
@@ -524,7 +534,7 @@ fn every_decision_that_is_named_has_a_page() {
 /// What stands between backticks in `page` and looks like a path of this tree.
 fn paths_in(page: &str) -> BTreeSet<&str> {
     const FOLDERS: &[&str] =
-        &["chaos/", "cli/", "client/", "deploy/", "docs/", "domain/", "node/", "proto/", "tests/", "text/"];
+        &["chaos/", "cli/", "client/", "deploy/", "docs/", "domain/", "node/", "proto/", "tests/", "text/", "web/"];
     let is_path = |word: &&str| {
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '/' | '.' | '_' | '-');
         FOLDERS.iter().any(|folder| word.starts_with(folder)) && word.chars().all(plain)
@@ -590,6 +600,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("cli/src/failure.rs", "=>"),
     ("cli/src/cmd/bench.rs", "code:"),
     ("cli/src/cmd/restore/mod.rs", "u32 ="),
+    ("node/src/health/events.rs", "u32 ="),
     ("cli/src/exit.rs", "u32 ="),
     ("node/src/admin/notices/mod.rs", "u16 ="),
     ("node/src/transport/plane.rs", "to_owned(),"),

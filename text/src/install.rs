@@ -55,4 +55,7 @@ crate::sentences::sentences! {
     lease_lapsed() = "suspenso por falta de uso", "lapsed for lack of use";
     lease_expired() = "vencido", "expired";
     lease_revoked() = "revogado", "revoked";
+    page_at(address) = "Página da unidade: http://{address}", "The unit's page: http://{address}";
+    page_process(process, log) = "A página roda com o PID {process}, com log em {log}.", "The page runs with PID {process} and logs to {log}.";
+    page_missing() = "Sem página: falta o programa plantao-web ao lado deste.", "No page: plantao-web is missing beside this program.";
 }

@@ -55,6 +55,16 @@ impl Trouble {
         }
     }
 
+    /// An emergency access waits for its review.
+    #[must_use]
+    pub fn emergency() -> Self {
+        Self {
+            title: "há acesso de emergência a revisar".to_owned(),
+            can_work: "Sim.".to_owned(),
+            what_to_do: "Leia o motivo na página Pessoas.".to_owned(),
+        }
+    }
+
     /// A warning of `plantao status`, in the node's English.
     #[must_use]
     pub fn warning(node: Option<&str>, code: u32, message: &str, help: &str) -> Self {

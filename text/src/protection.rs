@@ -18,6 +18,8 @@ pub struct Facts {
     pub drill: Option<Drill>,
     pub stoppages_ms: Vec<i64>,
     pub certificates: Certificates,
+    /// `None` in a network without people.
+    pub people: Option<People>,
 }
 
 #[derive(Clone, Debug)]
@@ -42,6 +44,41 @@ pub struct Certificates {
     pub in_use: usize,
     pub leased: usize,
     pub ending: usize,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct People {
+    pub failed_sign_ins: u64,
+    pub locked: usize,
+    pub reviews_due: usize,
+    pub emergencies: usize,
+}
+
+impl People {
+    fn lines(self) -> [Line; 3] {
+        let waiting = |topic, count, advice| {
+            line(
+                topic,
+                if count == 0 { "Em dia".into() } else { format!("{count} a revisar") },
+                "",
+                (count > 0).then_some(advice),
+            )
+        };
+        [
+            line(
+                "Entradas recusadas",
+                self.failed_sign_ins.to_string(),
+                format!("Pessoas bloqueadas agora: {}.", self.locked),
+                (self.locked > 0).then_some("Veja em Pessoas quem está bloqueado e pergunte se foi a própria pessoa."),
+            ),
+            waiting("Acessos de emergência", self.emergencies, "Leia os motivos na página Pessoas."),
+            waiting(
+                "Revisão trimestral dos acessos",
+                self.reviews_due,
+                "Mantenha ou encerre cada acesso na página Pessoas.",
+            ),
+        ]
+    }
 }
 
 /// One topic. It is in order if it has no advice.
@@ -73,7 +110,7 @@ impl Facts {
             None => line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
         };
         let restored = self.drill.filter(|drill| drill.has_restored);
-        vec![
+        let lines = [
             self.copies(),
             match self.archived_ms {
                 Some(reach) => line(
@@ -127,7 +164,8 @@ impl Facts {
                 format!("Em uso: {in_use}; sem necessidade de renovação: {}.", leased.min(in_use)),
                 (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
             ),
-        ]
+        ];
+        lines.into_iter().chain(self.people.into_iter().flat_map(People::lines)).collect()
     }
 
     fn copies(&self) -> Line {

@@ -15,4 +15,8 @@ crate::sentences::sentences! {
     mail_set() = "Vale para todos os nós → plantao notice test", "It applies to all nodes → plantao notice test";
     mail_accepted(node) = "O servidor de e-mail aceitou a mensagem de {node}.", "The mail server accepted the message from {node}.";
     mail_waiting(subject) = "Aguardando envio: {subject}", "Waiting to be sent: {subject}";
+    asserted(name) = "{name} (segundo o programa)", "{name} (asserted)";
+    invitation(link) = "Entregue este link só a essa pessoa; ele vale três dias:\n{link}", "Give this link to that person alone; it lasts three days:\n{link}";
+    needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
+    end_person(name) = "Encerrar em definitivo o acesso de {name}? [s/N]", "End the access of {name} for good? [y/N]";
 }

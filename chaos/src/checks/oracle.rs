@@ -369,7 +369,7 @@ impl Rules {
         let envelope = Envelope {
             request_id: RequestId::from_bytes(*entry.request.as_bytes()),
             content_tag: Tag([1; 32]),
-            actor: Actor { id: ActorId::from_bytes([1; 16]), role, unit: None },
+            actor: Actor { id: ActorId::from_bytes([1; 16]), role, unit: None, through: None },
             via: NodeId(1),
             not_after: ClusterTime::saturating_from_millis(entry.at_ms.saturating_add(Envelope::LIFETIME_MS)),
             proposed_at: at,

@@ -584,7 +584,7 @@ async fn what_a_failed_sync_left_in_memory_is_on_the_disk_before_a_journal_goes_
         .unwrap()
     };
     let read = || journal::Read {
-        actor: Actor { id: ActorId::from_bytes([1; 16]), role: Role::Clinician, unit: None },
+        actor: Actor { id: ActorId::from_bytes([1; 16]), role: Role::Clinician, unit: None, through: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
         object: Object::Many,
         patient: None,

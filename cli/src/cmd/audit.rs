@@ -1,5 +1,7 @@
 //! `plantao audit list|verify`: who did what, and whether the chain of the trail is whole.
 
+mod who;
+
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -24,6 +26,8 @@ pub(crate) enum AuditCommand {
     List(ListArgs),
     /// Recompute the chain of the trail on a node
     Verify,
+    /// Who saw or changed a patient's data, by name
+    Who(who::WhoArgs),
 }
 
 /// A part of the system that changes are told of.
@@ -38,6 +42,7 @@ pub(crate) enum ModuleArg {
     Cluster,
     Keys,
     Images,
+    People,
 }
 
 impl From<ModuleArg> for Module {
@@ -52,6 +57,7 @@ impl From<ModuleArg> for Module {
             ModuleArg::Cluster => Self::Cluster,
             ModuleArg::Keys => Self::Keys,
             ModuleArg::Images => Self::Images,
+            ModuleArg::People => Self::People,
         }
     }
 }
@@ -69,6 +75,7 @@ pub(crate) fn module_name(module: Module) -> &'static str {
         Module::Cluster => "cluster",
         Module::Keys => "keys",
         Module::Images => "images",
+        Module::People => "people",
     }
 }
 
@@ -133,6 +140,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             let names = names.and_patients(session, &cluster, patients).await;
             session.list(&list_view(session.out.lang, &session.zone, at.as_ref(), &entries, &names))
         }
+        AuditCommand::Who(args) => who::run(args, session).await,
         AuditCommand::Verify => {
             let answer = cluster.verify_trail().await?;
             session.out.report(&verify_view(session.out.lang, &answer))?;

@@ -128,7 +128,7 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
     let (authority, lang) = (args.authority.open(session)?, session.out.lang);
     let node = Ports { host: args.host.to_string(), first: args.port };
     match (OperatorAccess { name: args.name, node, contexts, options: session.options() }).grant(&authority).await {
-        Ok(()) => {}
+        Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
             session.admin()?.0.certificates().await.map_err(|_| error)?;

@@ -98,7 +98,10 @@ pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exi
 }
 
 fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit]) -> Report {
-    let values = units.iter().map(|unit| json!({"id": ids::text(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": zone.of_unit(&unit.id).name()}));
+    let values = units.iter().map(|unit| {
+        let own = zone.of_unit(&unit.id);
+        json!({"id": ids::text(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": own.name()})
+    });
     let mut sorted: Vec<&Unit> = units.iter().collect();
     sorted.sort_by_cached_key(|unit| in_order(&unit.slug));
     // No column, because scripts read these three as TSV.

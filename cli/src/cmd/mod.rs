@@ -27,6 +27,7 @@ pub(crate) mod man;
 pub(crate) mod member;
 pub(crate) mod notice;
 pub(crate) mod patient;
+pub(crate) mod person;
 pub(crate) mod pki;
 pub(crate) mod quorum;
 pub(crate) mod record;

@@ -13,7 +13,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use tonic::{Request, Status};
+use tonic::Status;
 
 /// How long without any progress until a read is given up.
 const STALL_TIME_MAX: Duration = Duration::from_secs(60);
@@ -66,7 +66,7 @@ impl Cluster {
             let asked = rest.unwrap_or_else(|| request.clone());
             let stream = self.read(|channel, timeout| {
                 // The deadline is for the head: the bytes take as long as they take.
-                let message = Request::new(asked.clone());
+                let message = self.request(asked.clone());
                 async move {
                     let opening = async { client(channel).read_image(message).await };
                     let late = |_| Status::deadline_exceeded("no answer in time");

@@ -99,8 +99,8 @@ impl FromStr for Invitation {
 
 /// Eight digits that the machine and the operator's tool each compute. Equal codes mean that the operator signs this machine's key.
 #[must_use]
-pub fn confirmation_code(request_pem: &str, peer_address: &str, hosts: &[String]) -> String {
-    let text = format!("{peer_address}\n{}\n{request_pem}", hosts.join(" "));
+pub fn confirmation_code([node_pem, page_pem]: [&str; 2], peer_address: &str, hosts: &[String]) -> String {
+    let text = format!("{peer_address}\n{}\n{node_pem}\0{page_pem}", hosts.join(" "));
     let digest = blake3::derive_key("plantao 2026-12 confirmation code", text.as_bytes());
     let number = digest.iter().fold(0_u64, |number, byte| (number << 8 | u64::from(*byte)) % 100_000_000);
     format!("{:04}-{:04}", number / 10_000, number % 10_000)

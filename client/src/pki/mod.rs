@@ -16,6 +16,7 @@
 //! everybody, then [`Authority::switch_root`] and renew every leaf, then [`Authority::retire_old_roots`] and give the short
 //! bundle to everybody.
 
+mod browser;
 mod error;
 mod index;
 mod invitation;
@@ -26,6 +27,7 @@ mod root;
 mod signing;
 mod vault;
 
+pub use browser::BrowserCertificates;
 pub use error::Error;
 pub use index::IssuedRecord;
 pub use invitation::{Invitation, confirmation_code};
@@ -39,7 +41,7 @@ pub use signing::ReportKey;
 pub use vault::Passphrase;
 
 use crate::files::{self, Readers};
-use crate::identity::{Identity, Slug};
+use crate::identity::{Identity, Kind, Scope, Slug};
 use crate::transport::marks::{DESCRIPTION, Marks};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
 use index::Index;
@@ -145,6 +147,14 @@ impl Terms {
 }
 
 impl Request {
+    /// The certificate with which the page beside this node calls the network.
+    #[must_use]
+    pub fn of_page(cluster: &Slug, node: u64) -> Self {
+        let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
+        let identity = Identity::Unit { cluster: cluster.clone(), unit: Scope::Network, kind: Kind::Web, name };
+        Self { identity, names: Vec::new(), terms: Terms::leased() }
+    }
+
     /// The same certificate once more.
     pub fn like(record: &IssuedRecord) -> Result<Self, Error> {
         let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);

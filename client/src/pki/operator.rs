@@ -41,7 +41,7 @@ pub enum AccessError {
 
 impl OperatorAccess<'_> {
     /// Writes certificate, key and context, and makes that context the current one.
-    pub async fn grant(&self, authority: &Authority) -> Result<(), AccessError> {
+    pub async fn grant(&self, authority: &Authority) -> Result<Cluster, AccessError> {
         let cluster = authority.cluster();
         let mut contexts = Contexts::load_or_empty(self.contexts)?;
         let directory = self.contexts.with_file_name(cluster.as_str());
@@ -78,6 +78,6 @@ impl OperatorAccess<'_> {
             issue(Terms::default())?;
             return Err(AccessError::NotAdmitted(error));
         }
-        Ok(())
+        Ok(network)
     }
 }

@@ -8,7 +8,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
-use tonic::{Code, Request, Status, Streaming};
+use tonic::{Code, Status, Streaming};
 
 /// How long a node may say nothing: it compares everything that changed before it answers.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
@@ -50,7 +50,7 @@ impl Cluster {
         loop {
             let stream = self.read(|channel, _| {
                 // No deadline: it would end the stream.
-                let message = Request::new(request.clone());
+                let message = self.request(request.clone());
                 async move { client(channel).plan_restore(message).await }
             });
             let mut stream = stream.await?;
@@ -86,7 +86,7 @@ impl Cluster {
         let mut until = Instant::now() + self.policy().read_deadline;
         loop {
             let stream = self.read(|channel, _| {
-                let message = Request::new(request.clone());
+                let message = self.request(request.clone());
                 async move { client(channel).apply_restore(message).await }
             });
             let mut stream = stream.await?;

@@ -17,6 +17,7 @@ mod lead;
 mod members;
 mod notices;
 mod pages;
+mod people;
 mod public;
 mod quorum;
 mod upgrade;
@@ -26,6 +27,7 @@ pub use admin::TransferError;
 pub use archive::receive_file;
 pub use health::{EventFollower, Followed};
 pub use history::RestorePlan;
+pub use people::{Acting, Invited, secret};
 pub use watch::{WatchError, WatchEvent};
 
 use crate::connect::Cluster;

@@ -12,9 +12,10 @@ use plantao_proto::public::v1::directory_service_client::DirectoryServiceClient;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use plantao_proto::public::v1::patient_service_client::PatientServiceClient;
+use plantao_proto::public::v1::people_service_client::PeopleServiceClient;
 use plantao_proto::public::v1::record_service_client::RecordServiceClient;
+use plantao_proto::public::v1::session_service_client::SessionServiceClient;
 use plantao_proto::public::v1::{self};
-use tonic::Request;
 
 macro_rules! writes {
     ($($(#[$doc:meta])* $name:ident($client:ident, $request:ident);)*) => {
@@ -26,7 +27,7 @@ macro_rules! writes {
                 request.header = Some(header.clone());
                 let written = self
                     .write(&header, |channel, timeout| {
-                        let mut message = Request::new(request.clone());
+                        let mut message = self.request(request.clone());
                         message.set_timeout(timeout);
                         async move {
                             let mut client = $client::new(channel)
@@ -53,7 +54,7 @@ macro_rules! reads {
             $(#[$doc])*
             pub async fn $name(&self, request: v1::$request) -> Result<$response, Error> {
                 self.read(|channel, timeout| {
-                    let mut message = Request::new(request.clone());
+                    let mut message = self.request(request.clone());
                     message.set_timeout(timeout);
                     async move {
                         let mut client = $client::new(channel)
@@ -97,6 +98,20 @@ writes! {
     grant_consent(ConsentServiceClient, GrantConsentRequest);
     /// Revokes a consent.
     revoke_consent(ConsentServiceClient, RevokeConsentRequest);
+    /// Blocks time, or gives it back.
+    block_time(AgendaServiceClient, BlockTimeRequest);
+    /// Invites a person.
+    invite_person(PeopleServiceClient, InvitePersonRequest);
+    /// Changes a person's access.
+    manage_person(PeopleServiceClient, ManagePersonRequest);
+    /// Declares an emergency.
+    break_glass(PeopleServiceClient, BreakGlassRequest);
+    /// Marks an emergency access as reviewed.
+    review_emergency(PeopleServiceClient, ReviewEmergencyRequest);
+    /// Spends an invitation.
+    enrol(SessionServiceClient, EnrolRequest);
+    /// Ends a session.
+    sign_out(SessionServiceClient, SignOutRequest);
 }
 
 reads! {
@@ -142,4 +157,18 @@ reads! {
     list_entries(AuditServiceClient, ListEntriesRequest) -> v1::ListEntriesResponse;
     /// Recomputes the chain of the audit trail on the node.
     verify_trail(AuditServiceClient, VerifyTrailRequest) -> v1::VerifyTrailResponse;
+    /// A page of one patient's trail, with names.
+    list_accesses(AuditServiceClient, ListAccessesRequest) -> v1::ListAccessesResponse;
+    /// Days of a unit, with names.
+    open_agenda(AgendaServiceClient, OpenAgendaRequest) -> v1::OpenAgendaResponse;
+    /// How well the data is protected.
+    get_protection(ConditionServiceClient, GetProtectionRequest) -> v1::GetProtectionResponse;
+    /// Who may do what.
+    list_people(PeopleServiceClient, ListPeopleRequest) -> v1::ListPeopleResponse;
+    /// Emergency accesses.
+    list_emergencies(PeopleServiceClient, ListEmergenciesRequest) -> v1::ListEmergenciesResponse;
+    /// Whom an invitation is for.
+    get_invitation(SessionServiceClient, GetInvitationRequest) -> v1::GetInvitationResponse;
+    /// Whose session this is.
+    get_session(SessionServiceClient, GetSessionRequest) -> v1::GetSessionResponse;
 }

@@ -8,7 +8,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::change_service_client::ChangeServiceClient;
 use plantao_proto::public::v1::watch_response::Event;
 use std::time::{Duration, Instant};
-use tonic::{Request, Streaming};
+use tonic::Streaming;
 
 /// A node speaks at least every 10 s; after this the connection counts as lost.
 const SILENCE_MAX: Duration = Duration::from_secs(25);
@@ -177,7 +177,7 @@ impl Watching {
             .cluster
             .read(|channel, _| {
                 // No deadline: it would end the stream.
-                let message = Request::new(self.request.clone());
+                let message = self.cluster.request(self.request.clone());
                 async move { ChangeServiceClient::new(channel).watch(message).await }
             })
             .await?;

@@ -391,6 +391,14 @@ impl v1::agenda_service_server::AgendaService for Clinic {
         get_appointment(GetAppointmentRequest) -> GetAppointmentResponse;
         list_appointments(ListAppointmentsRequest) -> ListAppointmentsResponse;
     }
+
+    async fn open_agenda(&self, _: Request<v1::OpenAgendaRequest>) -> Result<Response<v1::OpenAgendaResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
+    }
+
+    async fn block_time(&self, _: Request<v1::BlockTimeRequest>) -> Result<Response<v1::BlockTimeResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
+    }
 }
 
 #[tonic::async_trait]

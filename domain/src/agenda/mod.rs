@@ -12,6 +12,7 @@
 //! share its professional's and its room's time, never its patient's; it holds the slot like any booking, so what
 //! overlaps it later must be an encaixe too. A restore leaves final states, and brings back what shared its time before.
 
+mod blocks;
 mod commands;
 mod restore;
 mod rights;
@@ -23,6 +24,7 @@ pub(crate) use commands::{Book, ChangeAppointmentState, MoveAppointment};
 pub(crate) use restore::ReturnAppointments;
 pub(crate) use rights::scope;
 
+pub use blocks::{Block, BlockTime, blocks};
 pub use commands::is_step;
 pub use restore::{Earlier, GivenBooking, RETURNED_MAX, Returned};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};

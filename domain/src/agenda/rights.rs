@@ -10,7 +10,7 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     match (role, action) {
         (
             Role::Reception | Role::Clinician | Role::Manager | Role::Integration,
-            Read | Create | Move | ChangeState | Restore,
+            Read | Create | Move | ChangeState | Restore | Action::Block,
         ) => Scope::OwnUnit,
         (Role::Clinician | Role::Manager, Encaixe) => Scope::OwnUnit,
         (Role::Finance, Read) => Scope::OwnUnit,

@@ -6,6 +6,7 @@
 //!    | start[8] | appointment[16] | end[8]                       mark
 //! 42 of u8 | id[16] | length class u8                            u64: held bookings
 //! 43, 44                                                         see `versions`
+//! 45 of u8 | id[16]                                              blocks of a professional or room
 //! ```
 
 mod versions;
@@ -35,6 +36,7 @@ pub(crate) mod prefix {
     pub const APPOINTMENT: u8 = 0x40;
     pub const AGENDA: u8 = 0x41;
     pub const LONG_BOOKINGS: u8 = 0x42;
+    pub const BLOCKS: u8 = 0x45;
 }
 
 /// Rows of one step of a search: more than a day of a busy professional.

@@ -62,7 +62,8 @@ pub(super) fn check_vacancy(
         if is_spared {
             continue;
         }
-        if let Some(holder) = first_overlap(view, resource, slot.interval, except)? {
+        let block = super::blocks(view, resource, slot.interval)?.first().map(|block| block.id);
+        if let Some(holder) = first_overlap(view, resource, slot.interval, except)?.or(block) {
             return Err(Rejection::SlotTaken { resource, holder }.into());
         }
     }

@@ -92,6 +92,9 @@ impl Trail {
         if let Some(patient) = entry.patient {
             mark(changes, rows::audit_by_patient_key(patient, place));
         }
+        if let crate::trail::Object::Agenda { unit, days, .. } = entry.object {
+            mark(changes, rows::audit_by_day_key(unit, days.start, place));
+        }
         self.entries.push(entry);
     }
 

@@ -8,6 +8,7 @@
 
 mod chain;
 mod commands;
+mod opened;
 mod rights;
 pub(crate) mod rows;
 
@@ -18,3 +19,4 @@ pub(crate) use rights::scope;
 pub use crate::trail::{Action, AuditEntry, Module, Object};
 pub use chain::{ChainFault, entry_digest, verify_chain};
 pub use commands::{READS_MAX, ReadNote};
+pub use opened::{OPENED_MS_MAX, agendas_showing};

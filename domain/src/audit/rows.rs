@@ -5,6 +5,7 @@
 //! 71 patient[16] | index u64 | ordinal u16       mark
 //! 72                                             TrailHead
 //! 73 node u64 | journal[16]                      u64: last sequence
+//! 74 unit[16] | start[8] | index | ordinal       mark: an opened agenda
 //! ```
 
 use crate::id::{JournalId, NodeId, PatientId, RequestId, UnitId};
@@ -21,6 +22,7 @@ pub(crate) mod prefix {
     pub const AUDIT_BY_PATIENT: u8 = 0x71;
     pub const TRAIL_HEAD: u8 = 0x72;
     pub const JOURNAL: u8 = 0x73;
+    pub const AUDIT_BY_DAY: u8 = 0x74;
 }
 
 /// The end of the trail, and what else changes with every entry, so that it costs one row.
@@ -81,6 +83,13 @@ fn place_of(key: &[u8]) -> Result<AuditPlace, ViewFault> {
     let (rest, ordinal) = key.split_last_chunk::<2>().ok_or_else(fault)?;
     let index = rest.last_chunk::<8>().ok_or_else(fault)?;
     Ok(AuditPlace { index: u64::from_be_bytes(*index), ordinal: u16::from_be_bytes(*ordinal) })
+}
+
+pub(super) fn audit_by_day_key(unit: UnitId, start: ClusterTime, place: AuditPlace) -> Vec<u8> {
+    key(
+        prefix::AUDIT_BY_DAY,
+        &[unit.as_bytes(), &start.to_key(), &place.index.to_be_bytes(), &place.ordinal.to_be_bytes()],
+    )
 }
 
 /// Where a page of the trail begins.

@@ -116,6 +116,13 @@ impl Command {
             Self::NoteSent(command) => ask(command),
             Self::MergePatients(command) => ask(command),
             Self::SetUnitZone(command) => ask(command),
+            Self::InvitePerson(command) => ask(command),
+            Self::ManagePerson(command) => ask(command),
+            Self::Authenticate(command) => ask(command),
+            Self::NoteName(command) => ask(command),
+            Self::BreakGlass(command) => ask(command),
+            Self::ReviewEmergency(command) => ask(command),
+            Self::BlockTime(command) => ask(command),
         }
     }
 }

@@ -15,6 +15,7 @@ mod images;
 mod layout;
 mod lead;
 mod notices;
+mod people;
 mod recovery;
 mod refusals;
 mod released;

@@ -96,6 +96,7 @@ fn items() -> BTreeSet<String> {
         (World::newest(), crate::certificates::samples()),
         (World::newest(), crate::notices::samples()),
         (World::newest(), crate::desk::samples()),
+        (World::newest(), crate::people::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -148,7 +149,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(upgrade::refusals());
     refusals.extend(crate::archive::REFUSALS);
     refusals.extend(crate::certificates::REFUSALS);
-    refusals.push(Rejection::NotOnePerson);
+    refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));
     refusals.extend(held.map(|resource| Rejection::SlotTaken { resource, holder: appointment(1) }));

@@ -158,7 +158,20 @@ pub(crate) fn note(sequence: u64) -> ReadNote {
 }
 
 pub(crate) fn who(role: Role, at: Option<u8>) -> Actor {
-    Actor { id: actor(1), role, unit: at.map(unit) }
+    Actor { id: actor(1), role, unit: at.map(unit), through: None }
+}
+
+pub(crate) fn person(n: u8) -> ActorId {
+    ActorId::from_bytes(id(0xa0, n))
+}
+
+pub(crate) fn signed_in(n: u8, role: Role) -> Actor {
+    Actor {
+        id: person(n),
+        role,
+        unit: Some(unit(1)),
+        through: Some(command::Through { program: person(0), is_asserted: false }),
+    }
 }
 
 /// An identity of the whole network that may do this.
@@ -177,6 +190,9 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         BeginHandover { .. } | SetLead { .. } => Role::Operator,
         RegisterUnit { .. } | RegisterPractitioner { .. } | RegisterRoom { .. } => Role::Manager,
         NoteOutage(_) | QueueNotice(_) | NoteSent(_) => Role::Node,
+        InvitePerson(_) | ManagePerson(_) | ReviewEmergency(_) => Role::Manager,
+        Authenticate(_) | NoteName(_) => Role::Node,
+        BreakGlass(_) => return signed_in(9, Role::Clinician),
         SetMail(_) => Role::Operator,
         MergePatients(_) | SetUnitZone(_) => Role::Manager,
         _ => Role::Clinician,

@@ -10,6 +10,7 @@ writes! {
     move_appointment: MoveAppointmentRequest -> MoveAppointmentResponse, "MoveAppointment", convert::move_draft;
     change_appointment_state: ChangeAppointmentStateRequest -> ChangeAppointmentStateResponse,
         "ChangeAppointmentState", convert::state_draft;
+    block_time: BlockTimeRequest -> BlockTimeResponse, "BlockTime", convert::block_draft;
     ;
     async fn get_appointment(
         &self,
@@ -38,5 +39,17 @@ writes! {
         let appointments = found.iter().map(|(id, row)| convert::appointment(*id, row, Vec::new())).collect();
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListAppointmentsResponse { as_of, appointments, next_page_token }))
+    }
+
+    async fn open_agenda(
+        &self,
+        request: Request<v1::OpenAgendaRequest>,
+    ) -> Result<Response<v1::OpenAgendaResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let message = request.get_ref();
+        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
+        let days = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
+        let open = self.0.open_agenda(&actor, unit, days).await.map_err(refuse)?;
+        Ok(Response::new(convert::days(open, convert::as_of(&reading, self.0.node()))))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{PublicServices, convert, refuse};
 use crate::requests::TrailFilter;
+use crate::requests::accesses::{Access, PAGE_MAX, Question};
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
@@ -41,6 +42,29 @@ impl v1::audit_service_server::AuditService for PublicServices {
             whole: check.broken_at == 0,
             broken_at: check.broken_at,
             head: check.head.to_vec().into(),
+        }))
+    }
+
+    async fn list_accesses(
+        &self,
+        request: Request<v1::ListAccessesRequest>,
+    ) -> Result<Response<v1::ListAccessesResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let v1::ListAccessesRequest { patient_id, since_ms, after_sequence, .. } = request.into_inner();
+        let patient = convert::patient_id("patient_id", &patient_id).map_err(refuse)?;
+        let question =
+            Question { patient, since: convert::time("since_ms", since_ms).map_err(refuse)?, after_sequence };
+        let found = self.0.accesses(&actor, question).await.map_err(refuse)?;
+        let wire = |Access { entry, name, program, unit }| v1::Access {
+            entry: Some(convert::audit_entry(&entry)),
+            name,
+            program,
+            unit,
+        };
+        Ok(Response::new(v1::ListAccessesResponse {
+            as_of: convert::as_of(&reading, self.0.node()),
+            more: found.len() == PAGE_MAX,
+            accesses: found.into_iter().map(wire).collect(),
         }))
     }
 }

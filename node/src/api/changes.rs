@@ -23,7 +23,8 @@ impl v1::change_service_server::ChangeService for PublicServices {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
-        let actor = self.0.caller(&caller(&request)?.identity).await.map_err(refuse)?;
+        let who = caller(&request)?;
+        let actor = self.0.caller(&who).await.map_err(refuse)?;
         let message = request.into_inner();
         let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
         let modules = convert::module_filters(&message.modules).map_err(refuse)?;
@@ -32,7 +33,7 @@ impl v1::change_service_server::ChangeService for PublicServices {
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
         let (sender, stream) = mpsc::channel(64);
         let following = self.0.follow(actor, unit, modules, from_index);
-        let watcher = Watcher { requests: self.0.clone(), following, sender, stopping: self.1.clone() };
+        let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.clone() };
         tokio::spawn(watcher.run(from_index));
         Ok(Response::new(Box::pin(ReceiverStream::new(stream))))
     }
@@ -43,6 +44,7 @@ struct Watcher {
     following: Following,
     sender: mpsc::Sender<Result<v1::WatchResponse, Status>>,
     stopping: CancellationToken,
+    who: crate::requests::Caller,
 }
 
 impl Watcher {
@@ -63,6 +65,10 @@ impl Watcher {
             return;
         }
         loop {
+            // A session may have ended.
+            if self.who.person.is_some() && self.requests.caller(&self.who).await.is_err() {
+                return;
+            }
             if has_begun.is_none() {
                 has_begun = self.has_begun(from_index).await;
             }

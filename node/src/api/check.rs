@@ -4,7 +4,7 @@ use crate::requests::Error;
 pub(super) use plantao_proto::limits::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX};
 
 /// Longest name.
-pub(super) const NAME_CHARS_MAX: usize = 200;
+pub(super) const NAME_CHARS_MAX: usize = 300;
 /// Longest reason.
 pub(super) const REASON_CHARS_MAX: usize = 500;
 

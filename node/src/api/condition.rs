@@ -1,7 +1,10 @@
-//! Whether this node can work.
+//! Whether this node can work, and how well the data is protected.
 
-use super::refuse;
+use super::people::convert::may_see_protection;
+use super::{caller, refuse};
 use crate::outages::Outages;
+use crate::protection::Protection;
+use crate::requests::Error;
 use crate::requests::Requests;
 use crate::storage::identity::NodeIdentity;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
@@ -12,18 +15,29 @@ pub(crate) struct ConditionServices {
     pub(crate) requests: Requests,
     pub(crate) node: Arc<NodeIdentity>,
     pub(crate) outages: Outages,
+    pub(crate) protection: Protection,
 }
 
 #[tonic::async_trait]
 impl v1::condition_service_server::ConditionService for ConditionServices {
     async fn get_condition(
         &self,
-        _: Request<v1::GetConditionRequest>,
+        request: Request<v1::GetConditionRequest>,
     ) -> Result<Response<v1::GetConditionResponse>, Status> {
         let (condition, consensus) = (self.outages.condition(), self.requests.consensus());
         let others =
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
+        let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
+        let follows = (1..index).contains(&after) && caller(&request)?.check_is_page().is_ok();
+        let changed =
+            follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
         Ok(Response::new(v1::GetConditionResponse {
+            index,
+            changed_unit_ids: changed
+                .into_iter()
+                .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
+                .collect(),
+            data_age_ms: u64::try_from(self.requests.data_age_ms()).unwrap_or(0),
             node_id: self.node.node.0,
             node_name: self.node.name.clone(),
             network: self.node.cluster_name.clone(),
@@ -36,5 +50,22 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
                 .collect(),
         }))
+    }
+
+    async fn get_protection(
+        &self,
+        request: Request<v1::GetProtectionRequest>,
+    ) -> Result<Response<v1::GetProtectionResponse>, Status> {
+        if !may_see_protection(&self.requests.caller(&caller(&request)?).await.map_err(refuse)?) {
+            return Err(refuse(Error::Denied));
+        }
+        let lines =
+            self.protection.recent().await.map_err(refuse)?.lines().into_iter().map(|line| v1::ProtectionLine {
+                topic: line.topic.to_owned(),
+                answer: line.answer,
+                detail: line.detail,
+                advice: line.advice.unwrap_or_default().to_owned(),
+            });
+        Ok(Response::new(v1::GetProtectionResponse { lines: lines.collect() }))
     }
 }

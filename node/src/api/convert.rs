@@ -51,7 +51,7 @@ pub(crate) fn status(error: &Error) -> Status {
     let grpc = match error {
         Error::Invalid { .. } | Error::StillToCome { .. } => Code::InvalidArgument,
         Error::OtherPlan => Code::Aborted,
-        Error::Denied | Error::UnknownUnit => Code::PermissionDenied,
+        Error::NoSession | Error::Denied | Error::UnknownUnit => Code::PermissionDenied,
         Error::NotFound(_) | Error::Rejected(..) | Error::NoCopy | Error::Erased => Code::NotFound,
         // Another node can do it, or knows better: clients ask each one once.
         Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,

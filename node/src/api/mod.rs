@@ -12,14 +12,16 @@ mod directory;
 mod history;
 mod images;
 mod patients;
+mod people;
 mod records;
 
 pub use about::{Serving, add_reflection};
 pub(crate) use condition::ConditionServices;
 pub use images::ImageServices;
 
+use crate::requests::Caller;
 use crate::requests::{Asked, Error, Requests};
-use crate::transport::{PeerIdentity, peer_identity};
+use crate::transport::peer_identity;
 use plantao_proto::public::v1;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Status};
@@ -42,15 +44,15 @@ impl PublicServices {
 
     /// Who calls, how fresh the answer must be, and what it then reflects.
     async fn begin<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
-        let identity = &caller(request)?.identity;
+        let who = &caller(request)?;
         let consistency = convert::consistency(read).map_err(refuse)?;
-        self.0.begin(identity, consistency).await.map_err(refuse)
+        self.0.begin(who, consistency).await.map_err(refuse)
     }
 }
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-fn caller<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
-    peer_identity(request)
+fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
+    people::convert::caller(peer_identity(request)?, request.metadata()).map_err(refuse)
 }
 
 fn refuse(error: Error) -> Status {
@@ -69,13 +71,13 @@ macro_rules! writes {
                 &self,
                 request: tonic::Request<v1::$request>,
             ) -> Result<tonic::Response<v1::$response>, tonic::Status> {
-                let identity = crate::api::caller(&request)?.identity.clone();
+                let who = crate::api::caller(&request)?;
                 let message = request.into_inner();
                 let header = convert::header(message.header.as_ref(), self.0.clock().now());
                 let header = header.map_err(crate::api::refuse)?;
                 let draft = $draft(&message).map_err(crate::api::refuse)?;
                 let canonical = prost::Message::encode_to_vec(&message);
-                let written = self.0.write(&identity, header, $label, &canonical, draft).await.map_err(crate::api::refuse)?;
+                let written = self.0.write(&who, header, $label, &canonical, draft).await.map_err(crate::api::refuse)?;
                 let is_kept = if convert::is_unchanged(&written) {
                     // Rare enough to read the message again instead of keeping a copy of every draft.
                     let draft = $draft(&message).map_err(crate::api::refuse)?;

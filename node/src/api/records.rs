@@ -22,11 +22,11 @@ writes! {
         &self,
         request: Request<v1::GetRecordRequest>,
     ) -> Result<Response<v1::GetRecordResponse>, Status> {
-        let identity = &caller(&request)?.identity;
+        let who = &caller(&request)?;
         let message = request.get_ref();
         let consistency = convert::consistency(message.read.as_ref()).map_err(refuse)?;
         let id = convert::record_id("record_id", &message.record_id).map_err(refuse)?;
-        let reading = self.0.fresh_record(identity, consistency, id, message.version);
+        let reading = self.0.fresh_record(who, consistency, id, message.version);
         let (open, reading) = reading.await.map_err(refuse)?;
         Ok(Response::new(v1::GetRecordResponse {
             as_of: convert::as_of(&reading, self.0.node()),

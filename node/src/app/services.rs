@@ -54,7 +54,9 @@ use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
+use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
 use plantao_proto::public::v1::record_service_server::RecordServiceServer;
+use plantao_proto::public::v1::session_service_server::SessionServiceServer;
 use std::sync::Arc;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
@@ -93,6 +95,7 @@ impl App {
         let condition = ConditionServices {
             requests: self.requests.clone(),
             node: Arc::clone(&self.core.identity),
+            protection: notices.protection.clone(),
             outages: notices.outages.clone(),
         };
         let mut about = Routes::builder();
@@ -102,6 +105,8 @@ impl App {
             .routes()
             .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
             .add_service(ConditionServiceServer::new(condition))
+            .add_service(PeopleServiceServer::new(services.clone()))
+            .add_service(SessionServiceServer::new(services.clone()))
             .add_service(DirectoryServiceServer::new(services.clone()))
             .add_service(PatientServiceServer::new(services.clone()))
             .add_service(AgendaServiceServer::new(services.clone()))

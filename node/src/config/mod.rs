@@ -30,6 +30,7 @@ use crate::crypto::SlotSettings;
 use crate::drill::DrillSettings;
 use crate::members::MemberSettings;
 use crate::notices::NoticeSettings;
+use crate::requests::PeopleSettings;
 use crate::storage::{StorageSettings, UpgradeSettings};
 use crate::telemetry::LogSettings;
 use crate::transport::TlsSettings;
@@ -72,6 +73,7 @@ components! {
     archive: ArchiveSettings,
     drills: DrillSettings,
     notices: NoticeSettings,
+    people: PeopleSettings,
     raft: RaftSettings,
     members: MemberSettings,
     upgrade: UpgradeSettings,

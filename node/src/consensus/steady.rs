@@ -281,7 +281,7 @@ mod tests {
     #[test]
     fn only_programs_are_witnesses() {
         let role = |role| {
-            let actor = plantao_domain::Actor { id: ActorId::from_bytes([1; 16]), role, unit: None };
+            let actor = plantao_domain::Actor { id: ActorId::from_bytes([1; 16]), role, unit: None, through: None };
             let envelope = Envelope {
                 request_id: plantao_domain::RequestId::from_bytes([1; 16]),
                 content_tag: plantao_domain::command::Tag([0; 32]),

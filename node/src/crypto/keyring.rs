@@ -270,6 +270,11 @@ impl Keyring {
         Ok(id)
     }
 
+    /// A keyed digest for people: their ids, their recovery codes, and the key of their rows. `purpose` holds no zero byte.
+    pub fn people_digest(&self, purpose: &str, text: &[u8]) -> Result<Tag, KeyError> {
+        Ok(tag(&*self.cluster_mac(ClusterKeyName::Search)?, &[b"plantao people ", purpose.as_bytes(), &[0], text]))
+    }
+
     fn epoch(&self, number: u32) -> Result<Arc<EpochKey>, KeyError> {
         if let Some(key) = read(&self.levels).epochs.get(&number) {
             return Ok(Arc::clone(key));

@@ -11,6 +11,7 @@
 mod aead;
 pub mod archive_seal;
 pub mod chunk_seal;
+pub mod factors;
 pub mod keyring;
 pub mod keys;
 pub mod process;

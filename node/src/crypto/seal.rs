@@ -86,6 +86,8 @@ kinds! {
     Directory = 6, true;
     /// Name, remarks and digest of an image, and what was found in its bytes.
     Image = 7, true;
+    /// A person's login and name, or their secrets.
+    Person = 8, true;
     /// A data key under an epoch key.
     WrappedDataKey = 16, false;
     /// An epoch key under the root key.

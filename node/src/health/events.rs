@@ -18,6 +18,8 @@ use tracing::{info, warn};
 pub(crate) const EVENTS_MAX: usize = 1_000;
 /// Between two pictures.
 const PAUSE: Duration = Duration::from_secs(1);
+/// An event, but no warning in `status`: the network is in order.
+const EMERGENCY: u32 = 1804;
 /// A node that has not answered for so long is silent; one lost answer is nothing to tell.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
 
@@ -149,6 +151,10 @@ fn picture(
     let seen = |member: &crate::consensus::MemberStatus| {
         (member.id, Seen { name: member.member.name.clone(), voter: member.voter })
     };
+    let emergency = requests
+        .unreviewed_emergencies()
+        .is_ok_and(|count| count > 0)
+        .then_some("an emergency access waits for its review");
     Picture {
         us: status.node,
         term: status.term,
@@ -163,6 +169,7 @@ fn picture(
         warnings: warnings
             .iter()
             .map(|warning| (Picture::warning_key(warning.code, &warning.message), warning.message.clone()))
+            .chain(emergency.map(|message| (Picture::warning_key(EMERGENCY, message), message.to_owned())))
             .collect(),
     }
 }

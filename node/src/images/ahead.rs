@@ -10,8 +10,8 @@
 use super::Images;
 use super::error::Error;
 use super::upload::{Answer, Begin, Taking, UploadView};
+use crate::requests::Caller;
 use crate::requests::{self, Header, Written};
-use plantao_client::identity::Identity;
 use plantao_domain::command::Envelope;
 use plantao_domain::{Outcome, Overlay, UploadId, rows};
 use std::sync::Arc;
@@ -42,13 +42,13 @@ impl Images {
     /// nothing is known that speaks against the intent.
     pub async fn begin_ahead(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         header: Header,
         canonical: &[u8],
         begin: Begin,
     ) -> (Announced, Option<Taking>) {
         let upload = begin.upload;
-        let intent = self.intent(identity, header, canonical, begin).await;
+        let intent = self.intent(caller, header, canonical, begin).await;
         let taking = match &intent {
             Ok(intent) => self.take_ahead(upload, intent).await,
             Err(_) => None,

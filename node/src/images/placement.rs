@@ -118,7 +118,7 @@ mod tests {
         let envelope = Envelope {
             request_id: RequestId::from_bytes([number; 16]),
             content_tag: Tag([0; 32]),
-            actor: Actor { id: ActorId::from_bytes([9; 16]), role, unit: None },
+            actor: Actor { id: ActorId::from_bytes([9; 16]), role, unit: None, through: None },
             via: NodeId(1),
             not_after: at(NOW + Envelope::LIFETIME_MS),
             proposed_at: at(NOW),

@@ -14,10 +14,10 @@ use super::session::{Intake, LocalFault, Session};
 use super::sites::trail;
 use super::thumbnails::settle_thumbnail;
 use super::{Images, placement};
+use crate::requests::Caller;
 use crate::requests::{self, Header, ImageContent, ImageFound, Reading, Written, node_envelope, propose_as_node};
 use crate::telemetry::metrics;
 use bytes::Bytes;
-use plantao_client::identity::Identity;
 use plantao_domain::audit::Action;
 use plantao_domain::command::Envelope;
 use plantao_domain::images::{ManifestPart, NewImage, PART_CHUNKS_MAX, SITES_MIN, chunk_count};
@@ -222,13 +222,13 @@ impl Images {
     /// As [`crate::requests::Requests::write`].
     pub async fn begin(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         header: Header,
         canonical: &[u8],
         begin: Begin,
     ) -> Result<(Written, Option<UploadView>), Error> {
         let upload = begin.upload;
-        let intent = self.intent(identity, header, canonical, begin).await;
+        let intent = self.intent(caller, header, canonical, begin).await;
         let Answer { written, .. } = self.announce(intent).await?;
         let view = self.opened(upload, &written).await?;
         Ok((written, view))
@@ -237,14 +237,14 @@ impl Images {
     /// The request to open an upload: what describes the image is sealed, and its places are chosen.
     pub(super) async fn intent(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         header: Header,
         canonical: &[u8],
         begin: Begin,
     ) -> Result<Envelope, Error> {
         let Begin { upload, mut image, content } = begin;
         let requests = self.requests();
-        let actor = requests.caller(identity).await?;
+        let actor = requests.caller(caller).await?;
         let key = requests.key_of_patient(image.patient).await?;
         image.content = requests.seal_image(&key, image.patient, image.image, &content);
         let placement = self.choose_nodes(image.image)?;
@@ -424,13 +424,13 @@ impl Images {
     /// As [`crate::requests::Requests::write`].
     pub async fn abandon(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         header: Header,
         canonical: &[u8],
         upload: UploadId,
     ) -> Result<Written, Error> {
         let requests = self.requests();
-        let actor = requests.caller(identity).await?;
+        let actor = requests.caller(caller).await?;
         let command = Command::AbandonUpload { upload };
         let request = requests.request(actor, header, "AbandonUpload", canonical, command)?;
         let written = requests.write_request(request).await?;

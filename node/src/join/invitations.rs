@@ -41,8 +41,8 @@ struct Open {
 
 impl Open {
     fn applicant(&self) -> Option<Applicant> {
-        let ApplyRequest { node, hosts, request_pem } = self.application.clone()?;
-        Some(Applicant { peer_address: node?.peer_address, hosts, request_pem })
+        let ApplyRequest { node, hosts, request_pem, page_request_pem } = self.application.clone()?;
+        Some(Applicant { peer_address: node?.peer_address, hosts, request_pem, page_request_pem })
     }
 }
 
@@ -92,6 +92,7 @@ impl Invitations {
         if !open.invite.certificate_pem.is_empty() {
             answer.joined.clone_from(&open.joined);
             answer.certificate_pem.clone_from(&open.invite.certificate_pem);
+            answer.page_certificate_pem.clone_from(&open.invite.page_certificate_pem);
             answer.roots_pem.clone_from(&open.invite.roots_pem);
             open.delivered = answer.joined.is_some();
         }

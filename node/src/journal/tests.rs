@@ -26,7 +26,7 @@ fn storage_seal() -> Arc<StorageSeal> {
 
 fn read(n: u8) -> Read {
     Read {
-        actor: Actor { id: ActorId::from_bytes([n; 16]), role: Role::Clinician, unit: None },
+        actor: Actor { id: ActorId::from_bytes([n; 16]), role: Role::Clinician, unit: None, through: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
         object: Object::Many,
         patient: None,

@@ -47,6 +47,9 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<Sight, Er
         return Ok(sight);
     }
     sight.watched.extend(["network-".to_owned(), "silent-".to_owned()]);
+    if requests.unreviewed_emergencies()? > 0 {
+        sight.troubles.insert("network-emergency".to_owned(), (Trouble::emergency(), Duration::ZERO));
+    }
     let silent: Vec<_> =
         status.members.iter().filter_map(|one| Some((one, consensus.reachability().silent_for(one.id)?))).collect();
     let voters = status.members.iter().filter(|one| one.voter).count();

@@ -4,6 +4,7 @@ use super::content::{DemographicsContent, DirectoryContent};
 use plantao_domain::Command;
 use plantao_domain::command::{AppointmentState, Purpose, Slot};
 use plantao_domain::*;
+use plantao_domain::{agenda, people};
 
 /// What a caller asks for. Content is in clear here, in memory, and nowhere else.
 pub enum Draft {
@@ -143,4 +144,10 @@ pub enum Draft {
     },
     /// A command without content to seal.
     Plain(Command),
+    /// An invitation, whose id and sealed profile follow from the profile.
+    Invite(people::Invite, super::people::Profile),
+    /// Emergency access, and its reason.
+    BreakGlass(PatientId, String),
+    /// A block, and its reason.
+    Block(agenda::BlockTime, String),
 }

@@ -82,6 +82,9 @@ pub enum Error {
     /// Something sealed does not open although its key is here.
     #[error("sealed content does not open")]
     Damaged,
+    /// Unknown, over, signed out, or on a node that was cut off for too long.
+    #[error("the session or invitation is not valid")]
+    NoSession,
 }
 
 impl Error {
@@ -91,6 +94,7 @@ impl Error {
             Self::Invalid { .. } => 1401,
             Self::Denied => 1001,
             Self::UnknownUnit => 1002,
+            Self::NoSession => 1803,
             Self::NotFound(_) => 1201,
             Self::Rejected(rejection, _) => rejection.code(),
             Self::Sealed => 2001,
@@ -115,6 +119,7 @@ impl Error {
         match self {
             Self::Invalid { .. } => "correct the field and send a new request",
             Self::Denied => "use an identity whose role has this right, or ask a manager",
+            Self::NoSession => "sign in again, or ask a manager for a new invitation",
             Self::UnknownUnit => "register the unit first, or use a certificate of a registered unit",
             Self::NotFound(_) => "check the id",
             Self::Rejected(rejection, _) => rejection.help(),

@@ -70,6 +70,9 @@ impl Requests {
             },
             Draft::AmendPatient { .. }
             | Draft::Plain(_)
+            | Draft::Invite(..)
+            | Draft::BreakGlass(..)
+            | Draft::Block(..)
             | Draft::Move { .. }
             | Draft::State { .. }
             | Draft::AmendRecord { .. }

@@ -6,8 +6,11 @@
 //! ```
 //! Content is opened only here. No service writes a row, and none reads sealed bytes.
 
+pub(crate) mod accesses;
 mod ahead;
+pub(crate) mod caller;
 mod content;
+pub(crate) mod days;
 mod directory;
 mod draft;
 mod error;
@@ -16,15 +19,19 @@ mod kept;
 mod keys;
 mod late;
 mod patient_labels;
+pub(crate) mod people;
 mod plaintext;
 mod read;
 mod seal;
 mod search;
+pub(crate) mod sessions;
+mod settings;
 mod submit;
 mod trail;
 pub mod undo;
 mod write;
 
+pub use caller::Caller;
 pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 pub use draft::Draft;
 pub use error::Error;
@@ -32,6 +39,7 @@ pub use late::Late;
 pub use plaintext::Plaintext;
 pub use read::{Consistency, OpenPatient, OpenRecord, Reading};
 pub use search::Search;
+pub use settings::PeopleSettings;
 pub use submit::{node_actor, node_envelope, propose_as_node, submit_reads};
 pub use trail::{Following, TrailCheck, TrailFilter, TrailPage};
 pub use write::{Header, Written};
@@ -74,6 +82,8 @@ pub struct Parts {
     pub entropy: SharedEntropy,
     /// Requests under way at once.
     pub requests_max: usize,
+    /// See [`PeopleSettings`].
+    pub treats_within: Duration,
 }
 
 /// A question: who asks, and what the answer reflects.
@@ -88,13 +98,20 @@ struct Inner {
     permits: Semaphore,
     index: search::Index,
     earlier: ahead::Memory,
+    sessions: sessions::Local,
 }
 
 impl Requests {
     /// Wires it.
     pub fn new(parts: Parts) -> Self {
         let permits = Semaphore::new(parts.requests_max);
-        Self(Arc::new(Inner { parts, permits, index: search::Index::default(), earlier: ahead::Memory::default() }))
+        Self(Arc::new(Inner {
+            parts,
+            permits,
+            index: search::Index::default(),
+            sessions: sessions::Local::default(),
+            earlier: ahead::Memory::default(),
+        }))
     }
 
     /// This node.
@@ -131,9 +148,9 @@ impl Requests {
     ///
     /// # Errors
     /// As [`Requests::settle`] and [`Requests::caller`].
-    pub async fn begin(&self, identity: &Identity, consistency: Consistency) -> Result<Asked, Error> {
+    pub async fn begin(&self, caller: &Caller, consistency: Consistency) -> Result<Asked, Error> {
         let reading = self.settle(consistency).await?;
-        Ok((self.caller(identity).await?, reading))
+        Ok((self.caller(caller).await?, reading))
     }
 
     fn admit(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
@@ -153,7 +170,7 @@ impl Requests {
             Scope::Network => None,
             Scope::Unit(slug) => Some(self.unit_of(slug.as_str())?),
         };
-        Ok(Actor { id, role: role_of(*kind), unit })
+        Ok(Actor { id, role: role_of(*kind).ok_or(Error::Denied)?, unit, through: None })
     }
 
     /// Who calls, if he may run the network: switch over, let nodes in.
@@ -206,8 +223,9 @@ impl Requests {
     }
 }
 
-fn role_of(kind: Kind) -> Role {
-    match kind {
+pub(crate) fn role_of(kind: Kind) -> Option<Role> {
+    Some(match kind {
+        Kind::Web => return None,
         Kind::Reception => Role::Reception,
         Kind::Clinician => Role::Clinician,
         Kind::Finance => Role::Finance,
@@ -216,5 +234,5 @@ fn role_of(kind: Kind) -> Role {
         Kind::Auditor => Role::Auditor,
         Kind::Dpo => Role::Dpo,
         Kind::Integration => Role::Integration,
-    }
+    })
 }

@@ -5,7 +5,7 @@ use super::{Error, REQUEST_TIME_MAX, Requests};
 use crate::crypto::Kind;
 use crate::deadline;
 use crate::journal::Read;
-use plantao_client::identity::Identity;
+use crate::requests::Caller;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::outcome::What;
@@ -95,20 +95,6 @@ impl Requests {
         Ok(index)
     }
 
-    /// Who calls; a unit that this node does not know yet is looked up once more at the read index.
-    ///
-    /// # Errors
-    /// The certificate's unit is not registered.
-    pub async fn caller(&self, identity: &Identity) -> Result<Actor, Error> {
-        match self.actor(identity) {
-            Err(Error::UnknownUnit) => {
-                self.catch_up().await?;
-                self.actor(identity)
-            }
-            other => other,
-        }
-    }
-
     /// Makes this node fresh enough.
     ///
     /// # Errors
@@ -148,13 +134,31 @@ impl Requests {
         object: Object,
         patient: Option<PatientId>,
     ) -> Result<(), Error> {
-        match decide(actor, module, Action::Read, unit) {
-            Decision::Allowed => Ok(()),
-            Decision::Denied => {
-                self.note(actor, object, patient, None).await?;
-                Err(Error::Denied)
+        let is_chart = actor.through.is_some()
+            && actor.role == Role::Clinician
+            && matches!(module, Module::Records | Module::Images | Module::Consents);
+        let is_allowed = match patient.filter(|_| is_chart) {
+            Some(patient) => {
+                let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
+                plantao_domain::people::may_open_chart(
+                    &**self.state(),
+                    actor,
+                    patient,
+                    self.consensus().time(),
+                    reach_ms,
+                )?
             }
+            None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
+        };
+        if !is_allowed {
+            self.note(actor, object, patient, None).await?;
+            return Err(Error::Denied);
         }
+        // The list of a chart tells a person something already.
+        if is_chart && matches!(object, Object::Patient(_)) {
+            self.note(actor, Object::Many, patient, Some(0)).await?;
+        }
+        Ok(())
     }
 
     /// `shown` is the version that the answer opens; `None`: the read is refused.
@@ -319,13 +323,14 @@ impl Requests {
     /// See [`Error`].
     pub async fn fresh_record(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         consistency: Consistency,
         id: RecordId,
         version: u32,
     ) -> Result<(OpenRecord, Reading), Error> {
-        let is_asked = consistency == Consistency::Linearizable && self.consensus().leader().is_some();
-        let foreseen = if is_asked { self.foreseen(identity, id, version)? } else { None };
+        let is_asked =
+            caller.person.is_none() && consistency == Consistency::Linearizable && self.consensus().leader().is_some();
+        let foreseen = if is_asked { self.foreseen(caller, id, version)? } else { None };
         let noting = async {
             match foreseen {
                 Some((actor, patient, version)) => {
@@ -334,7 +339,7 @@ impl Requests {
                 None => Ok(()),
             }
         };
-        let (asked, noted) = tokio::join!(self.begin(identity, consistency), noting);
+        let (asked, noted) = tokio::join!(self.begin(caller, consistency), noting);
         let (actor, reading) = asked?;
         noted?;
         let (row, version) = self.record_to_show(&actor, id, version).await?;
@@ -345,13 +350,8 @@ impl Requests {
     }
 
     /// Who will see which version of whose record, as far as this node's rows tell.
-    fn foreseen(
-        &self,
-        identity: &Identity,
-        id: RecordId,
-        version: u32,
-    ) -> Result<Option<(Actor, PatientId, u32)>, Error> {
-        let (Ok(actor), Some(row)) = (self.actor(identity), rows::record(&**self.state(), id)?) else {
+    fn foreseen(&self, caller: &Caller, id: RecordId, version: u32) -> Result<Option<(Actor, PatientId, u32)>, Error> {
+        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(&**self.state(), id)?) else {
             return Ok(None);
         };
         let is_allowed = decide(&actor, Module::Records, Action::Read, Some(row.unit)) == Decision::Allowed;

@@ -1,11 +1,13 @@
 //! From a draft to a command: what names or describes a person is sealed here, and opened here.
 
 use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
+use super::people::{EMERGENCY_VERSION, PROFILE};
 use super::{Draft, Error, Requests};
 use crate::crypto::{Context, DataKey, Kind, Owner, SearchTerm};
 use plantao_domain::bounds::NO_TOKEN;
 use plantao_domain::command::{Command, KeyOwner, Overlap, Sealed, Tag};
 use plantao_domain::outcome::What;
+use plantao_domain::people::{BreakGlass, Invite};
 use plantao_domain::*;
 use std::sync::Arc;
 use zeroize::Zeroizing;
@@ -151,6 +153,24 @@ impl Requests {
         }
         Ok(match draft {
             Draft::Plain(command) => command,
+            Draft::Invite(invite, profile) => {
+                let id = self.person_id("login", &profile.login)?;
+                Command::InvitePerson(Invite { id, profile: self.seal_person(id, PROFILE, &profile)?, ..invite })
+            }
+            Draft::BreakGlass(patient, reason) => {
+                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+                let binding = of_patient(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
+                Command::BreakGlass(BreakGlass(patient, self.seal_text(&key, binding, &reason)))
+            }
+            Draft::Block(mut blocking, name) => {
+                let unit = self.patient_of(What::Practitioner, |view| blocking.unit(view)).await?;
+                let (key, content) = (
+                    self.existing_key(KeyOwner::Unit(unit), What::Unit).await?,
+                    DirectoryContent { name, label: String::new(), document: Vec::new() },
+                );
+                blocking.block.reason = self.seal_directory(&key, unit, blocking.block.id.as_bytes(), &content);
+                Command::BlockTime(blocking)
+            }
 
             Draft::Unit { id, slug, content } => {
                 // A unit that is registered again keeps its key: the frame must open with what the state holds.

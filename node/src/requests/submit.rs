@@ -32,7 +32,7 @@ pub fn node_envelope(via: NodeId, actor: Actor, command: Command, now: ClusterTi
 
 /// A node in its own name, by its certificate.
 pub fn node_actor(identity: &Identity) -> Actor {
-    Actor { id: ActorId::from_bytes(identity.actor_id()), role: Role::Node, unit: None }
+    Actor { id: ActorId::from_bytes(identity.actor_id()), role: Role::Node, unit: None, through: None }
 }
 
 /// Proposes a command as this node; see [`node_envelope`].

@@ -4,8 +4,8 @@ use super::{Draft, Error, Late, REQUEST_TIME_MAX, Requests};
 use crate::consensus::ForwardError;
 use crate::crypto::Keyring;
 use crate::deadline;
+use crate::requests::Caller;
 use bytes::Bytes;
-use plantao_client::identity::Identity;
 use plantao_domain::command::{Envelope, Tag};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Actor, ClusterTime, Command, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade};
@@ -58,14 +58,14 @@ impl Requests {
     /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
     pub async fn write(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         header: Header,
         method: &'static str,
         canonical: &[u8],
         draft: Draft,
     ) -> Result<Written, Error> {
         let _permit = self.admit()?;
-        let actor = self.caller(identity).await?;
+        let actor = self.caller(caller).await?;
         match self.write_as(actor, header, method, canonical, draft).await {
             // Found out by reading at the read index: the same answer as from the log, without an entry.
             Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),

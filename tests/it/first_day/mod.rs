@@ -54,7 +54,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
 fn a_thief_makes_no_certificate(site: &Site) {
     let keys =
         site.run("centro", "grep -rlE 'PRIVATE KEY|PLTROOT' . | sort; ! grep -rl 'PRIVATE KEY' /media/autoridade");
-    assert_eq!(keys, "./estetica-sul/centro.key\n./tls/node.key\n");
+    assert_eq!(keys, "./estetica-sul/centro.key\n./tls/node.key\n./web/browser.json\n./web/web.key\n");
     site.run("centro", "! grep -rlF -f papel.txt .");
     let (stick, identity) =
         (site.path("media/autoridade"), "spiffe://estetica-sul/unit/rede/clinician/x".parse().unwrap());

@@ -15,9 +15,11 @@ pub(crate) struct Site {
     /// The first three bytes of all addresses, with their dot.
     subnet: String,
     machines: Vec<String>,
-    nodes: BTreeMap<String, i32>,
+    pub(crate) nodes: BTreeMap<String, i32>,
     /// For every process, such as a faked clock.
     pub(crate) environment: Vec<(&'static str, String)>,
+    /// Processes of `plantao-web`.
+    pub(crate) pages: Vec<i32>,
 }
 
 /// A command that may still run.
@@ -49,6 +51,11 @@ impl Running {
         drop(self.child.stdin.take());
         let status = eventually(|| self.child.try_wait().unwrap().ok_or_else(|| self.text()));
         (status.code().unwrap(), self.text())
+    }
+
+    /// For a command that has a time limit of its own.
+    pub(crate) fn wait(&mut self) {
+        self.child.wait().unwrap();
     }
 
     pub(crate) fn succeed(&mut self) -> String {
@@ -88,6 +95,7 @@ impl Site {
             subnet: format!("127.{}.{b}.", a | 128),
             machines: Vec::new(),
             nodes: BTreeMap::new(),
+            pages: Vec::new(),
             environment: Vec::new(),
         }
     }
@@ -164,12 +172,15 @@ impl Site {
     pub(crate) fn join(&mut self, mut inviting: Running, machine: &str, flags: &str) -> String {
         let mut joining = self.apply(&inviting, machine, flags);
         inviting.answer(&joining.word_after("Código"));
-        self.adopt(machine, &joining);
+        self.adopt(machine, &mut joining);
         joining.succeed() + &inviting.succeed()
     }
 
-    fn adopt(&mut self, machine: &str, started: &Running) {
+    fn adopt(&mut self, machine: &str, started: &mut Running) {
         self.nodes.insert(machine.to_owned(), started.word_after("processo").parse().unwrap());
+        if started.end().1.contains("PID") {
+            self.pages.push(started.word_after("PID").parse().unwrap());
+        }
     }
 
     pub(crate) fn start(&mut self, machine: &str) {
@@ -231,7 +242,7 @@ impl Site {
         let answers = answers.map(|(default, typed)| format!(" {}\n", if typed.is_empty() { default } else { typed }));
         let mut setup = self.spawn(machine, command);
         setup.answer(&(self.local(&answers.collect::<String>()) + address));
-        self.adopt(machine, &setup);
+        self.adopt(machine, &mut setup);
         if !command.contains("--restore") {
             fs::write(self.path("papel.txt"), setup.word_after("de novo:")).unwrap();
         }
@@ -246,6 +257,9 @@ impl Site {
 impl Drop for Site {
     #[expect(clippy::print_stderr, reason = "what a failed test leaves")]
     fn drop(&mut self) {
+        for page in &self.pages {
+            let _ = kill_process(Pid::from_raw(*page).unwrap(), Signal::KILL);
+        }
         for (machine, process) in &self.nodes {
             let _ = kill_process(Pid::from_raw(*process).unwrap(), Signal::KILL);
             if std::thread::panicking() {

@@ -412,6 +412,7 @@ pub(super) mod journal_of_reads {
                 id: ActorId::from_bytes([n; 16]),
                 role: Role::Clinician,
                 unit: Some(UnitId::from_bytes([1; 16])),
+                through: None,
             },
             at: ClusterTime::MIN,
             object: if n.is_multiple_of(2) { Object::Record(RecordId::from_bytes([n; 16])) } else { Object::Many },

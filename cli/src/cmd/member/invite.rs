@@ -133,7 +133,18 @@ impl Inviting<'_> {
         };
         let signed = self.authority.answer(&applicant.request_pem, &wanted, SystemTime::now())?;
         admit(&self.cluster, &signed.record).await?;
+        let mut page_pem = String::new();
+        if has_leases && self.request.borrow().keyed {
+            let page = self.authority.answer(
+                &applicant.page_request_pem,
+                &Request::of_page(self.authority.cluster(), id),
+                SystemTime::now(),
+            )?;
+            admit(&self.cluster, &page.record).await?;
+            page_pem = page.certificate_pem;
+        }
         self.request.send_modify(|request| {
+            request.page_certificate_pem = page_pem;
             (request.certificate_pem, request.roots_pem) =
                 (signed.certificate_pem, self.authority.roots_pem().to_owned());
         });
@@ -145,7 +156,11 @@ impl Inviting<'_> {
     async fn confirmed_applicant(&self) -> Result<Applicant, Failure> {
         let applicant = self.wait_for(|answer| answer.applicant.is_some()).await.applicant.unwrap_or_default();
         let (code, lang) = (
-            confirmation_code(&applicant.request_pem, &applicant.peer_address, &applicant.hosts),
+            confirmation_code(
+                [&applicant.request_pem, &applicant.page_request_pem],
+                &applicant.peer_address,
+                &applicant.hosts,
+            ),
             self.session.out.lang,
         );
         self.session.out.line(&say::applicant(lang, &self.name, &applicant.peer_address, &code));
@@ -180,8 +195,10 @@ impl Inviting<'_> {
         let (leader, members) = self.caught_up(node).await?;
         if let Place::Of { node_id, .. } = self.place {
             if leader.get_status().await?.format_level >= LEASES_LEVEL {
-                let (old, issued) = (self.identity(node_id).to_string(), self.authority.list()?);
-                let ended = issued.iter().filter(|record| record.identity == old).map(Into::into).collect();
+                let old = [self.identity(node_id), Request::of_page(self.authority.cluster(), node_id).identity]
+                    .map(|identity| identity.to_string());
+                let issued = self.authority.list()?;
+                let ended = issued.iter().filter(|record| old.contains(&record.identity)).map(Into::into).collect();
                 self.session.admin()?.0.revoke(ended).await.map_err(Failure::of_order)?;
             }
             return Ok(members);

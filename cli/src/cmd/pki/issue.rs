@@ -45,6 +45,9 @@ pub(crate) struct IssueArgs {
     /// Sign this request (PKCS #10, PEM) for a key that stays with its owner
     #[arg(long, value_name = "FILE")]
     request: Option<PathBuf>,
+    /// Roles of the users in whose name this program may act
+    #[arg(long, value_name = "ROLE", requires = "name", value_delimiter = ',', value_parser = crate::options::role_of_person())]
+    may_name: Vec<Kind>,
 }
 
 #[derive(Debug, Args)]
@@ -106,6 +109,6 @@ fn request(args: &IssueArgs, authority: &Authority) -> Result<(Request, Slug), F
     let names = args.host.iter().map(|host| parse("--host", host)).collect::<Result<_, _>>()?;
     let lifetime = args.days.map(|days| Duration::from_secs(days * DAY_SECONDS));
     let leased = args.leased || (authority.is_protected() && lifetime.is_none() && args.whom.new_node.is_none());
-    let terms = Terms { lifetime, marks: Marks { leased, may_name: Vec::new() } };
+    let terms = Terms { lifetime, marks: Marks { leased, may_name: args.may_name.clone() } };
     Ok((Request { identity, names, terms }, parse("--name", &file)?))
 }

@@ -1,6 +1,9 @@
 //! Bookings, and whose agenda is asked for.
 
 use super::*;
+use crate::requests::days::Days;
+use plantao_domain::agenda::{Block, BlockTime};
+use plantao_domain::outcome::Resource;
 
 pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
     Ok(place(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
@@ -106,4 +109,36 @@ pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Check
         Some(Of::RoomId(id)) => Ok(AgendaOf::Room(room_id("room_id", id)?)),
         Some(Of::PatientId(id)) => Ok(AgendaOf::Patient(patient_id("patient_id", id)?)),
     }
+}
+
+pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
+    let v1::Block { id, resource, start_ms, end_ms, reason } = request.block.clone().unwrap_or_default();
+    let resource = resource.unwrap_or_default();
+    let resource = match resource.kind() {
+        v1::ResourceKind::Practitioner => Resource::Practitioner(practitioner_id("block.resource", &resource.id)?),
+        v1::ResourceKind::Room => Resource::Room(room_id("block.resource", &resource.id)?),
+        _ => return invalid("block.resource", "is missing"),
+    };
+    let during =
+        Interval { start: super::time("block.start_ms", start_ms)?, end: super::time("block.end_ms", end_ms)? };
+    let block = Block { id: appointment_id("block.id", &id)?, during, reason: Sealed::default() };
+    Ok(Draft::Block(BlockTime { resource, block, remove: request.remove }, line("block.reason", &reason, 0, 80)?))
+}
+
+pub(crate) fn days(
+    Days { bookings, patients, blocks, has_more }: Days,
+    as_of: Option<v1::AsOf>,
+) -> v1::OpenAgendaResponse {
+    let items = bookings.into_iter().map(|((id, row), service)| {
+        let (patient_name, phones) = patients.get(&row.patient).cloned().unwrap_or_default();
+        v1::AgendaItem { appointment: Some(appointment(id, &row, Vec::new())), patient_name, phones, service }
+    });
+    let blocks = blocks.into_iter().map(|(resource, Block { id, during, .. }, reason)| v1::Block {
+        id: wire(id.as_bytes()),
+        resource: Some(super::resource(resource)),
+        start_ms: during.start.millis(),
+        end_ms: during.end.millis(),
+        reason,
+    });
+    v1::OpenAgendaResponse { as_of, items: items.collect(), blocks: blocks.collect(), more: has_more }
 }

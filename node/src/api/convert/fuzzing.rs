@@ -20,7 +20,7 @@ pub(crate) fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>
         _ => revoke_consent_draft(&v1::RevokeConsentRequest::decode(bytes).ok()?),
     };
     Some(match draft.ok()? {
-        Draft::Plain(_) => return None,
+        Draft::Plain(_) | Draft::Invite(..) | Draft::BreakGlass(..) | Draft::Block(..) => return None,
         Draft::Unit { slug, content, .. } => (vec![slug, content.name, content.label], vec![content.document]),
         Draft::Practitioner { content, .. } | Draft::Room { content, .. } => {
             (vec![content.name, content.label], vec![content.document])

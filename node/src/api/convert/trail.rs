@@ -2,7 +2,7 @@
 
 use super::*;
 
-const MODULES: [(audit::Module, v1::Module); 9] = [
+const MODULES: [(audit::Module, v1::Module); 10] = [
     (audit::Module::Directory, v1::Module::Directory),
     (audit::Module::Patients, v1::Module::Patients),
     (audit::Module::Agenda, v1::Module::Agenda),
@@ -12,6 +12,7 @@ const MODULES: [(audit::Module, v1::Module); 9] = [
     (audit::Module::Cluster, v1::Module::Cluster),
     (audit::Module::Keys, v1::Module::Keys),
     (audit::Module::Images, v1::Module::Images),
+    (audit::Module::People, v1::Module::People),
 ];
 
 pub(crate) fn module(module: audit::Module) -> i32 {
@@ -54,6 +55,13 @@ fn action(action: Action) -> &'static str {
         Action::Drill => "drill",
         Action::Merge => "merge",
         Action::Separate => "separate",
+        Action::SignIn => "sign_in",
+        Action::SignOut => "sign_out",
+        Action::Confirm => "confirm",
+        Action::Reset => "reset",
+        Action::Review => "review",
+        Action::Emergency => "emergency",
+        Action::Block => "block",
     }
 }
 
@@ -68,6 +76,8 @@ fn object(object: Object) -> (&'static str, Bytes) {
         Object::Appointment(id) => ("appointment", wire(id.as_bytes())),
         Object::Record(id) => ("record", wire(id.as_bytes())),
         Object::Consent(id) => ("consent", wire(id.as_bytes())),
+        Object::Person(id) => ("person", wire(id.as_bytes())),
+        Object::Agenda { unit, .. } => ("agenda", wire(unit.as_bytes())),
         Object::Many => ("many", Bytes::new()),
         Object::Image(id) => ("image", wire(id.as_bytes())),
     }
@@ -110,6 +120,8 @@ pub(crate) fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
         unit_id: some_wire(entry.unit.as_ref().map(UnitId::as_bytes)),
         request_id: some_wire(entry.request_id.as_ref().map(RequestId::as_bytes)),
         refusal: entry.refusal.into(),
+        program_id: some_wire(entry.actor.through.as_ref().map(|through| through.program.as_bytes())),
+        asserted: entry.actor.through.is_some_and(|through| through.is_asserted),
         previous: Bytes::copy_from_slice(&entry.previous),
     }
 }

@@ -58,7 +58,7 @@ impl v1::history_service_server::HistoryService for PublicServices {
         &self,
         request: Request<v1::ApplyRestoreRequest>,
     ) -> Result<Response<Self::ApplyRestoreStream>, Status> {
-        let identity = caller(&request)?.identity.clone();
+        let who = caller(&request)?;
         let restore = convert::restore(request.get_ref()).map_err(refuse)?;
         let (actor, _) = self.begin(&request, None).await?;
         self.0.check_restore(&actor, &restore.scope, restore.at).await.map_err(refuse)?;
@@ -66,9 +66,9 @@ impl v1::history_service_server::HistoryService for PublicServices {
         let requests = self.0.clone();
         // In a task of its own: an entry that is under way ends, even if the caller has gone.
         let applied = tokio::spawn(async move {
-            let left = requests.apply_restore(&identity, &restore, &told).await?;
+            let left = requests.apply_restore(&who, &restore, &told).await?;
             drop(told);
-            let (actor, reading) = requests.begin(&identity, Consistency::Linearizable).await?;
+            let (actor, reading) = requests.begin(&who, Consistency::Linearizable).await?;
             let names: Names = requests.names_in(&actor, &left).await?;
             Ok::<_, Error>((left, names, common::as_of(&reading, requests.node())))
         });

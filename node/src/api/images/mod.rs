@@ -32,8 +32,8 @@ impl ImageServices {
     }
 
     async fn actor<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
-        let identity = &caller(request)?.identity;
-        self.images.requests().caller(identity).await.map_err(refuse_request)
+        let who = &caller(request)?;
+        self.images.requests().caller(who).await.map_err(refuse_request)
     }
 }
 
@@ -68,13 +68,13 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<v1::BeginUploadRequest>,
     ) -> Result<Response<v1::BeginUploadResponse>, Status> {
-        let identity = caller(&request)?.identity.clone();
+        let who = caller(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
         let begin = convert::begin(&message).map_err(refuse_request)?;
         let canonical = message.encode_to_vec();
-        let (written, view) = self.images.begin(&identity, header, &canonical, begin).await.map_err(refuse)?;
+        let (written, view) = self.images.begin(&who, header, &canonical, begin).await.map_err(refuse)?;
         let upload = view.map(convert::wire_upload);
         Ok(Response::new(v1::BeginUploadResponse { outcome: common::outcome(written), upload }))
     }
@@ -127,13 +127,13 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<v1::AbandonUploadRequest>,
     ) -> Result<Response<v1::AbandonUploadResponse>, Status> {
-        let identity = caller(&request)?.identity.clone();
+        let who = caller(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
         let upload = convert::upload(&message.upload_id).map_err(refuse_request)?;
         let canonical = message.encode_to_vec();
-        let written = self.images.abandon(&identity, header, &canonical, upload).await.map_err(refuse)?;
+        let written = self.images.abandon(&who, header, &canonical, upload).await.map_err(refuse)?;
         Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome(written) }))
     }
 
@@ -141,7 +141,7 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<Streaming<v1::PutImageRequest>>,
     ) -> Result<Response<v1::PutImageResponse>, Status> {
-        let identity = caller(&request)?.identity.clone();
+        let who = caller(&request)?;
         let actor = self.actor(&request).await?;
         let mut stream = request.into_inner();
         let Some(v1::PutImageRequest { part: Some(Part::Begin(message)) }) = stream.message().await? else {
@@ -152,7 +152,7 @@ impl v1::image_service_server::ImageService for ImageServices {
         let begin = convert::begin(&message).map_err(refuse_request)?;
         let upload = begin.upload;
         let canonical = message.encode_to_vec();
-        let (announced, taking) = self.images.begin_ahead(&identity, header, &canonical, begin).await;
+        let (announced, taking) = self.images.begin_ahead(&who, header, &canonical, begin).await;
         let ahead = match taking {
             Some(taking) => Some(take_all(&mut stream, upload, taking).await?),
             None => None,

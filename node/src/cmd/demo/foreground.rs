@@ -50,6 +50,7 @@ pub(super) async fn stay(
         ));
     }
     let day = first_day(&cluster).await;
+    let _pages = super::pages::start(network, day.as_deref(), teller).await?;
     teller.line(&what_to_try(network, day.as_deref()));
     loop {
         tokio::time::sleep(LOOK).await;

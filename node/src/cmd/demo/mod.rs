@@ -10,6 +10,7 @@ mod drill;
 mod figures;
 mod foreground;
 mod images;
+mod pages;
 mod proof;
 mod story;
 mod teller;

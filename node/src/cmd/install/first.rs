@@ -98,13 +98,17 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let node = Ports { host: service::local(config.listen.admin).ip().to_string(), ..ports };
     let access = OperatorAccess { name, node, contexts: &contexts, options: ConnectOptions::default() };
     runtime.block_on(machine.start(&config))?;
-    runtime.block_on(access.grant(&authority)).with_context(|| {
+    let cluster = runtime.block_on(access.grant(&authority)).with_context(|| {
         format!(
             "the node runs, but your access is missing: run plantao context setup {} --dir {}",
             access.node.host,
             medium.display()
         )
     })?;
+    let key = KeyRequest::new(None)?;
+    let page = authority.answer(key.request_pem(), &Request::of_page(&network, 1), SystemTime::now())?;
+    runtime.block_on(cluster.admit((&page.record).into()))?;
+    machine.page(&config, &ports).install(&key, &page.certificate_pem, authority.roots_pem())?;
     console.say(say::network_ready(lang, network, medium.display()));
     Ok(())
 }

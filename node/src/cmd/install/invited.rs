@@ -60,11 +60,18 @@ pub(in crate::cmd) async fn join(
         )));
     }
 
-    let key = KeyRequest::new(None)?;
+    let (key, page_key) = (KeyRequest::new(None)?, KeyRequest::new(None)?);
     let hosts: Vec<String> = machine.hosts.iter().map(ToString::to_string).collect();
-    console.say(say::show_code(lang, confirmation_code(key.request_pem(), &config.node.peer_address, &hosts)));
-    let application =
-        ApplyRequest { node: Some(convert::request(&config, "")), hosts, request_pem: key.request_pem().to_owned() };
+    console.say(say::show_code(
+        lang,
+        confirmation_code([key.request_pem(), page_key.request_pem()], &config.node.peer_address, &hosts),
+    ));
+    let application = ApplyRequest {
+        node: Some(convert::request(&config, "")),
+        hosts,
+        page_request_pem: page_key.request_pem().to_owned(),
+        request_pem: key.request_pem().to_owned(),
+    };
     let answer = tokio::select! {
         answer = wait_for_operator(&mut client, &application) => answer?,
         _ = tokio::signal::ctrl_c() => bail!("interrupted"),
@@ -75,6 +82,9 @@ pub(in crate::cmd) async fn join(
     let joined = make_directory(&config, answer.joined.unwrap_or_default(), phrase, &Platform::default())?;
     machine.finish(purpose)?;
     machine.start(&config).await?;
+    if !answer.page_certificate_pem.is_empty() {
+        machine.page(&config, &ports).install(&page_key, &answer.page_certificate_pem, &answer.roots_pem)?;
+    }
     console.say(say::joined(lang, &invitation.name, joined.identity.cluster_name));
     joined.rooted.context("the paper passphrase did not open the root key: stop the node and run `plantaod unseal`")
 }

@@ -1,6 +1,7 @@
 //! The files of a machine that is being installed.
 
 use super::defaults::{self, KEY_MEDIUM};
+use super::page::Page;
 use super::service::Service;
 use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
@@ -26,8 +27,8 @@ pub(in crate::cmd) struct MachineArguments {
     /// Name or IP address at which other units call this machine. Repeat it for further names that programs use.
     #[arg(long, value_name = "HOST")]
     host: Vec<SubjectName>,
-    /// The port for programs; the next two are for operators and for nodes.
-    #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_533))]
+    /// The port for programs; the next two are for operators and for nodes. The page takes this plus 43 and plus 80.
+    #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455))]
     port: u16,
     /// The building; machines in one building count as one place. Default: the machine's name.
     #[arg(long, value_name = "NAME")]
@@ -72,7 +73,7 @@ impl MachineArguments {
         crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
         let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),
-            None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package()?),
+            None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package("plantao")?),
         };
         ensure!(!file.exists(), "this machine has a node already: {} exists", file.display());
         let is_empty = fs::read_dir(&data).map_or(true, |mut entries| entries.next().is_none());
@@ -172,6 +173,17 @@ impl Machine<'_> {
         self.service.start(&self.file, config, self.console).await
     }
 
+    pub(super) fn page<'a>(&'a self, config: &Config, ports: &'a Ports) -> Page<'a> {
+        Page {
+            config_file: &self.file,
+            node: config.listen.public,
+            ports,
+            hosts: &self.hosts,
+            is_trial: self.is_trial(),
+            console: self.console,
+        }
+    }
+
     fn is_trial(&self) -> bool {
         self.arguments.trial.is_some()
     }
@@ -195,12 +207,17 @@ impl Machine<'_> {
         let listen = |offset: u16| toml::Value::from(SocketAddr::new(ip, ports.first + offset).to_string());
         let path = |path: &Path| toml::Value::from(path.display().to_string());
         let tls = |file: &str| path(&self.file.with_file_name("tls").join(file));
+        let medium = match (self.is_trial(), purpose) {
+            (false, _) => defaults::disk_kind(&self.data),
+            (true, Purpose::Unit) => "ssd",
+            (true, Purpose::OffSite) => "hdd",
+        };
         let mut values = vec![
             ("node.data_dir", path(&self.data)),
             ("node.name", name.as_str().into()),
             ("node.site", self.arguments.site.as_ref().unwrap_or(name).as_str().into()),
             ("node.country", "BR".into()),
-            ("node.medium", defaults::disk_kind(&self.data).into()),
+            ("node.medium", medium.into()),
             ("node.peer_address", ports.peer().into()),
             ("listen.public", listen(0)),
             ("listen.admin", listen(1)),

@@ -9,8 +9,10 @@ mod defaults;
 mod first;
 mod invited;
 mod machine;
+mod page;
 mod service;
 
 pub(super) use first::{Setup, setup};
 pub(super) use invited::join;
 pub(super) use machine::MachineArguments;
+pub(super) use page::page_program;

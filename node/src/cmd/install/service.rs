@@ -1,4 +1,4 @@
-//! The user that runs a node, and its first start.
+//! The user that runs a node or its page, and its first start.
 
 use crate::cmd::console::Console;
 use crate::config::Config;
@@ -19,21 +19,23 @@ const START_TIME_MAX: Duration = Duration::from_secs(60);
 const UNIT_CONFIG: &str = "/etc/plantao/plantaod.toml";
 
 pub(super) enum Service {
-    /// The node runs as the user `plantao`.
+    /// A user that the package made.
     Package { user: u32, group: u32 },
-    /// The node runs as the caller.
+    /// The caller.
     Trial,
 }
 
 impl Service {
-    pub(super) fn of_package() -> anyhow::Result<Self> {
+    pub(super) fn of_package(name: &str) -> anyhow::Result<Self> {
         ensure!(rustix::process::geteuid().is_root(), "installing needs root: use sudo, or try it with --trial DIR");
         let users = fs::read_to_string("/etc/passwd")?;
         let found = users.lines().find_map(|line| {
-            let mut numbers = line.strip_prefix("plantao:")?.split(':').skip(1).map(str::parse);
+            let mut numbers = line.strip_prefix(name)?.strip_prefix(':')?.split(':').skip(1).map(str::parse);
             Some(Self::Package { user: numbers.next()?.ok()?, group: numbers.next()?.ok()? })
         });
-        found.context("the user plantao is missing: install the package plantaod, or try it with --trial DIR")
+        found.with_context(|| {
+            format!("the user {name} is missing: install the package plantaod, or try it with --trial DIR")
+        })
     }
 
     /// Makes the service's user the owner of a file or tree.
@@ -57,15 +59,15 @@ impl Service {
 
     /// Starts the node, through systemd if that runs here, and waits for its port.
     pub(super) async fn start(&self, file: &Path, config: &Config, console: Console) -> anyhow::Result<()> {
-        let log = if file == Path::new(UNIT_CONFIG) && Path::new("/run/systemd/system").exists() {
-            let enabled = Command::new("systemctl").args(["enable", "--now", "--quiet", "plantaod"]).status()?;
-            ensure!(enabled.success(), "the node is installed but does not start: see journalctl -u plantaod");
+        let log = if is_under_systemd(file) {
+            ensure!(enable("plantaod")?, "the node is installed but does not start: see journalctl -u plantaod");
             console.say(say::service_enabled(console.lang));
             "journalctl -u plantaod".to_owned()
         } else {
             let log =
                 if matches!(self, Self::Trial) { file.with_extension("log") } else { "/var/log/plantaod.log".into() };
-            let process = self.spawn(file, &log)?;
+            let process =
+                self.spawn(Command::new(std::env::current_exe()?).args(["run", "--config"]).arg(file), &log)?;
             console.say(say::runs_without_systemd(console.lang, process, log.display()));
             log.display().to_string()
         };
@@ -77,10 +79,9 @@ impl Service {
         Ok(())
     }
 
-    fn spawn(&self, file: &Path, log: &Path) -> anyhow::Result<u32> {
+    pub(super) fn spawn(&self, command: &mut Command, log: &Path) -> anyhow::Result<u32> {
         let log = File::options().create(true).append(true).open(log)?;
-        let mut command = Command::new(std::env::current_exe()?);
-        command.args(["run", "--config"]).arg(file).current_dir("/").process_group(0);
+        command.current_dir("/").process_group(0);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         if let Self::Package { user, group } = *self {
             command.uid(user).gid(group);
@@ -92,4 +93,13 @@ impl Service {
 /// Where this machine reaches its own listener.
 pub(super) fn local(listener: SocketAddr) -> SocketAddr {
     if listener.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, listener.port()).into() } else { listener }
+}
+
+pub(super) fn is_under_systemd(config_file: &Path) -> bool {
+    config_file == Path::new(UNIT_CONFIG) && Path::new("/run/systemd/system").exists()
+}
+
+/// Whether the unit started.
+pub(super) fn enable(unit: &str) -> std::io::Result<bool> {
+    Ok(Command::new("systemctl").args(["enable", "--now", "--quiet", unit]).status()?.success())
 }

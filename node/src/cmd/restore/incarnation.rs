@@ -57,6 +57,9 @@ impl Later {
             let key = rows::certificate_key(&row.certificate.serial);
             later.ended.insert(key.clone(), newest.get(&key)?);
         }
+        for row in rows::people(&newest)?.iter().filter(|row| row.ended_at.is_some()) {
+            later.ended.insert(rows::person_key(row.id), newest.get(&rows::person_key(row.id))?);
+        }
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)

@@ -249,7 +249,7 @@ impl Cluster {
         let envelope = Envelope {
             request_id: RequestId::from_bytes(id),
             content_tag: Tag([1; 32]),
-            actor: Actor { id: ActorId::from_bytes([8; 16]), role, unit: None },
+            actor: Actor { id: ActorId::from_bytes([8; 16]), role, unit: None, through: None },
             via: NodeId(1),
             not_after: ClusterTime::saturating_from_millis(now + Envelope::LIFETIME_MS / 2),
             proposed_at: ClusterTime::default(),

@@ -26,7 +26,7 @@ fn wrapped() -> WrappedKey {
 }
 
 fn envelope(request_id: RequestId, not_after: i64, role: Role, command: Command) -> Envelope {
-    let actor = Actor { id: ActorId::from_bytes([9; 16]), role, unit: None };
+    let actor = Actor { id: ActorId::from_bytes([9; 16]), role, unit: None, through: None };
     let (via, content_tag) = (NodeId(1), Tag([0; 32]));
     Envelope { request_id, content_tag, actor, via, not_after: time(not_after), proposed_at: time(START), command }
 }

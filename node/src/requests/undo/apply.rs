@@ -10,10 +10,10 @@ use super::bookings::returned;
 use super::history::reason_of;
 use super::plan::{Item, Plan, Subject};
 use super::scope::Scope;
+use crate::requests::Caller;
 use crate::requests::write::{envelope, tag};
 use crate::requests::{Consistency, Draft, Error, Header, Requests, Written};
 use futures_util::{StreamExt, stream};
-use plantao_client::identity::Identity;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module};
 use plantao_domain::command::{Envelope, KeyOwner};
@@ -60,13 +60,13 @@ impl Requests {
     /// told until then is done, and the same restore goes on from there.
     pub async fn apply_restore(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         restore: &Restore,
         told: &mpsc::Sender<Restored>,
     ) -> Result<Plan, Error> {
         let (mut fewest, mut vain, mut seen, mut until) = (usize::MAX, 0, restore.seen, None);
         for round in 0_u32.. {
-            let (actor, reading) = self.begin(identity, Consistency::Linearizable).await?;
+            let (actor, reading) = self.begin(caller, Consistency::Linearizable).await?;
             let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
             if began.is_some() {
                 // The caller saw the plan before a part of it was done.
@@ -83,7 +83,7 @@ impl Requests {
             if left == 0 || vain == VAIN_MAX || told.is_closed() {
                 return Ok(plan);
             }
-            let writer = Writer { requests: self, identity, actor, restore, round };
+            let writer = Writer { requests: self, caller, actor, restore, round };
             writer.bookings(&plan, told).await?;
             writer.documents(&plan, told).await?;
         }
@@ -94,7 +94,7 @@ impl Requests {
 /// One round of writes.
 struct Writer<'a> {
     requests: &'a Requests,
-    identity: &'a Identity,
+    caller: &'a Caller,
     actor: Actor,
     restore: &'a Restore,
     round: u32,
@@ -168,7 +168,7 @@ impl Writer<'_> {
             }
         };
         let (header, canonical) = self.request(&[&item]);
-        let written = requests.write(self.identity, header, "ApplyRestore", &canonical, draft).await?;
+        let written = requests.write(self.caller, header, "ApplyRestore", &canonical, draft).await?;
         Ok((item, written))
     }
 

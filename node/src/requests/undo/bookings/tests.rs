@@ -87,7 +87,7 @@ impl Clinic {
         let envelope = Envelope {
             request_id: RequestId::from_bytes(request),
             content_tag: Tag([0; 32]),
-            actor: Actor { id: ActorId::from_bytes([by; 16]), role, unit: None },
+            actor: Actor { id: ActorId::from_bytes([by; 16]), role, unit: None, through: None },
             via: NodeId(1),
             not_after: time(now.millis() + MINUTE),
             proposed_at: now,

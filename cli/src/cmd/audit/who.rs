@@ -1,0 +1,69 @@
+//! `plantao audit who`: one patient's trail, with names.
+
+use super::module_name;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::Session;
+use crate::{ids, when};
+use clap::Args;
+use plantao_proto::public::v1::{Access, ListAccessesRequest};
+use plantao_text::audit::told;
+use plantao_text::{Word, remarks};
+use serde_json::{Map, Value, json};
+
+#[derive(Debug, Args)]
+pub(crate) struct WhoArgs {
+    /// About this patient
+    #[arg(long, value_name = "PATIENT")]
+    patient: String,
+    /// From this day or time on, or for this long, such as 30d
+    #[arg(long, value_name = "TIME")]
+    since: Option<String>,
+}
+
+pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failure> {
+    let (since_ms, cluster) = (args.since.map_or(Ok(0), |text| session.zone.ago(&text))?, session.cluster()?);
+    let patient_id = ids::patient(&cluster, &args.patient).await?.to_wire();
+    let accesses = cluster
+        .client()
+        .accesses(ListAccessesRequest { read: Some(cluster.read()), patient_id, since_ms, after_sequence: 0 })
+        .await?;
+    let (items, rows) = accesses.into_iter().map(|access| view(access, session)).unzip();
+    let columns = [
+        Word::At,
+        Word::Name,
+        Word::AccessRole,
+        Word::Unit,
+        Word::Action,
+        Word::Object,
+        Word::Certificate,
+        Word::Refusal,
+    ];
+    session.list(&Report {
+        kind: "access_list",
+        head: Map::new(),
+        items: Items::Many("accesses", items),
+        table: Table::new(columns.map(Column::of).into(), rows),
+    })
+}
+
+fn view(Access { entry, name, program, unit }: Access, session: &Session) -> (Value, Vec<Cell>) {
+    let (entry, lang) = (entry.unwrap_or_default(), session.out.lang);
+    let item = json!({
+        "sequence": entry.sequence, "at": when::rfc3339(entry.at_ms), "actor_id": ids::text(&entry.actor_id),
+        "name": name, "role": entry.role, "unit": unit, "program": program, "asserted": entry.asserted,
+        "module": module_name(entry.module()), "action": entry.action, "object_kind": entry.object_kind,
+        "object_id": ids::text(&entry.object_id), "refused": entry.refusal != 0,
+    });
+    let name = if name.is_empty() { ids::text(&entry.actor_id) } else { name };
+    let name = if entry.asserted { remarks::asserted(lang, name) } else { name };
+    let [role, action, object] = [&entry.role, &entry.action, &entry.object_kind].map(|key| told(lang, key).to_owned());
+    let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };
+    (
+        item,
+        [session.zone.second(entry.at_ms, lang), name, role, unit, action, object, program, refusal]
+            .map(Cell::from)
+            .into(),
+    )
+}

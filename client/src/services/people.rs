@@ -1,0 +1,110 @@
+//! Calls about people that take more than one message, and how a call names its person.
+
+use super::LINEARIZABLE;
+use crate::identity::Kind;
+use crate::{Cluster, Error, Id};
+use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::public::v1::{self, session_service_client::SessionServiceClient};
+use tonic::metadata::{MetadataMap, MetadataValue};
+
+/// 200,000 entries of one patient.
+const ACCESS_PAGES_MAX: usize = 100;
+
+/// For whom a program calls. `unit` is a short name, or empty.
+#[derive(Clone, Copy)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Acting<'a> {
+    Session { token: &'a str, unit: &'a str },
+    Asserted { id: &'a str, role: Kind, name: &'a str, unit: &'a str },
+}
+
+impl Acting<'_> {
+    pub(crate) fn metadata(&self) -> Option<MetadataMap> {
+        let mut metadata = MetadataMap::new();
+        let texts = match *self {
+            Self::Session { token, unit } => vec![(SESSION_KEY, token), (UNIT_KEY, unit)],
+            Self::Asserted { id, role, name, unit } => {
+                metadata.insert_bin(USER_NAME_KEY, MetadataValue::from_bytes(name.as_bytes()));
+                vec![(USER_ID_KEY, id), (USER_ROLE_KEY, role.as_str()), (UNIT_KEY, unit)]
+            }
+        };
+        for (key, text) in texts {
+            metadata.insert(key, text.parse().ok()?);
+        }
+        Some(metadata)
+    }
+}
+
+/// A person with a fresh invitation.
+pub struct Invited {
+    /// As the network has them now.
+    pub person: v1::Person,
+    /// The end of their link.
+    pub token: String,
+}
+
+/// 160 random bits as 32 characters of base 32.
+pub fn secret() -> Result<String, Error> {
+    let mut bytes = [0; 20];
+    getrandom::fill(&mut bytes).map_err(Error::Randomness)?;
+    Ok(data_encoding::BASE32_NOPAD.encode(&bytes))
+}
+
+impl Cluster {
+    /// Invites a person with a new secret.
+    pub async fn invite(&self, request: v1::InvitePersonRequest) -> Result<Invited, Error> {
+        let (secret, login) = (secret()?, request.login.trim().to_lowercase());
+        self.invite_person(v1::InvitePersonRequest { secret: secret.clone(), ..request }).await?;
+        self.invited(&secret, |person| person.login == login).await
+    }
+
+    /// Ends both factors of a person, and invites them again.
+    pub async fn reset(&self, id: Id) -> Result<Invited, Error> {
+        let (secret, change) = (secret()?, v1::PersonChange::Reset.into());
+        self.manage_person(v1::ManagePersonRequest {
+            header: None,
+            person_id: id.to_wire(),
+            change,
+            secret: secret.clone(),
+        })
+        .await?;
+        self.invited(&secret, |person| person.id == id.to_wire()).await
+    }
+
+    async fn invited(&self, secret: &str, is_meant: impl FnMut(&v1::Person) -> bool) -> Result<Invited, Error> {
+        let people = self.list_people(v1::ListPeopleRequest { read: Some(LINEARIZABLE) }).await?.people;
+        let person = people.into_iter().find(is_meant).unwrap_or_default();
+        let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol("an id of another length"))?;
+        Ok(Invited { person, token: format!("{id}.{secret}") })
+    }
+
+    /// Returns the session's token.
+    pub async fn sign_in(&self, request: v1::SignInRequest) -> Result<String, Error> {
+        let header = self.new_header()?;
+        let request = v1::SignInRequest { header: Some(header.clone()), secret: secret()?, ..request };
+        let call = |channel, timeout| {
+            let message = super::health::timed(request.clone(), timeout);
+            async move {
+                Ok(SessionServiceClient::new(channel)
+                    .sign_in(message)
+                    .await?
+                    .map(|answer| (answer.outcome, answer.token)))
+            }
+        };
+        Ok(self.write_telling(&header, call).await?.1)
+    }
+
+    /// All pages of one patient's trail.
+    pub async fn accesses(&self, mut request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
+        let mut all = Vec::new();
+        for _ in 0..ACCESS_PAGES_MAX {
+            let page = self.list_accesses(request.clone()).await?;
+            all.extend(page.accesses);
+            if !page.more {
+                return Ok(all);
+            }
+            request.after_sequence = all.last().and_then(|last| last.entry.as_ref()).map_or(0, |entry| entry.sequence);
+        }
+        Err(Error::Protocol("the trail is too long: choose a later start"))
+    }
+}

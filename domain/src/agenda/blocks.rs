@@ -1,0 +1,114 @@
+//! Time without bookings: a break, a holiday, a repair. All blocks of one professional or room share a row, so a booking reads two rows
+//! more and scans nothing. An *encaixe* ignores them.
+
+use super::rows::prefix;
+use super::vacancy::first_overlap;
+use crate::bounds::hold;
+use crate::directory;
+use crate::id::{AppointmentId, UnitId};
+use crate::level::LEVEL_PEOPLE;
+use crate::outcome::{Field, Rejection, Resource};
+use crate::row::{key, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::time::Interval;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const BLOCKS_MAX: usize = 400;
+const REASON_BYTES_MAX: usize = 1_024;
+const KEPT_MS: i64 = 31 * 86_400_000;
+
+/// Blocked time.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Block {
+    /// A conflict names it as the holder of the slot.
+    #[n(0)]
+    pub id: AppointmentId,
+    /// When.
+    #[n(1)]
+    pub during: Interval,
+    /// Sealed under the unit's key.
+    #[n(2)]
+    pub reason: Sealed,
+}
+
+/// Adds or removes a block.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct BlockTime {
+    /// A professional or a room.
+    #[n(0)]
+    pub resource: Resource,
+    /// To remove one, only its id counts.
+    #[n(1)]
+    pub block: Block,
+    /// Gives the time back.
+    #[n(2)]
+    pub remove: bool,
+}
+
+fn blocks_key(resource: Resource) -> Option<Vec<u8>> {
+    match resource {
+        Resource::Practitioner(id) => Some(key(prefix::BLOCKS, &[&[0], id.as_bytes()])),
+        Resource::Room(id) => Some(key(prefix::BLOCKS, &[&[1], id.as_bytes()])),
+        Resource::Patient(_) => None,
+    }
+}
+
+/// The blocks that overlap `during`.
+pub fn blocks(view: &dyn View, resource: Resource, during: Interval) -> Result<Vec<Block>, ViewFault> {
+    let all: Vec<Block> = blocks_key(resource).map_or(Ok(None), |key| read(view, &key))?.unwrap_or_default();
+    Ok(all.into_iter().filter(|block| block.during.start < during.end && during.start < block.during.end).collect())
+}
+
+impl BlockTime {
+    /// The unit whose key seals the reason.
+    pub fn unit(&self, view: &dyn View) -> Result<Option<UnitId>, ViewFault> {
+        Ok(match self.resource {
+            Resource::Practitioner(id) => directory::rows::practitioner(view, id)?.map(|row| row.unit),
+            Resource::Room(id) => directory::rows::room(view, id)?.map(|row| row.unit),
+            Resource::Patient(_) => None,
+        })
+    }
+}
+
+impl Rule for BlockTime {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let object = match self.resource {
+            Resource::Practitioner(id) => Object::Practitioner(id),
+            Resource::Room(id) => Object::Room(id),
+            Resource::Patient(id) => Object::Patient(id),
+        };
+        Ok(Right { unit: self.unit(view)?, ..Right::new(Module::Agenda, Action::Block, object) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.block.reason.0.len() <= REASON_BYTES_MAX, Field::Reason)?;
+        crate::bounds::times(&[self.block.during.start, self.block.during.end])?;
+        if self.remove || self.block.during.start < self.block.during.end {
+            Ok(())
+        } else {
+            Err(Rejection::EmptyInterval)
+        }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let key =
+            self.unit(case.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
+        let mut all: Vec<Block> = read(case.view, &key)?.unwrap_or_default();
+        all.retain(|block| block.id != self.block.id && block.during.end.millis() > case.at.millis() - KEPT_MS);
+        if !self.remove {
+            if let Some(holder) = first_overlap(case.view, self.resource, self.block.during, None)? {
+                return Err(Rejection::SlotTaken { resource: self.resource, holder }.into());
+            }
+            hold(all.len() < BLOCKS_MAX, Field::Content)?;
+            all.push(self.block.clone());
+        }
+        Ok(Done::row(key, &all))
+    }
+}

@@ -1,0 +1,136 @@
+//! Who opens a patient's whole chart: a clinician whose unit treats the patient, or who has declared an emergency.
+
+use super::manage::check_oversees;
+use super::rows::{self, EmergencyRow, later};
+use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
+use crate::bounds::contents;
+use crate::id::{ActorId, PatientId, UnitId};
+use crate::level::LEVEL_PEOPLE;
+use crate::outcome::{Field, Rejection, What};
+use crate::patients::rows as patients;
+use crate::records::rows as records;
+use crate::row::PAGE_ROWS_MAX;
+use crate::row::read;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::{Actor, AppointmentState, Sealed};
+use crate::time::{ClusterTime, Interval};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const EMERGENCY_MS: i64 = 3_600_000;
+
+/// A unit treats a patient who has a booking or record there within `reach_ms` of now. Nothing that the reader did counts.
+pub fn may_open_chart(
+    view: &dyn View,
+    reader: &Actor,
+    patient: PatientId,
+    now: ClusterTime,
+    reach_ms: i64,
+) -> Result<bool, ViewFault> {
+    let window = Interval { start: later(now, -reach_ms), end: later(now, reach_ms) };
+    let registrations = patients::same_person(view, patient)?;
+    for id in &registrations {
+        if has_booking(view, reader, *id, window)? || has_record(view, reader, *id, window)? {
+            return Ok(true);
+        }
+    }
+    Ok(rows::emergencies(view, later(now, -EMERGENCY_MS))?
+        .iter()
+        .any(|row| row.actor.id == reader.id && registrations.contains(&row.patient)))
+}
+
+fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
+    let bookings = agenda::agenda(view, AgendaOf::Patient(patient), window, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+    for (id, row) in bookings.iter().filter(|(_, row)| {
+        row.booked_by != reader.id && row.state != AppointmentState::Cancelled && is_own(reader, row.slot.unit)
+    }) {
+        // Somebody else must have chosen a slot here and now: moving another's booking closer opens nothing.
+        let mut before = None;
+        for number in 1..=row.version {
+            let Some(agenda::AppointmentVersionRow { slot, by, .. }) = agenda::appointment_version(view, *id, number)?
+            else {
+                continue;
+            };
+            if before.replace(slot) != Some(slot)
+                && by != reader.id
+                && is_own(reader, slot.unit)
+                && (window.start..window.end).contains(&slot.interval.start)
+            {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+fn has_record(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
+    for (id, row) in records::records_of_patient(view, patient, Some(window), Order::Descending, None, PAGE_ROWS_MAX)? {
+        if is_own(reader, row.unit) && records::record_version(view, id, 1)?.is_some_and(|first| first.by != reader.id)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn is_own(reader: &Actor, unit: UnitId) -> bool {
+    reader.unit.is_none_or(|own| own == unit)
+}
+
+/// Opens a patient's chart to the actor for an hour, with a sealed reason.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct BreakGlass(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
+
+impl Rule for BreakGlass {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let unit = patients::patient(view, self.0)?.map(|row| row.unit);
+        Ok(Right {
+            patient: Some(self.0),
+            unit,
+            ..Right::new(Module::Records, Action::Emergency, Object::Patient(self.0))
+        })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { contents(&[&self.1]) }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        case.actor.through.ok_or(Rejection::Denied)?;
+        patients::patient(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+        // Two in one millisecond must both be listed.
+        let at = rows::emergencies(case.view, case.at)?.first().map_or(case.at, |newest| later(newest.at, 1));
+        let row = EmergencyRow { at, actor: case.actor, patient: self.0, reason: self.1.clone(), reviewed_by: None };
+        Ok(Done::row(rows::emergency_key(at, case.actor.id), &row))
+    }
+}
+
+/// Marks the emergency access of this time and clinician as reviewed.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReviewEmergency(#[n(0)] pub ClusterTime, #[n(1)] pub ActorId);
+
+impl Rule for ReviewEmergency {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::People, Action::Review, Object::Person(self.1)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let key = rows::emergency_key(self.0, self.1);
+        let row: EmergencyRow = read(case.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
+        check_oversees(case, row.actor.unit.as_slice())?;
+        Ok(Done::row(key, &EmergencyRow { reviewed_by: row.reviewed_by.or(Some(case.actor.id)), ..row }))
+    }
+}

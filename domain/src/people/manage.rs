@@ -1,0 +1,198 @@
+//! Giving and ending access.
+
+use super::is_staff;
+use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
+use crate::bounds::{contents, hold};
+use crate::directory;
+use crate::id::{ActorId, UnitId};
+use crate::level::LEVEL_PEOPLE;
+use crate::outcome::{Field, Rejection, What};
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::terms::{Actor, Role, Sealed, Tag};
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Long enough for a weekend.
+const INVITATION_MS: i64 = 3 * 86_400_000;
+
+/// A new person.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Invite {
+    /// From the login.
+    #[n(0)]
+    pub id: ActorId,
+    /// Not that of a program or node.
+    #[n(1)]
+    pub role: Role,
+    /// Staff needs at least one.
+    #[n(2)]
+    pub units: Vec<UnitId>,
+    /// Login and name.
+    #[n(3)]
+    pub profile: Sealed,
+    /// Digest of the secret in the link.
+    #[n(4)]
+    pub invitation: Tag,
+}
+
+impl Rule for Invite {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::People, Action::Create, Object::Person(self.id)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(!matches!(self.role, Role::Integration | Role::Node), Field::Kind)?;
+        hold((usize::from(is_staff(self.role))..=crate::bounds::MEMBERS_MAX).contains(&self.units.len()), Field::Id)?;
+        contents(&[&self.profile])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        check_oversees(case, &self.units)?;
+        if rows::person(case.view, self.id)?.is_some() {
+            return Err(Rejection::Exists { what: What::Person }.into());
+        }
+        for unit in &self.units {
+            directory::rows::unit(case.view, *unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+        }
+        hold(rows::people(case.view)?.len() < PEOPLE_MAX, Field::Content)?;
+        let Self { id, role, units, profile, invitation } = self.clone();
+        let row = PersonRow {
+            id,
+            role,
+            units,
+            profile,
+            awaits_second_to: None,
+            reviewed_at: case.at,
+            ended_at: None,
+            access: Access::default(),
+        };
+        Ok(Done::row(rows::person_key(id), &invited(case, row, invitation)?))
+    }
+}
+
+/// A change of a person's access.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Manage(#[n(0)] pub ActorId, #[n(1)] pub Change);
+
+/// What changes.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Change {
+    /// The second person agrees.
+    #[n(0)]
+    Confirm,
+    /// Both factors and all sessions end; this invitation sets new ones.
+    #[n(1)]
+    Reset(#[n(0)] Tag),
+    /// The quarterly review finds the access right.
+    #[n(2)]
+    Keep,
+    /// The person leaves.
+    #[n(3)]
+    End,
+}
+
+impl Rule for Manage {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let action = match self.1 {
+            Change::Confirm => Action::Confirm,
+            Change::Reset(_) => Action::Reset,
+            Change::Keep => Action::Review,
+            Change::End => Action::Revoke,
+        };
+        Ok(Right::new(Module::People, action, Object::Person(self.0)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = rows::person(case.view, self.0)?
+            .filter(|row| row.ended_at.is_none())
+            .ok_or(Rejection::Unknown { what: What::Person })?;
+        check_oversees(case, &row.units)?;
+        // One human can hold two certificates.
+        let is_same =
+            |first: Actor| first.id == case.actor.id || (first.through.is_none() && case.actor.through.is_none());
+        let row = match self.1 {
+            Change::Keep if case.actor.id != row.id || is_only_manager(case.view, &row)? => {
+                PersonRow { reviewed_at: case.at, ..row }
+            }
+            _ if case.actor.id == row.id => return Err(Rejection::NeedsSecondPerson.into()),
+            Change::Confirm if !row.awaits_second_to.is_some_and(is_same) => {
+                PersonRow { awaits_second_to: None, ..row }
+            }
+            Change::Confirm | Change::Keep => return Err(Rejection::NeedsSecondPerson.into()),
+            Change::Reset(invitation) => invited(case, row, invitation)?,
+            Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), ..row },
+        };
+        Ok(Done::row(rows::person_key(row.id), &row))
+    }
+}
+
+/// The name of a person whom a program named. The first one stays, so that a program cannot rewrite the trail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteName(#[n(0)] pub ActorId, #[n(1)] pub Sealed);
+
+impl Rule for NoteName {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::People, Action::Amend, Object::Person(self.0)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        contents(&[&self.1])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        Ok(match rows::asserted_name(case.view, self.0)? {
+            Some(_) => Done::unchanged(1),
+            None => Done::row(rows::asserted_name_key(self.0), &self.1),
+        })
+    }
+}
+
+/// Whether the actor's units include all of these; none means the whole network. A program's word is not enough to manage people.
+pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool, ViewFault> {
+    let own = match actor.through {
+        None => Some(Vec::from_iter(actor.unit)),
+        Some(through) => rows::person(view, actor.id)?
+            .filter(|row| !through.is_asserted && row.ended_at.is_none())
+            .map(|row| row.units),
+    };
+    Ok(own.is_some_and(|own| own.is_empty() || (!units.is_empty() && units.iter().all(|unit| own.contains(unit)))))
+}
+
+pub(super) fn check_oversees(case: &Case<'_>, units: &[UnitId]) -> Result<(), Stop> {
+    if oversees(case.view, &case.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
+}
+
+/// The holder of the link can become this person, so a reset needs the same agreement as an invitation.
+fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
+    let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager) || is_only_manager(case.view, &row)?;
+    let invitation = Some(Ticket { digest, until: later(case.at, INVITATION_MS), has_second_factor: false });
+    Ok(PersonRow {
+        awaits_second_to: (!is_enough).then_some(case.actor),
+        access: Access { invitation, ..Access::default() },
+        ..row
+    })
+}
+
+fn is_only_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+    let is_other = |one: &PersonRow| {
+        one.id != row.id && one.role == Role::Manager && one.ended_at.is_none() && one.awaits_second_to.is_none()
+    };
+    Ok(row.role == Role::Manager && !rows::people(view)?.iter().any(is_other))
+}

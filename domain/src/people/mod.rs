@@ -1,0 +1,21 @@
+//! People: who may sign in, as what, and who opens a chart.
+//!
+//! ```text
+//! Invite ─► (Confirm, by a second person) ─► Enrol ─► SignIn ─► session ─► SignOut
+//!                ▲                                       Keep, each quarter ─► End, for good
+//!                └── Reset: a new invitation
+//! ```
+//! A node checks passwords and codes, which are sealed. The rules count failures and spend codes, so all nodes agree on both.
+
+mod chart;
+mod manage;
+mod rights;
+pub(crate) mod rows;
+mod sign_in;
+
+pub(crate) use rights::scope;
+
+pub use chart::{BreakGlass, ReviewEmergency, may_open_chart};
+pub use manage::{Change, Invite, Manage, NoteName, oversees};
+pub use rights::is_staff;
+pub use sign_in::{Authenticate, Factor, Step};

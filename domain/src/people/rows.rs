@@ -1,0 +1,195 @@
+//! Rows of people. A person's id is a keyed digest of the login, so no key names anybody.
+//!
+//! ```text
+//! a0 person[16]                PersonRow          a2 actor[16]       sealed name of an asserted person
+//! a1 time[8] | actor[16]       EmergencyRow       a3 day[8]          u32: failed sign-ins
+//! ```
+
+use crate::id::{ActorId, PatientId, UnitId};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all};
+use crate::row::{key, read};
+use crate::terms::{Actor, Role, Sealed, Tag};
+use crate::time::{ClusterTime, Interval};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// With those who have left.
+pub(super) const PEOPLE_MAX: usize = 20_000;
+const DAY_MS: i64 = 86_400_000;
+const REVIEW_EVERY_MS: i64 = 91 * DAY_MS;
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const PERSON: u8 = 0xa0;
+    pub const EMERGENCY: u8 = 0xa1;
+    pub const ASSERTED_NAME: u8 = 0xa2;
+    pub const FAILED_SIGN_INS: u8 = 0xa3;
+}
+
+/// A person. The row stays after they leave, so that the trail keeps their name.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PersonRow {
+    /// As the trail names them.
+    #[n(0)]
+    pub id: ActorId,
+    /// One for each login.
+    #[n(1)]
+    pub role: Role,
+    /// Empty: the whole network.
+    #[n(2)]
+    pub units: Vec<UnitId>,
+    /// Login and name.
+    #[n(3)]
+    pub profile: Sealed,
+    /// Who invited or reset them, until a second person confirms.
+    #[n(4)]
+    pub awaits_second_to: Option<Actor>,
+    /// The invitation, or the last review.
+    #[n(5)]
+    pub reviewed_at: ClusterTime,
+    /// Set once, never cleared.
+    #[n(6)]
+    pub ended_at: Option<ClusterTime>,
+    /// A reset or an end replaces all of it.
+    #[n(7)]
+    pub access: Access,
+}
+
+/// How a person gets in.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Access {
+    /// Until it is used.
+    #[n(0)]
+    pub invitation: Option<Ticket>,
+    /// The password's hash and the authenticator's key; empty before enrolment.
+    #[n(1)]
+    pub secrets: Sealed,
+    /// Digests of the unused ones.
+    #[n(2)]
+    pub recovery_codes: Vec<Tag>,
+    /// The authenticator's last accepted time step; no earlier code works.
+    #[n(3)]
+    pub last_step: u64,
+    /// In a row.
+    #[n(4)]
+    pub failures: u32,
+    /// After ten failures.
+    #[n(5)]
+    pub locked_until: Option<ClusterTime>,
+    /// Oldest first.
+    #[n(6)]
+    pub sessions: Vec<Ticket>,
+}
+
+/// A secret that somebody holds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Ticket {
+    /// Of the secret.
+    #[n(0)]
+    pub digest: Tag,
+    /// It works before this time.
+    #[n(1)]
+    pub until: ClusterTime,
+    /// Only such a session works from outside the clinic.
+    #[n(2)]
+    pub has_second_factor: bool,
+}
+
+/// One emergency access.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct EmergencyRow {
+    /// It lasts an hour from here.
+    #[n(0)]
+    pub at: ClusterTime,
+    /// The clinician.
+    #[n(1)]
+    pub actor: Actor,
+    /// Whose chart.
+    #[n(2)]
+    pub patient: PatientId,
+    /// Sealed under the patient's key.
+    #[n(3)]
+    pub reason: Sealed,
+    /// Never the clinician.
+    #[n(4)]
+    pub reviewed_by: Option<ActorId>,
+}
+
+impl PersonRow {
+    /// The running session with this digest.
+    #[must_use]
+    pub fn session(&self, digest: &Tag, now: ClusterTime) -> Option<Ticket> {
+        self.access.sessions.iter().find(|session| session.digest == *digest && now < session.until).copied()
+    }
+
+    /// Whether this invitation can be used now.
+    #[must_use]
+    pub fn is_invited(&self, digest: &Tag, now: ClusterTime) -> bool {
+        self.awaits_second_to.is_none()
+            && self.access.invitation.is_some_and(|ticket| ticket.digest == *digest && now < ticket.until)
+    }
+
+    /// Whether too many failures keep them out.
+    #[must_use]
+    pub fn is_locked(&self, now: ClusterTime) -> bool {
+        self.access.locked_until.is_some_and(|until| now < until)
+    }
+
+    /// Whether the quarterly review is due.
+    #[must_use]
+    pub fn is_review_due(&self, now: ClusterTime) -> bool {
+        self.ended_at.is_none() && now.millis() - self.reviewed_at.millis() > REVIEW_EVERY_MS
+    }
+}
+
+/// Key of a person's row.
+#[must_use]
+pub fn person_key(id: ActorId) -> Vec<u8> {
+    key(prefix::PERSON, &[id.as_bytes()])
+}
+
+/// One person.
+pub fn person(view: &dyn View, id: ActorId) -> Result<Option<PersonRow>, ViewFault> {
+    read(view, &person_key(id))
+}
+
+/// Everybody.
+pub fn people(view: &dyn View) -> Result<Vec<PersonRow>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::PERSON, &[])), Order::Ascending, PEOPLE_MAX)
+}
+
+pub(super) fn emergency_key(at: ClusterTime, actor: ActorId) -> Vec<u8> {
+    key(prefix::EMERGENCY, &[&at.to_key(), actor.as_bytes()])
+}
+
+/// The last thousand emergency accesses from `since` on, newest first.
+pub fn emergencies(view: &dyn View, since: ClusterTime) -> Result<Vec<EmergencyRow>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::EMERGENCY, &[])).after(&key(prefix::EMERGENCY, &[&since.to_key()]));
+    all(view, range, Order::Descending, PAGE_ROWS_MAX)
+}
+
+pub(super) fn asserted_name_key(id: ActorId) -> Vec<u8> {
+    key(prefix::ASSERTED_NAME, &[id.as_bytes()])
+}
+
+/// The name that a program first gave for a person.
+pub fn asserted_name(view: &dyn View, id: ActorId) -> Result<Option<Sealed>, ViewFault> {
+    read(view, &asserted_name_key(id))
+}
+
+pub(super) fn failed_sign_ins_key(at: ClusterTime) -> Vec<u8> {
+    key(prefix::FAILED_SIGN_INS, &[&(at.millis() / DAY_MS).to_be_bytes()])
+}
+
+/// Failed sign-ins on the days (UTC) of `period`.
+pub fn failed_sign_ins(view: &dyn View, period: Interval) -> Result<u64, ViewFault> {
+    let range = KeyRange {
+        from: failed_sign_ins_key(period.start),
+        to: crate::row::successor(&failed_sign_ins_key(period.end)),
+    };
+    Ok(all::<u32>(view, range, Order::Ascending, PAGE_ROWS_MAX)?.into_iter().map(u64::from).sum())
+}
+
+pub(super) fn later(time: ClusterTime, by_ms: i64) -> ClusterTime {
+    ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
+}

@@ -1,0 +1,159 @@
+//! Enrolling, signing in and signing out.
+
+use super::is_staff;
+use super::rows::{self, Access, PersonRow, Ticket, later};
+use crate::bounds::{contents, hold};
+use crate::digest;
+use crate::id::ActorId;
+use crate::level::LEVEL_PEOPLE;
+use crate::outcome::{Field, Rejection};
+use crate::row::{put, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::{Sealed, Tag};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const FAILURES_MAX: u32 = 10;
+const LOCKOUT_MS: i64 = 15 * 60_000;
+/// A day, so that a unit that is cut off in the morning still knows yesterday's sessions. Idle pages lock much earlier.
+const SESSION_MS: i64 = 24 * 3_600_000;
+const SESSIONS_MAX: usize = 16;
+const RECOVERY_CODES_MAX: usize = 16;
+
+/// What a node found in what a person typed.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Authenticate(#[n(0)] pub ActorId, #[n(1)] pub Step);
+
+/// Tags are digests of secrets.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Step {
+    /// `step` is that of the code with which the person proved the authenticator.
+    #[n(0)]
+    Enrol {
+        #[n(0)]
+        invitation: Tag,
+        #[n(1)]
+        secrets: Sealed,
+        #[n(2)]
+        recovery_codes: Vec<Tag>,
+        #[n(3)]
+        step: u64,
+    },
+    /// The password fits the secrets whose digest is `checked`.
+    #[n(1)]
+    SignIn {
+        #[n(0)]
+        checked: Tag,
+        #[n(1)]
+        factor: Factor,
+        #[n(2)]
+        session: Tag,
+    },
+    /// Anything was wrong. An unknown login takes this way too, and as long.
+    #[n(2)]
+    Fail,
+    #[n(3)]
+    SignOut(#[n(0)] Tag),
+}
+
+/// What came with the password.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Factor {
+    /// Nothing.
+    #[n(0)]
+    None,
+    /// The authenticator's code of this time step.
+    #[n(1)]
+    Code(#[n(0)] u64),
+    /// A recovery code with this digest.
+    #[n(2)]
+    Recovery(#[n(0)] Tag),
+    /// The session itself, which runs already: the person unlocks a page.
+    #[n(3)]
+    Session,
+}
+
+impl Rule for Authenticate {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let action = match self.1 {
+            Step::Enrol { .. } => Action::Amend,
+            Step::SignIn { .. } | Step::Fail => Action::SignIn,
+            Step::SignOut(_) => Action::SignOut,
+        };
+        Ok(Right::new(Module::People, action, Object::Person(self.0)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_PEOPLE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let Step::Enrol { secrets, recovery_codes, .. } = &self.1 else { return Ok(()) };
+        hold(recovery_codes.len() <= RECOVERY_CODES_MAX, Field::Tokens)?;
+        contents(&[secrets])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = rows::person(case.view, self.0)?;
+        if let Some(row) = &row
+            && let Some(access) = self.1.accepted(row, case.at)
+        {
+            return Ok(Done::row(rows::person_key(row.id), &PersonRow { access, ..row.clone() }));
+        }
+        let day = rows::failed_sign_ins_key(case.at);
+        let mut done = Done::row(day.clone(), &read::<u32>(case.view, &day)?.unwrap_or(0).saturating_add(1));
+        // Attempts during a lockout do not prolong it.
+        if let Some(mut row) = row.filter(|row| !row.is_locked(case.at)) {
+            row.access.failures += 1;
+            if row.access.failures == FAILURES_MAX {
+                (row.access.failures, row.access.locked_until) = (0, Some(later(case.at, LOCKOUT_MS)));
+            }
+            put(&mut done.changes, rows::person_key(row.id), &row);
+        }
+        Ok(Done { refusal: Some(Rejection::SignInRefused), ..done })
+    }
+}
+
+impl Step {
+    /// The person's access afterwards; `None` refuses.
+    fn accepted(&self, row: &PersonRow, now: ClusterTime) -> Option<Access> {
+        let mut access = row.access.clone();
+        match self.clone() {
+            Self::Enrol { invitation, secrets, recovery_codes, step } if row.is_invited(&invitation, now) => {
+                Some(Access { secrets, recovery_codes, last_step: step, ..Access::default() })
+            }
+            Self::SignIn { checked, factor, session }
+                if !row.is_locked(now)
+                    && !access.secrets.0.is_empty()
+                    && checked.0 == digest::of_bytes(&access.secrets.0) =>
+            {
+                access.failures = 0;
+                match factor {
+                    Factor::Session => return row.session(&session, now).map(|_| access),
+                    Factor::None if is_staff(row.role) => {}
+                    Factor::Code(step) if step > access.last_step => access.last_step = step,
+                    Factor::Recovery(code) if access.recovery_codes.contains(&code) => {
+                        access.recovery_codes.retain(|other| *other != code)
+                    }
+                    _ => return None,
+                }
+                access.sessions.retain(|running| now < running.until);
+                access.sessions.push(Ticket {
+                    digest: session,
+                    until: later(now, SESSION_MS),
+                    has_second_factor: factor != Factor::None,
+                });
+                access.sessions.drain(..access.sessions.len().saturating_sub(SESSIONS_MAX));
+                Some(access)
+            }
+            Self::SignOut(session) => {
+                access.sessions.retain(|running| running.digest != session);
+                Some(access)
+            }
+            _ => None,
+        }
+    }
+}

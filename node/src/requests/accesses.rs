@@ -1,0 +1,87 @@
+//! Who saw or changed what of one patient, by name.
+
+use super::{Error, Requests};
+use plantao_client::identity::Identity;
+use plantao_domain::audit::{AuditEntry, Module, Object, agendas_showing};
+use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, rows};
+use std::collections::BTreeMap;
+
+pub(crate) const PAGE_MAX: usize = 2_000;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Question {
+    pub(crate) patient: PatientId,
+    pub(crate) since: ClusterTime,
+    pub(crate) after_sequence: u64,
+}
+
+pub(crate) struct Access {
+    pub(crate) entry: AuditEntry,
+    pub(crate) name: String,
+    pub(crate) program: String,
+    pub(crate) unit: String,
+}
+
+impl Requests {
+    pub(crate) async fn accesses(&self, actor: &Actor, question: Question) -> Result<Vec<Access>, Error> {
+        self.may_read(actor, Module::Audit, actor.unit, Object::Many, Some(question.patient)).await?;
+        let (requests, actor) = (self.clone(), *actor);
+        crate::work::blocking(move || requests.named(requests.entries(&actor, question)?))
+            .await
+            .map_err(|_| Error::Damaged)?
+    }
+
+    fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
+        let (view, mut page) = (&**self.state(), BTreeMap::new());
+        let mut keep = |entry: AuditEntry| {
+            if entry.sequence > question.after_sequence
+                && entry.at >= question.since
+                && actor.unit.is_none_or(|own| entry.unit == Some(own))
+            {
+                page.insert(entry.sequence, entry);
+                if page.len() > PAGE_MAX {
+                    page.pop_last();
+                }
+            }
+        };
+        for patient in rows::same_person(view, question.patient)? {
+            agendas_showing(view, patient, &mut keep)?;
+            let mut after = None;
+            loop {
+                let entries = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
+                let Some((last, _)) = entries.last() else { break };
+                after = Some(*last);
+                entries.into_iter().for_each(|(_, entry)| keep(entry));
+            }
+        }
+        Ok(page.into_values().collect())
+    }
+
+    fn named(&self, entries: Vec<AuditEntry>) -> Result<Vec<Access>, Error> {
+        let view = &**self.state();
+        let identities =
+            rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse::<Identity>().ok());
+        let short = |identity: &Identity| {
+            identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
+        };
+        let certificates: BTreeMap<ActorId, String> =
+            identities.map(|one| (ActorId::from_bytes(one.actor_id()), short(&one))).collect();
+        let name = |id| certificates.get(&id).cloned().map_or_else(|| self.name_of(id), Ok);
+        entries
+            .into_iter()
+            .map(|entry| {
+                Ok(Access {
+                    name: name(entry.actor.id)?,
+                    program: entry.actor.through.map(|through| name(through.program)).transpose()?.unwrap_or_default(),
+                    unit: entry
+                        .actor
+                        .unit
+                        .map_or(Ok(None), |unit| rows::unit(view, unit))?
+                        .map(|row| row.slug)
+                        .unwrap_or_default(),
+                    entry,
+                })
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,177 @@
+// A day at the desk, in Chromium, which trusts only the units' own roots. PLANTAO_SCREENSHOTS names a directory for pictures.
+
+import assert from "node:assert/strict";
+import { realpathSync } from "node:fs";
+import { createRequire } from "node:module";
+import { Client, DAY, HOSTILE, PASSWORD, chart, clock, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
+
+const require = createRequire(realpathSync(run("command -v playwright-core").trim()));
+const pictures = process.env.PLANTAO_SCREENSHOTS;
+run("mkdir -p .pki/nssdb && certutil -d sql:.pki/nssdb -N --empty-password");
+for (const unit of ["centro", "jardins"]) run(`certutil -d sql:.pki/nssdb -A -t C,, -n ${unit} -i ../${unit}/web/raiz.crt`);
+const browser = await require("playwright-core").chromium.launch({
+  executablePath: run("command -v chromium").trim(),
+  env: { ...process.env, HOME: process.cwd(), LANGUAGE: "pt_BR" },
+  args: ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"],
+});
+
+async function open(address, options = {}) {
+  const page = await browser.newPage({ locale: "pt-BR", viewport: { width: 1920, height: 1080 }, ...options });
+  page.on("pageerror", assert.ifError).on("dialog", () => assert.fail("a name ran as a script"));
+  await page.goto(address);
+  return page;
+}
+
+const find = (page, text) => page.getByText(text).filter({ visible: true }).first();
+const sees = (page, text) => until(() => find(page, text).isVisible());
+const click = (page, text) => page.getByText(text, { exact: true }).filter({ visible: true }).last().click();
+
+async function submit(page, button, fields = {}) {
+  for (const [name, value] of Object.entries(fields)) await page.locator(`main [name=${name}]:visible`).fill(value);
+  await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: button, exact: true }).click()]);
+}
+
+/** On a phone in the dark and on a wide screen: axe-core finds nothing, and nothing sticks out. */
+async function inspect(page, name) {
+  await page.waitForLoadState();
+  await page.evaluate(require("axe-core").source);
+  for (const [width, height, colorScheme] of [[360, 780, "dark"], [1920, 1080, "light"]]) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    if (pictures) await page.screenshot({ path: `${pictures}/${name}-${width}.png` });
+    const { violations } = await page.evaluate("axe.run()");
+    assert.deepEqual(violations.map((one) => `${name} ${width} ${one.id} ${one.nodes[0].html}`), []);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, name);
+  }
+}
+
+run("plantao notice set --contact 'TI: Marcos, (11) 5555-0100'");
+const agenda = (unit) => `${origin(unit)}/agenda?dia=${DAY}&unidade=centro`;
+const wall = await open(`http://${world.hosts.jardins}:7480`);
+await sees(wall, "PODE TRABALHAR");
+await inspect(wall, "pode-trabalhar");
+
+const manager = await open(managersLink);
+await inspect(manager, "convite");
+const key = await manager.textContent("code");
+await submit(manager, "Criar meu acesso", { senha: PASSWORD, repetida: PASSWORD, codigo: code(key) });
+const renata = new Client("centro");
+await renata.post("/entrar", { usuario: "renata", senha: PASSWORD, codigo: await manager.textContent("code") });
+await renata.invite("julia", "Júlia Prado", "reception", "centro");
+await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
+const officer = await renata.invite("denise", "Denise Alves", "dpo", "centro");
+const all = seats("centro", ["Camila Duarte", "Paula Nunes", "Rafael Teixeira"]);
+const names = ["Ana Lúcia Prado", "João Pedro Ramos", "Beatriz Sato", "Carlos Menezes", "Helena Dias", "Otávio Brandão", `\u202e${HOSTILE}`];
+const patients = [];
+for (const [n, name] of names.entries()) {
+  patients.push(await renata.register(name, `1198888770${n}`));
+  await renata.book(patients[n], all[n % 4], clock(480 + 30 * n), { minutos: 30 + 15 * (n % 3), servico: n % 2 ? "Retorno" : "Avaliação" });
+}
+chart(patients[0]);
+await manager.goto(agenda("centro"));
+await inspect(manager, "entrar");
+await submit(manager, "Entrar", { usuario: "renata", senha: PASSWORD, codigo: code(key, 1) });
+const desk = await open(agenda("jardins"));
+await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
+
+// From a free slot to a new patient, a conflict, and an encaixe.
+await manager.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='09:00']").click();
+await click(manager, "Novo paciente");
+await submit(manager, "Salvar", { nome: "Maria Aparecida da Silva", telefones: "\u202a(11) 97777-1234\u202c" });
+await submit(manager, "Agendar", { hora: "08:15" });
+await sees(manager, /já tem neste horário: Ana Lúcia Prado.*08:00–08:30/);
+await inspect(manager, "conflito");
+await manager.fill("[name=encaixe]", "dor forte");
+within("a booking appears in another unit", (await Promise.all([sees(desk, "Maria Aparecida"), submit(manager, "Agendar")]))[0], 1_000);
+
+// The desk's work needs no JavaScript.
+const bare = await open(agenda("centro"), { javaScriptEnabled: false });
+await submit(bare, "Entrar", { usuario: "julia", senha: PASSWORD });
+for (const [name, button, fields, result] of [
+  [names[0], "Chegou", {}, "08:00–08:30 · Chegou"],
+  [names[1], "Faltou", {}, "08:30–09:15 · Faltou"],
+  [names[2], "Remarcar", { hora: "13:00" }, "13:00–14:00"],
+  ["Bloquear", "Bloquear", { hora: "12:00", fim: "13:00", motivo: "Almoço" }, "Almoço"],
+]) {
+  await click(bare, name);
+  await submit(bare, button, fields);
+  await sees(desk, result);
+}
+await inspect(desk, "agenda");
+assert.deepEqual(await desk.locator("header [aria-current]").allInnerTexts(), ["Agenda"]);
+await click(bare, "Almoço");
+await submit(bare, "Liberar o horário");
+await click(bare, names[3]);
+await click(bare, "Cancelar…");
+await submit(bare, "Cancelar o agendamento");
+await until(async () => !(await find(desk, /Almoço|Carlos/).isVisible()));
+await bare.goto(`${origin("centro")}/paciente`);
+await submit(bare, "Salvar", { nome: "helena dias" });
+await click(bare, names[4]);
+await submit(bare, "Salvar", { telefones: "11 95555-4444" });
+await bare.close();
+
+// Several people share one browser.
+async function change(page, usuario, codigo = "") {
+  await page.click("header summary");
+  await submit(page, "Trocar de pessoa");
+  await click(page, "Outra pessoa");
+  await submit(page, "Entrar", { usuario, senha: PASSWORD, codigo });
+}
+async function tour(pages) {
+  for (const [name, path] of Object.entries(pages)) {
+    assert((await manager.goto(origin("centro") + path)).ok(), name);
+    await inspect(manager, name);
+  }
+}
+await change(manager, "denise", officer.recovery[1]);
+await tour({ acessos: `/acessos?paciente=${patients[0]}` });
+await change(manager, "eduardo");
+await tour({ prontuario: `/prontuario?paciente=${patients[0]}`, imagens: `/prontuario?paciente=${patients[0]}&ver=imagens` });
+await manager.goto(`${origin("centro")}/prontuario?paciente=${patients[3]}`);
+await inspect(manager, "emergencia");
+await submit(manager, "Abrir em emergência", { motivo: "Chegou inconsciente" });
+await change(manager, "renata");
+await tour({
+  semana: `/agenda?dia=${DAY}&ver=semana&por=sala`, busca: "/pacientes?busca=7706", paciente: `/paciente?id=${patients[6]}`,
+  bloqueio: "/bloqueio", protecao: "/protecao", pessoas: "/pessoas",
+});
+await submit(manager, "Marcar como revisado");
+assert(!(await find(manager, "inconsciente").isVisible()));
+
+// The leader dies: both desks go on, the leader's own through the other unit.
+run("plantao switchover --to centro --reason teste --yes");
+await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}`);
+process.kill(world.nodes.centro, "SIGKILL");
+await submit(manager, "Agendar", { hora: "15:00" });
+await sees(desk, "15:00–15:30");
+
+// The last other node falls silent.
+process.kill(world.nodes.cofre, "SIGSTOP");
+within("SÓ CONSULTA", await sees(wall, "SÓ CONSULTA"), 5_000);
+await sees(desk, /Só consulta. Dados de \d\d:\d\d/);
+await desk.click("header summary");
+await submit(desk, "Trocar de pessoa");
+await submit(desk, "Continuar", { senha: PASSWORD });
+await desk.goto(agenda("jardins"));
+assert(!(await find(desk, /^Agendar$/).isVisible()));
+await inspect(desk, "agenda-so-consulta");
+await inspect(wall, "so-consulta");
+await desk.emulateMedia({ media: "print" });
+const paper = await desk.innerText("body");
+assert(["(11) 97777-1234", "(11) 95555-4444", HOSTILE].every((text) => paper.includes(text)) && !paper.includes("\u202e"), paper);
+await desk.pdf({ format: "A4", path: pictures && `${pictures}/dia.pdf` });
+
+process.kill(world.nodes.cofre, "SIGCONT");
+within("PODE TRABALHAR", await sees(wall, "PODE TRABALHAR"), 5_000);
+run("plantao person end julia --yes");
+await desk.waitForURL(/entrar/);
+process.kill(world.nodes.jardins, "SIGKILL");
+within("LIGUE PARA", await sees(wall, "LIGUE PARA"), 5_000);
+await sees(wall, "5555-0100");
+await inspect(wall, "ligue");
+process.kill(world.pages.jardins, "SIGSTOP");
+within("grey", await sees(wall, "Sem informação"), 10_200);
+await sees(wall, `http://${world.hosts.centro}:7480`);
+await inspect(wall, "sem-informacao");
+await browser.close();

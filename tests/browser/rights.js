@@ -1,0 +1,118 @@
+// Page × role × unit, and what sign-in refuses.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, readlinkSync } from "node:fs";
+import { Client, DAY, HOSTILE, PASSWORD, chart, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
+
+const renata = new Client("centro");
+const weak = await renata.post(new URL(managersLink).pathname, { senha: "Senha@2026", repetida: "Senha@2026" }, 422);
+assert.match(weak.text, /fácil demais/);
+await renata.accept(managersLink, "renata", true);
+assert.equal((await renata.get(new URL(managersLink).pathname)).status, 422, "an invitation works once");
+
+const people = {};
+for (const unit of ["centro", "jardins"])
+  for (const role of ["reception", "clinician", "finance", "manager", "dpo", "auditor", "operator"])
+    people[`${role}.${unit}`] = await renata.invite(`${role}.${unit}`, role === "reception" ? HOSTILE : `Pessoa ${role}`, role, unit);
+const [desk, stranger, officer] = [people["reception.centro"], people["clinician.jardins"], people["dpo.centro"]];
+const [[here], [there]] = [seats("centro", []), seats("jardins", ["Paula Nunes"])];
+const patient = await desk.register("Ana Prado");
+const [image, booking, prontuario] = [chart(patient), await desk.book(patient, here, "09:00"), `/prontuario?paciente=${patient}`];
+await stranger.book(patient, there, "11:00");
+
+// Each page with a word of its content, and who sees that word.
+const table = [
+  [`/agenda?dia=${DAY}&unidade=centro`, "09:00–09:30", "(reception|clinician|manager|finance).centro"],
+  [`/agenda?dia=${DAY}`, "Ana Prado", "reception|clinician|manager"],
+  [`/agendamento?id=${booking}&unidade=centro`, "09:00", "(reception|clinician|manager).centro"],
+  ["/pacientes?busca=prado", "Ana Prado", "reception|clinician|manager|dpo"],
+  [`/paciente?id=${patient}`, "Ana Prado", "reception|clinician|manager|dpo"],
+  [`${prontuario}&unidade=centro`, "dipirona", "clinician.centro"],
+  [`${prontuario}&ver=imagens`, image, "clinician.centro"],
+  [`/imagem?id=${image}&unidade=centro`, "DICM", "clinician.centro"],
+  [`/imagem?id=${patient}`, "DICM", "^$"],
+  [`/prontuario?paciente=${booking}`, "dipirona", "^$"],
+  [`/agenda/%2e%2e%2f${prontuario.slice(1)}`, "dipirona", "^$"],
+  ["/protecao", "3-2-1", "manager|dpo|auditor|operator"],
+  ["/pessoas", "finance.centro", "(manager|dpo|operator).centro"],
+  [`/acessos?paciente=${patient}`, "criou: registro", "(dpo|auditor).centro"],
+  [`/acessos.csv?paciente=${patient}`, "criou: registro", "(dpo|auditor).centro"],
+];
+for (const [who, client] of Object.entries({ ...people, nobody: new Client("centro") }))
+  for (const [path, word, allowed] of table) {
+    const may = new RegExp(allowed).test(who);
+    for (const method of may ? ["GET"] : ["GET", "POST", "PUT", "DELETE"]) {
+      const { status, text } = await client.send(method, path);
+      assert(status < 500 && text.includes(word) === may, `${who} ${method} ${path}: ${status} ${text.slice(-600)}`);
+    }
+  }
+assert((await people["clinician.centro"].get(`/imagem?id=${image}`)).bytes.equals(readFileSync("exame.dcm")));
+
+// A colleague's booking opens the chart of another unit; so does an emergency, for a clinician.
+const opens = async (client) => (await client.get(prontuario)).text.includes("dipirona");
+assert(await opens(await renata.invite("colega", "Colega", "clinician", "jardins")));
+await desk.post(prontuario, { motivo: "curiosidade" }, 403);
+await stranger.post(prontuario, { motivo: "chegou inconsciente" });
+assert((await opens(stranger)) && !(await opens(desk)));
+await until(async () => (await renata.get("/pessoas")).text.includes("chegou inconsciente"));
+await until(() => /emergência/.test(run("plantao events")));
+
+const sheet = async () => (await officer.get(`/acessos.csv?paciente=${patient}`)).text;
+await until(async () => (await sheet()).includes(`;"'${HOSTILE.replace('"', '""')}";"recepção";"centro";"consultou: agenda"`));
+assert.doesNotMatch(await sheet(), /finance.*consultou: agenda"/, "finance saw no name");
+
+for (const other of ["https://outro.example", "null", "", origin("jardins")]) await desk.post("/sair", {}, 403, { origin: other });
+const [plain, outside] = [`http://${world.hosts.centro}:7480`, { forwarded: "for=203.0.113.7" }];
+const staff = { usuario: "finance.centro", senha: PASSWORD };
+await new Client("centro", plain).post("/entrar", staff, 403);
+await new Client("centro").post("/entrar", staff, 422, outside);
+const statuses = [desk.get(`${plain}/agenda`), desk.get(plain, outside), desk.get("/agenda", outside), renata.get("/agenda", outside)];
+assert.deepEqual((await Promise.all(statuses)).map((answer) => answer.status), [303, 403, 303, 200]);
+
+// One answer for every cause, after the same time.
+const withCode = { usuario: "renata", senha: PASSWORD, codigo: code(renata.key, 1) };
+await new Client("jardins").post("/entrar", withCode);
+const refuse = async (client, form) => {
+  const began = performance.now();
+  const { text } = await client.post("/entrar", form, 422);
+  return { ms: performance.now() - began, text: text.replace(form.usuario, "").replace(/data-version=".*"/, "") };
+};
+const refusals = [];
+for (const codigo of [withCode.codigo, renata.recovery[0], ""]) refusals.push(await refuse(new Client("centro"), { ...withCode, codigo }));
+for (const [cause, form] of Object.entries({ unknown: { ...staff, usuario: "ninguem" }, wrong: { ...staff, senha: "x" }, locked: staff })) {
+  const client = new Client("centro");
+  for (let n = 0; n < 10; n++) refusals.push(await refuse(client, form));
+  console.log(`refusal, ${cause}: ${Math.round(refusals.slice(-10).sort((a, b) => a.ms - b.ms)[5].ms)} ms`);
+}
+assert.equal(new Set(refusals.map((refusal) => refusal.text)).size, 1);
+assert.match((await renata.get("/protecao")).text, /bloqueadas agora: 1/);
+
+// Copied cookies end with the session, and a session with its person.
+const copied = { ...officer.cookies };
+await officer.post("/sair", {});
+officer.cookies = copied;
+assert.equal((await officer.get("/pessoas")).status, 303);
+await officer.post("/entrar", { usuario: "dpo.centro", senha: PASSWORD }, 422);
+run("plantao person end clinician.jardins --yes");
+within("locked out in another unit", await until(async () => (await stranger.get("/agenda")).status === 303), 1_000);
+
+// A reset ends both factors and the lockout; the new link sets them again.
+const { id } = JSON.parse(run("plantao person list -o json")).people.find((one) => one.login === staff.usuario);
+const reset = await renata.post("/pessoas", { acao: "redefinir", id }, 200);
+assert.equal((await people[staff.usuario].get("/agenda")).status, 303);
+await new Client("jardins").accept(reset.text.match(/<code>(.*?)</)[1], staff.usuario, true);
+
+// A page that only refreshes itself locks. This one has a certificate of the clinic's own.
+const flags = ["--dir=../centro/web", "--idle-seconds=3", "--certificate=../centro/tls/node.crt", "--key=../centro/tls/node.key"];
+const ports = Object.entries({ node: 7400, http: 7481, https: 7444 }).map(([flag, port]) => `--${flag}=${world.hosts.centro}:${port}`);
+const hasty = spawn(readlinkSync(`/proc/${world.pages.centro}/exe`), [...flags, ...ports]);
+try {
+  await once(hasty.stderr, "data");
+  const idle = new Client("centro", `https://${world.hosts.centro}:7444`, "tls/ca.crt");
+  await idle.post("/entrar", { usuario: "reception.centro", senha: PASSWORD });
+  assert((await until(async () => (await idle.get("/agenda", { "plantao-background": "1" })).status === 303)) > 1_000);
+} finally {
+  hasty.kill();
+}

@@ -1,0 +1,39 @@
+//! The pages of a network that was installed by the manual. The scenes are in `tests/browser`.
+
+use crate::first_day::site::Site;
+use crate::first_day::{OFFICE, program};
+use crate::machine::skip;
+
+#[expect(clippy::print_stdout, reason = "a scene prints its figures")]
+fn play(scene: &str, needs: &str) {
+    if Site::new().spawn(OFFICE, &format!("hash {needs}")).end().0 != 0 {
+        return skip(&format!("it needs {needs}; `.ci/run browser test` installs them"));
+    }
+    let mut site = Site::installed();
+    let world = serde_json::json!({
+        "software": program(&site, "software", "--role integration").replace(" --timeout 5", ""),
+        "hosts": {"centro": site.address("centro"), "jardins": site.address("jardins")},
+        "nodes": site.nodes,
+        "pages": {"centro": site.pages[0], "jardins": site.pages[1]},
+    });
+    std::fs::write(site.path(OFFICE).join("world.json"), world.to_string()).unwrap();
+    let script = crate::tidy::root().join("tests/browser").join(scene);
+    let mut playing = site.spawn(OFFICE, &format!("timeout 600 node '{}'", script.display()));
+    playing.wait();
+    println!("{}", playing.succeed());
+}
+
+#[test]
+fn a_browser_works_through_a_failover_and_prints_when_it_is_cut_off() {
+    play("day.js", "node chromium certutil playwright-core");
+}
+
+#[test]
+fn each_role_reaches_its_pages_and_nothing_else() {
+    play("rights.js", "node");
+}
+
+#[test]
+fn pages_stay_small_and_quick_for_fifty_browsers() {
+    play("load.js", "node");
+}

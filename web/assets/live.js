@@ -1,0 +1,91 @@
+// Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
+
+const SILENCE_MS = 10_000;
+const ANSWER_MS = 6_000;
+const PAUSE_MS = 100;
+const RETRY_MS = 1_000;
+
+const { person = "" } = document.body.dataset;
+let { version = "" } = document.body.dataset;
+let silence = 0;
+
+/** @param {string} id @param {Document} page @returns {HTMLElement} */
+const part = (id, page = document) => /** @type {HTMLElement} */ (page.getElementById(id));
+
+/** @param {string} address @returns {Promise<Response>} */
+const ask = (address) =>
+  fetch(address, { headers: { "plantao-background": "1" }, redirect: "manual", signal: AbortSignal.timeout(ANSWER_MS) });
+
+/** @param {string} tone @param {string} word @returns {void} */
+function showStanding(tone, word) {
+  Object.assign(part("standing"), { className: `pill ${tone}`, textContent: word });
+  part("silence").hidden = tone !== "mute";
+  document.body.classList.toggle("silent", tone === "mute");
+}
+
+/** @returns {void} */
+function expectAnswer() {
+  clearTimeout(silence);
+  silence = window.setTimeout(() => showStanding("mute", "Sem informação"), SILENCE_MS);
+}
+
+/** Replaces only the parts that differ, so a date that somebody is typing stays. @returns {Promise<void>} */
+async function refresh() {
+  const answer = await ask(location.href);
+  // The person is locked or no node is left; the next pulse tells which.
+  if (answer.type === "opaqueredirect") return;
+  if (!answer.ok) throw new Error(answer.statusText);
+  const [shown, fresh] = [part("content"), part("content", new DOMParser().parseFromString(await answer.text(), "text/html"))];
+  const known = new Set([...shown.querySelectorAll("a")].map((card) => card.dataset.id));
+  for (const card of fresh.querySelectorAll("a")) if (!known.has(card.dataset.id)) card.classList.add("new");
+  if (shown.children.length !== fresh.children.length) return shown.replaceWith(fresh);
+  const focused = document.activeElement?.getAttribute("data-id");
+  [...fresh.children].forEach((child, at) => {
+    const old = shown.children[at];
+    if (old.isEqualNode(child)) return;
+    const { scrollLeft, scrollTop } = old;
+    old.replaceWith(child);
+    child.scrollTo(scrollLeft, scrollTop);
+  });
+  if (focused) [...shown.querySelectorAll("a")].find((card) => card.dataset.id === focused)?.focus({ preventScroll: true });
+}
+
+/** @returns {Promise<void>} */
+async function pulse() {
+  const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}`);
+  if (answer.status === 401) {
+    document.body.replaceChildren();
+    location.replace(`/entrar?volta=${encodeURIComponent(location.pathname + location.search)}`);
+    return new Promise(() => {});
+  }
+  /** @type {{version: string, tone: string, word: string}} */
+  const beat = await answer.json();
+  const live = document.querySelector("[data-live]")?.getAttribute("data-live");
+  const isOutdated = live === "standing" ? !part("standing").classList.contains(beat.tone) : live === "" && beat.version !== version;
+  // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.
+  if (isOutdated && document.hidden) await pause(RETRY_MS);
+  else {
+    if (isOutdated) await refresh();
+    version = beat.version;
+    showStanding(beat.tone, beat.word);
+  }
+  expectAnswer();
+}
+
+/** @param {number} ms @returns {Promise<void>} */
+const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+
+addEventListener("click", ({ target }) => target === part("print") && print());
+addEventListener("submit", (event) => {
+  if (event.submitter?.ariaBusy) return event.preventDefault();
+  event.submitter?.setAttribute("aria-busy", "true");
+  setTimeout(() => event.submitter?.removeAttribute("aria-busy"), SILENCE_MS);
+});
+// After a check-in in the afternoon, the agenda returns to the afternoon.
+document.querySelector(".grid")?.scrollTo(0, Number(sessionStorage.scroll ?? 0));
+addEventListener("pagehide", () => document.querySelectorAll(".grid").forEach((grid) => (sessionStorage.scroll = grid.scrollTop)));
+// The back button must not bring the last person's page out of the browser's memory.
+addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+
+expectAnswer();
+for (;;) await pause(await pulse().then(() => PAUSE_MS, () => RETRY_MS));

@@ -1,0 +1,134 @@
+//! One request of a browser, before anybody is known.
+
+use crate::App;
+use crate::fields::Fields;
+use crate::guard::{Peer, authority};
+use crate::monitor::Sight;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::extract::{FromRequest, Request};
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{Html, IntoResponse as _, Response};
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{GetSessionRequest, GetSessionResponse};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+const FORM_BYTES_MAX: usize = 32 << 10;
+const FORM_TIME_MAX: Duration = Duration::from_secs(10);
+
+pub(crate) type Answer = Result<Response, Problem>;
+
+#[derive(Clone, Copy)]
+pub(crate) enum Cookie {
+    /// The ticket of the desk. It ends with the browser.
+    Desk,
+    /// The sessions of those who share this browser.
+    People,
+}
+
+pub(crate) struct Call {
+    pub(crate) app: Arc<App>,
+    pub(crate) sight: Sight,
+    pub(crate) head: Parts,
+    pub(crate) fields: Fields,
+    /// Shown above the form that caused it.
+    pub(crate) problem: Option<Problem>,
+    peer: Peer,
+}
+
+#[derive(Template)]
+#[template(path = "frame.html")]
+struct Frame<'a> {
+    call: &'a Call,
+    visit: Option<&'a Visit>,
+    title: &'a str,
+    content: String,
+}
+
+impl FromRequest<Arc<App>> for Call {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Problem> {
+        let (head, body) = request.into_parts();
+        let Ok(Ok(body)) = tokio::time::timeout(FORM_TIME_MAX, axum::body::to_bytes(body, FORM_BYTES_MAX)).await else {
+            return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
+        };
+        let (peer, sight) = (*head.extensions.get().ok_or_else(Problem::denied)?, app.sight.borrow().clone());
+        Ok(Self {
+            fields: Fields::parse(&body, head.uri.query().unwrap_or_default()),
+            app: Arc::clone(app),
+            sight,
+            head,
+            problem: None,
+            peer,
+        })
+    }
+}
+
+impl Call {
+    pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
+        let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
+        Ok((status, Html(Frame { call: self, visit, title, content: content.render()? }.render()?)).into_response())
+    }
+
+    pub(crate) fn origin(&self) -> String {
+        self.app.options.origin(authority(&self.head.uri, &self.head.headers))
+    }
+
+    pub(crate) fn is_outside(&self) -> bool {
+        self.peer.is_outside(&self.head.headers)
+    }
+
+    pub(crate) fn count_attempt(&self) -> Result<(), Problem> {
+        self.app.attempts.count(self.peer, Instant::now())
+    }
+
+    pub(crate) async fn session(&self, token: &str) -> Result<GetSessionResponse, Error> {
+        self.sight.cluster().get_session(GetSessionRequest { read: Some(LOCAL), token: token.to_owned() }).await
+    }
+
+    /// Pages read the node's own copy. After a write, this waits until the copy has it.
+    pub(crate) async fn catch_up(&self, token: &str) {
+        if self.sight.can_write() {
+            // The write is done either way, and the open page follows when the copy does.
+            let _ = self
+                .sight
+                .cluster()
+                .get_session(GetSessionRequest {
+                    read: Some(plantao_client::services::LINEARIZABLE),
+                    token: token.to_owned(),
+                })
+                .await;
+        }
+    }
+
+    pub(crate) fn cookie(&self, cookie: Cookie) -> &str {
+        let (start, lines) = (self.cookie_start(cookie), self.head.headers.get_all("cookie").into_iter());
+        lines
+            .filter_map(|line| line.to_str().ok())
+            .flat_map(|line| line.split("; "))
+            .find_map(|pair| pair.strip_prefix(&start))
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn set_cookie(&self, cookie: Cookie, value: &str) -> (&'static str, String) {
+        let age = match cookie {
+            Cookie::Desk => "",
+            Cookie::People => "; Max-Age=86400",
+        };
+        ("set-cookie", format!("{}{value}; Path=/; Secure; HttpOnly; SameSite=Strict{age}", self.cookie_start(cookie)))
+    }
+
+    /// Browsers share cookies between the ports of a host.
+    fn cookie_start(&self, cookie: Cookie) -> String {
+        let name = match cookie {
+            Cookie::Desk => "mesa",
+            Cookie::People => "pessoas",
+        };
+        format!("__Host-{name}-{}=", self.app.options.https.port())
+    }
+}

@@ -1,0 +1,91 @@
+//! The fields of a form and of its address, as people type and paste them.
+
+use crate::problem::Problem;
+use axum::body::Bytes;
+use plantao_client::Id;
+use std::str::FromStr;
+
+/// What a click on a free slot chose. It travels through finding or registering the patient.
+const SLOT: [&str; 4] = ["dia", "hora", "profissional", "sala"];
+/// A form is sent to the address of its page. That may say what it is about, but a link must not choose what a button does.
+const SUBJECTS: [&str; 3] = ["id", "paciente", "volta"];
+
+pub(crate) struct Fields(Vec<(String, String)>);
+
+impl Fields {
+    /// Of two fields with one name, that of the body counts.
+    pub(crate) fn parse(body: &[u8], query: &str) -> Self {
+        let counts = |name: &str| body.is_empty() || SLOT.contains(&name) || SUBJECTS.contains(&name);
+        let pairs = form_urlencoded::parse(body)
+            .chain(form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| counts(name)));
+        Self(
+            pairs
+                .map(|(name, value)| {
+                    (name.into_owned(), value.chars().filter_map(visible).collect::<String>().trim().to_owned())
+                })
+                .collect(),
+        )
+    }
+
+    pub(crate) fn all(&self, name: &'static str) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Empty if it is missing.
+    pub(crate) fn get(&self, name: &'static str) -> &str {
+        self.all(name).next().unwrap_or_default()
+    }
+
+    pub(crate) fn has(&self, name: &'static str) -> bool {
+        !self.get(name).is_empty()
+    }
+
+    pub(crate) fn parsed<T: FromStr>(&self, name: &'static str) -> Result<T, Problem> {
+        self.get(name).parse().map_err(|_| Problem::field(name))
+    }
+
+    pub(crate) fn id(&self, name: &'static str) -> Result<Bytes, Problem> {
+        self.parsed(name).map(Id::to_wire)
+    }
+
+    /// Fills in what the person has not typed yet.
+    pub(crate) fn suggest(&mut self, name: &str, value: impl ToString) {
+        self.0.push((name.to_owned(), value.to_string()));
+    }
+
+    /// The id is part of the form, so sending the form twice creates one thing.
+    pub(crate) fn suggest_new_id(&mut self) -> Result<(), Problem> {
+        self.suggest("novo", Id::random().map_err(plantao_client::Error::Randomness)?);
+        Ok(())
+    }
+
+    pub(crate) fn slot(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        SLOT.into_iter().filter(|name| self.has(name)).map(|name| (name, self.get(name)))
+    }
+
+    pub(crate) fn slot_query(&self) -> String {
+        form_urlencoded::Serializer::new(String::new()).extend_pairs(self.slot()).finish()
+    }
+}
+
+/// Messengers wrap names and phone numbers in direction marks, which nobody can see or delete and the node refuses.
+pub(crate) fn visible(c: char) -> Option<char> {
+    match c {
+        '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}' => None,
+        _ => Some(if c.is_control() { ' ' } else { c }),
+    }
+}
+
+/// An id as addresses and forms carry it.
+pub(crate) fn id_text(wire: &[u8]) -> String {
+    Id::from_wire(wire).map(|id| id.to_string()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_link_adds_no_action_to_a_form() {
+        let fields = super::Fields::parse(b"hora=10%3A00", "id=7&hora=09%3A00&passo=4");
+        assert_eq!(["id", "hora", "passo"].map(|name| fields.get(name)), ["7", "10:00", ""]);
+    }
+}

@@ -1,0 +1,84 @@
+//! The pages of one unit, in Portuguese. This process stores no patient's data and has no rights of its own: each call carries the
+//! session of the person who asks, and the node decides.
+//!
+//! ```text
+//! browser ─► transport ─► guard ─► Call ─► Visit (a person) ─► pages ─► client ─► node
+//!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
+//! ```
+
+mod call;
+mod desks;
+mod fields;
+mod guard;
+mod monitor;
+mod options;
+mod pages;
+mod problem;
+mod standing;
+mod transport;
+mod visit;
+mod when;
+
+use clap::Parser as _;
+use std::process::ExitCode;
+use std::sync::Arc;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::{Semaphore, watch};
+
+/// Bounds memory when one booking wakes every browser.
+const AGENDAS_AT_ONCE: usize = 4;
+
+/// What all requests share.
+struct App {
+    options: options::Options,
+    sight: watch::Receiver<monitor::Sight>,
+    desks: desks::Desks,
+    attempts: guard::Attempts,
+    agendas: Semaphore,
+    /// `None` with the clinic's own certificate.
+    root_pem: Option<String>,
+}
+
+/// Runs `plantao-web` until a signal ends it.
+#[must_use]
+pub fn main() -> ExitCode {
+    let options = options::Options::parse();
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
+    match runtime.map_err(Into::into).and_then(|runtime| runtime.block_on(serve(options))) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            log(format_args!("error: {error:#}"));
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn serve(options: options::Options) -> anyhow::Result<()> {
+    let (monitor, sight) = monitor::Monitor::start(&options).await?;
+    let certificate = transport::Certificate::open(&options)?;
+    let (plain, secure) = (transport::bind(options.http).await?, transport::bind(options.https).await?);
+    log(format_args!("ready http={} https={}", options.http, options.https));
+    let app = Arc::new(App {
+        desks: desks::Desks::new(options.idle()),
+        attempts: guard::Attempts::default(),
+        agendas: Semaphore::new(AGENDAS_AT_ONCE),
+        root_pem: certificate.root_pem(),
+        sight,
+        options,
+    });
+    let mut terminate = signal(SignalKind::terminate())?;
+    tokio::select! {
+        () = monitor.run() => {}
+        () = transport::serve(plain, None, guard::plain(pages::public(), &app)) => {}
+        () = transport::serve(secure, Some(certificate), guard::secure(pages::all(), &app)) => {}
+        _ = terminate.recv() => {}
+    }
+    Ok(())
+}
+
+/// Requests are never logged: their addresses hold names and invitations.
+fn log(line: std::fmt::Arguments<'_>) {
+    use std::io::Write as _;
+    // A full log must not take the page down.
+    let _ = writeln!(std::io::stderr(), "{line}");
+}

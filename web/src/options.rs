@@ -1,0 +1,82 @@
+//! The command line. `plantaod setup` and `join` write the variables to `/etc/plantao/web.env`.
+
+use plantao_client::pki::SubjectName;
+use plantao_client::transport::CredentialsPaths;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+const EXAMPLES: &str = "Examples:
+  plantao-web --host 10.0.0.1
+  plantao-web --host centro.clinica.example --certificate fullchain.pem --key privkey.pem";
+
+/// The pages of one unit: can we work, agenda, charts, people, protection.
+#[derive(clap::Parser)]
+#[command(name = "plantao-web", version, after_help = EXAMPLES)]
+pub(crate) struct Options {
+    /// Directory for certificates. It holds no personal data
+    #[arg(long, env = "PLANTAO_WEB_DIR", default_value = "/var/lib/plantao-web")]
+    pub(crate) dir: PathBuf,
+    /// A certificate of the role `web`, with its key and ca.crt beside it. Default: DIR/web.crt
+    #[arg(long, env = "PLANTAO_WEB_IDENTITY", value_name = "FILE")]
+    pub(crate) identity: Option<PathBuf>,
+    /// This unit's node. Further ones replace the other units that the node names
+    #[arg(
+        long,
+        env = "PLANTAO_WEB_NODE",
+        value_name = "HOST:PORT",
+        value_delimiter = ',',
+        default_value = "127.0.0.1:7400"
+    )]
+    pub(crate) node: Vec<String>,
+    /// Where people go if this page is silent. Default: the usual port of another unit
+    #[arg(long, env = "PLANTAO_WEB_OTHER_PAGE", value_name = "URL")]
+    pub(crate) other_page: Option<String>,
+    /// Names and addresses that browsers use
+    #[arg(long, env = "PLANTAO_WEB_HOST", value_delimiter = ',', default_value = "localhost,127.0.0.1")]
+    pub(crate) host: Vec<SubjectName>,
+    /// Only says whether the unit can work, and only to private addresses
+    #[arg(long, env = "PLANTAO_WEB_HTTP", value_name = "IP:PORT", default_value = "0.0.0.0:7480")]
+    pub(crate) http: SocketAddr,
+    /// Serves all pages
+    #[arg(long, env = "PLANTAO_WEB_HTTPS", value_name = "IP:PORT", default_value = "0.0.0.0:7443")]
+    pub(crate) https: SocketAddr,
+    /// The clinic's own certificate chain for browsers, read again each minute. Default: one under DIR/raiz.crt
+    #[arg(long, env = "PLANTAO_WEB_CERTIFICATE", value_name = "FILE", requires = "key")]
+    pub(crate) certificate: Option<PathBuf>,
+    /// The key of --certificate
+    #[arg(long, env = "PLANTAO_WEB_KEY", value_name = "FILE", requires = "certificate")]
+    pub(crate) key: Option<PathBuf>,
+    /// An unused page locks after this time
+    #[arg(long, env = "PLANTAO_WEB_IDLE_SECONDS", default_value_t = 900, value_parser = clap::value_parser!(u64).range(1..=43_200))]
+    pub(crate) idle_seconds: u64,
+}
+
+impl Options {
+    pub(crate) fn credentials(&self) -> CredentialsPaths {
+        let certificate = self.identity.clone().unwrap_or_else(|| self.dir.join("web.crt"));
+        CredentialsPaths {
+            key: certificate.with_extension("key"),
+            roots: certificate.with_file_name("ca.crt"),
+            certificate,
+        }
+    }
+
+    pub(crate) const fn idle(&self) -> Duration {
+        Duration::from_secs(self.idle_seconds)
+    }
+
+    /// The HTTPS address under the name that the browser used, if that is one of ours.
+    pub(crate) fn origin(&self, asked: &str) -> String {
+        let hosts: Vec<String> = self
+            .host
+            .iter()
+            .map(ToString::to_string)
+            .map(|host| if host.contains(':') { format!("[{host}]") } else { host })
+            .collect();
+        let known = hosts
+            .iter()
+            .find(|host| asked.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':')));
+        format!("https://{}:{}", known.or(hosts.first()).map_or("localhost", String::as_str), self.https.port())
+    }
+}

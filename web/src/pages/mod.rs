@@ -1,0 +1,59 @@
+//! One module for each page. `GET` shows and `POST` changes; a handler that takes a `Visit` needs a person.
+
+mod agenda;
+mod blocks;
+mod booking;
+mod chart;
+mod directory;
+mod fhir;
+mod grid;
+mod images;
+mod invitation;
+mod patients;
+mod people;
+mod protection;
+mod sign_in;
+mod status;
+mod trail;
+pub(crate) mod words;
+
+use crate::App;
+use axum::Router;
+use axum::routing::{MethodRouter, get, post};
+use std::sync::Arc;
+
+/// Without personal data, and so also by plain HTTP.
+pub(crate) fn public() -> Router<Arc<App>> {
+    Router::new()
+        .route("/", get(status::show))
+        .route("/pulso", get(status::pulse))
+        .route("/raiz.crt", get(status::root))
+        .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
+        .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
+        .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
+}
+
+pub(crate) fn all() -> Router<Arc<App>> {
+    public()
+        .route("/entrar", get(sign_in::form).post(sign_in::enter))
+        .route("/inicio", get(sign_in::home))
+        .route("/trocar", post(sign_in::lock))
+        .route("/sair", post(sign_in::leave))
+        .route("/presenca", get(status::pulse_of_person))
+        .route("/convite/{token}", get(invitation::form).post(invitation::accept))
+        .route("/agenda", get(agenda::show))
+        .route("/agendamento", get(booking::form).post(booking::save))
+        .route("/bloqueio", get(blocks::form).post(blocks::save))
+        .route("/pacientes", get(patients::search))
+        .route("/paciente", get(patients::form).post(patients::save))
+        .route("/prontuario", get(chart::show).post(chart::break_glass))
+        .route("/imagem", get(images::send))
+        .route("/protecao", get(protection::show))
+        .route("/pessoas", get(people::list).post(people::change))
+        .route("/acessos", get(trail::show))
+        .route("/acessos.csv", get(trail::export))
+}
+
+fn asset(media_type: &'static str, text: &'static str) -> MethodRouter<Arc<App>> {
+    get(move || async move { ([("content-type", media_type)], text) })
+}

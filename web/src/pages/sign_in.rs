@@ -1,0 +1,111 @@
+//! Signing in, unlocking, switching and leaving.
+
+use super::words;
+use crate::call::{Answer, Call, Cookie};
+use crate::problem::Problem;
+use crate::standing::Standing;
+use crate::visit::Visit;
+use askama::Template;
+use axum::response::AppendHeaders;
+use axum::response::{IntoResponse as _, Redirect};
+use plantao_client::identity::Kind;
+use plantao_client::services::secret;
+use plantao_proto::public::v1;
+
+const PEOPLE_MAX: usize = 8;
+
+#[derive(Template)]
+#[template(path = "sign_in.html")]
+struct Form<'a> {
+    call: &'a Call,
+    known: Vec<v1::Person>,
+}
+
+pub(super) async fn form(call: Call) -> Answer {
+    if call.sight.standing == Standing::Down {
+        return Ok(Redirect::to("/").into_response());
+    }
+    let known = known(&call).await.into_iter().map(|(_, person)| person).collect();
+    call.page(None, "Entrar", &Form { call: &call, known })
+}
+
+pub(super) async fn enter(mut call: Call) -> Answer {
+    match open_desk(&call).await {
+        Err(problem) => {
+            call.problem = Some(problem);
+            form(call).await
+        }
+        done => done,
+    }
+}
+
+pub(super) async fn home(visit: Visit) -> Redirect {
+    Redirect::to(visit.menu().next().map_or("/", |(path, _)| path))
+}
+
+pub(super) async fn lock(call: Call) -> Redirect {
+    call.app.desks.close(call.cookie(Cookie::Desk));
+    Redirect::to("/entrar")
+}
+
+pub(super) async fn leave(call: Call) -> Answer {
+    let token = call.app.desks.close(call.cookie(Cookie::Desk)).map(|desk| desk.token).unwrap_or_default();
+    let others: Vec<&str> = tokens(&call).filter(|other| *other != token).collect();
+    if call.sight.can_write() {
+        // If this fails, the browser has forgotten the token all the same, and it is useless without the password.
+        let _ = call.sight.cluster().sign_out(v1::SignOutRequest { header: None, token }).await;
+    }
+    Ok(([call.set_cookie(Cookie::People, &others.join("|"))], Redirect::to("/entrar")).into_response())
+}
+
+async fn open_desk(call: &Call) -> Answer {
+    call.count_attempt()?;
+    let (fields, login) = (&call.fields, call.fields.get("usuario").to_lowercase());
+    let (own, others): (Vec<_>, Vec<_>) = known(call).await.into_iter().partition(|(_, person)| person.login == login);
+    // A new session lasts longer, so staff get one whenever the password alone is enough for it.
+    let renews = |person: &v1::Person| {
+        fields.has("codigo")
+            || (!call.is_outside()
+                && matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
+    };
+    let unlock =
+        own.first().filter(|(_, person)| !(call.sight.can_write() && renews(person))).map_or("", |(token, _)| token);
+    if unlock.is_empty() && !call.sight.can_write() {
+        return Err(Problem::unavailable());
+    }
+    let request = v1::SignInRequest {
+        login,
+        password: fields.get("senha").into(),
+        code: fields.get("codigo").into(),
+        outside: call.is_outside(),
+        unlock: unlock.into(),
+        ..Default::default()
+    };
+    let (token, ticket) = (call.sight.cluster().sign_in(request).await?, secret()?);
+    if let Some((replaced, _)) = own.first().filter(|(old, _)| *old != token) {
+        call.sight.cluster().sign_out(v1::SignOutRequest { header: None, token: (*replaced).to_owned() }).await?;
+    }
+    call.catch_up(&token).await;
+    let people: Vec<&str> =
+        [token.as_str()].into_iter().chain(others.iter().map(|(token, _)| *token)).take(PEOPLE_MAX).collect();
+    let cookies = [call.set_cookie(Cookie::Desk, &ticket), call.set_cookie(Cookie::People, &people.join("|"))];
+    call.app.desks.close(call.cookie(Cookie::Desk));
+    call.app.desks.open(ticket, token);
+    // Only to the agenda: the next person must not land in the last one's chart.
+    let back = Some(fields.get("volta")).filter(|path| path.starts_with("/agenda?") && path.is_ascii());
+    Ok((AppendHeaders(cookies), Redirect::to(back.unwrap_or("/inicio"))).into_response())
+}
+
+/// Those of this browser who need only their password, last first.
+async fn known(call: &Call) -> Vec<(&str, v1::Person)> {
+    let mut known = Vec::new();
+    for token in tokens(call) {
+        let session = call.session(token).await.ok().filter(|session| session.has_second_factor || !call.is_outside());
+        known.extend(session.and_then(|session| Some((token, session.person?))));
+    }
+    known
+}
+
+fn tokens(call: &Call) -> impl Iterator<Item = &str> {
+    call.cookie(Cookie::People).split_terminator('|').take(PEOPLE_MAX)
+}

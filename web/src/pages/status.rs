@@ -1,0 +1,56 @@
+//! *Posso atender?*, and the pulse that keeps open pages true.
+
+use crate::call::{Answer, Call, Cookie};
+use crate::monitor::Sight;
+use crate::problem::Problem;
+use crate::standing::Standing;
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use axum::http::StatusCode;
+use axum::response::IntoResponse as _;
+use std::time::Duration;
+
+/// `live.js` takes ten seconds without an answer for silence.
+const PULSE: Duration = Duration::from_secs(2);
+
+#[derive(Template)]
+#[template(path = "status.html")]
+struct Status<'a> {
+    call: &'a Call,
+    sight: &'a Sight,
+}
+
+pub(super) async fn show(call: Call) -> Answer {
+    call.page(None, "Posso atender?", &Status { call: &call, sight: &call.sight })
+}
+
+pub(super) async fn root(call: Call) -> Answer {
+    let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];
+    Ok((headers, call.app.root_pem.clone().ok_or_else(Problem::not_found)?).into_response())
+}
+
+pub(super) async fn pulse(call: Call) -> Answer {
+    beat(&call, None).await
+}
+
+/// A page whose person has left, or changed, must empty itself.
+pub(super) async fn pulse_of_person(call: Call) -> Answer {
+    // No node can check the session now, and the open page may be the only agenda left.
+    if call.sight.standing == Standing::Down && call.app.desks.get(call.cookie(Cookie::Desk)).is_some() {
+        return beat(&call, None).await;
+    }
+    match Visit::of(call).await?.filter(|visit| visit.id() == visit.call.fields.get("pessoa")) {
+        Some(visit) => beat(&visit.call, Some(&visit.unit.id)).await,
+        None => Ok(StatusCode::UNAUTHORIZED.into_response()),
+    }
+}
+
+/// Answers as soon as the page's version is outdated.
+async fn beat(call: &Call, unit: Option<&[u8]>) -> Answer {
+    let mut sight = call.app.sight.clone();
+    drop(tokio::time::timeout(PULSE, sight.wait_for(|sight| sight.version(unit) != call.fields.get("versao"))).await);
+    let sight = sight.borrow();
+    let beat = serde_json::json!({"version": sight.version(unit), "tone": sight.standing.tone(), "word": sight.standing.word()});
+    Ok(([("content-type", "application/json")], beat.to_string()).into_response())
+}

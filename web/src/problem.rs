@@ -1,0 +1,97 @@
+//! What went wrong and what to do, in the words of a reception desk.
+
+use askama::Template;
+use axum::http::StatusCode;
+use axum::response::{Html, IntoResponse, Response};
+use plantao_client::Error;
+use plantao_text::{Lang, codes, reasons};
+
+pub(crate) const NO_SESSION: u32 = 1803;
+const DENIED: u32 = 1001;
+
+#[derive(Template)]
+#[template(path = "problem.html")]
+pub(crate) struct Problem {
+    pub(crate) status: StatusCode,
+    pub(crate) what: String,
+    pub(crate) fix: String,
+    /// For the call to IT.
+    pub(crate) code: Option<u32>,
+}
+
+impl Problem {
+    pub(crate) fn new(status: StatusCode, what: &str, fix: &str) -> Self {
+        Self { status, what: sentence(what), fix: sentence(fix), code: None }
+    }
+
+    pub(crate) fn invalid(what: &str) -> Self {
+        Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, "Corrija e tente de novo.")
+    }
+
+    pub(crate) fn field(name: &str) -> Self {
+        Self::invalid(&format!("O campo “{name}” está vazio ou não foi entendido."))
+    }
+
+    pub(crate) fn not_found() -> Self {
+        Self::new(StatusCode::NOT_FOUND, "Isto não foi encontrado.", "Confira o endereço.")
+    }
+
+    pub(crate) fn denied() -> Self {
+        Self::new(
+            StatusCode::FORBIDDEN,
+            "Seu perfil não permite isto nesta unidade.",
+            "Se precisar, fale com a gerência.",
+        )
+    }
+
+    pub(crate) fn unavailable() -> Self {
+        Self::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "Não é possível fazer isto agora.",
+            "Nada foi alterado. Veja a página “Posso atender?”.",
+        )
+    }
+}
+
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        let problem = match (&error, error.code().and_then(codes::find)) {
+            (Error::Unknown { .. }, _) => Self::new(
+                StatusCode::GATEWAY_TIMEOUT,
+                "A confirmação não chegou.",
+                "Pode ter sido gravado: confira antes de repetir.",
+            ),
+            (Error::Invalid(answer), _) => Self::invalid(&reasons::portuguese(&answer.message)),
+            (Error::NotFound(_), _) => Self::not_found(),
+            (Error::Refused(_) | Error::Denied(_), Some(code)) if code.number != DENIED => {
+                let is_for_operators = ["plantao", "--"].iter().any(|word| code.fix(Lang::PtBr).contains(word));
+                let fix = if is_for_operators {
+                    "Confira os dados. Se continuar, informe o código à TI."
+                } else {
+                    code.fix(Lang::PtBr)
+                };
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code.what(Lang::PtBr), fix)
+            }
+            (Error::Refused(_) | Error::Denied(_), _) => Self::denied(),
+            _ => Self::unavailable(),
+        };
+        Self { code: error.code(), ..problem }
+    }
+}
+
+impl From<askama::Error> for Problem {
+    fn from(_: askama::Error) -> Self {
+        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "A página não pôde ser montada.", "Avise a TI.")
+    }
+}
+
+impl IntoResponse for Problem {
+    fn into_response(self) -> Response {
+        (self.status, Html(self.render().unwrap_or_default())).into_response()
+    }
+}
+
+fn sentence(text: &str) -> String {
+    let mut rest = text.trim_end_matches('.').chars();
+    rest.next().into_iter().flat_map(char::to_uppercase).chain(rest).chain(['.']).collect()
+}

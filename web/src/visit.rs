@@ -1,0 +1,149 @@
+//! One request of a person who is signed in. Roles here only decide what a page offers; the node decides what is done.
+
+use crate::App;
+use crate::call::{Answer, Call, Cookie};
+use crate::fields::id_text;
+use crate::problem::{NO_SESSION, Problem};
+use crate::standing::Standing;
+use crate::when::Zone;
+use askama::Template;
+use axum::extract::{FromRequest, Request};
+use axum::response::{IntoResponse, Redirect, Response};
+use plantao_client::identity::Kind::{self, Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
+use plantao_client::services::Acting;
+use plantao_client::{Cluster, Error};
+use plantao_proto::public::v1::{Person, SessionUnit};
+use std::sync::Arc;
+
+/// `live.js` sends it: a page that refreshes itself does not keep a desk unlocked.
+const BACKGROUND: &str = "plantao-background";
+
+const MENU: [(&str, &str, &[Kind]); 5] = [
+    ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
+    ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
+    ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
+    ("/pessoas", "Pessoas", &[Manager, Operator, Dpo]),
+    ("/acessos", "Acessos", &[Auditor]),
+];
+
+pub(crate) struct Visit {
+    pub(crate) call: Call,
+    pub(crate) person: Person,
+    pub(crate) role: Kind,
+    pub(crate) units: Vec<SessionUnit>,
+    pub(crate) unit: SessionUnit,
+    pub(crate) zone: Zone,
+    /// Its calls name the person.
+    pub(crate) cluster: Cluster,
+    token: String,
+}
+
+impl FromRequest<Arc<App>> for Visit {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
+        let call = Call::from_request(request, app).await.map_err(IntoResponse::into_response)?;
+        if call.sight.standing == Standing::Down {
+            return Err(Redirect::to("/").into_response());
+        }
+        let back =
+            call.head.uri.path_and_query().filter(|_| call.head.method.is_safe()).map_or("", |path| path.as_str());
+        let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
+        Self::of(call)
+            .await
+            .map_err(|error| Problem::from(error).into_response())?
+            .ok_or_else(|| Redirect::to(&sign_in).into_response())
+    }
+}
+
+impl Visit {
+    /// `None` without an unlocked desk whose session the node accepts.
+    pub(crate) async fn of(call: Call) -> Result<Option<Self>, Error> {
+        let Some(desk) = call.app.desks.get(call.cookie(Cookie::Desk)) else { return Ok(None) };
+        let session = match call.session(&desk.token).await {
+            Ok(session) if session.has_second_factor || !call.is_outside() => session,
+            Err(error) if error.code() != Some(NO_SESSION) => return Err(error),
+            _ => return Ok(None),
+        };
+        let (person, mut units) = (session.person.unwrap_or_default(), session.units);
+        units.sort_by(|a, b| a.name.cmp(&b.name));
+        let role = person.role.parse().map_err(|_| Error::Protocol("an unknown role"))?;
+        let wishes = [call.fields.get("unidade"), &desk.unit, &call.sight.name];
+        let unit = wishes
+            .iter()
+            .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))
+            .or(units.first())
+            .cloned()
+            .unwrap_or_default();
+        if !call.head.headers.contains_key(BACKGROUND) {
+            call.app.desks.touch(call.cookie(Cookie::Desk), &unit.slug);
+        }
+        let is_everywhere = person.unit_ids.is_empty() && role != Manager;
+        let cluster = call
+            .sight
+            .cluster()
+            .acting_for(&Acting::Session { token: &desk.token, unit: if is_everywhere { "" } else { &unit.slug } })?;
+        Ok(Some(Self {
+            zone: Zone::named(&unit.time_zone),
+            call,
+            person,
+            role,
+            units,
+            unit,
+            cluster,
+            token: desk.token,
+        }))
+    }
+
+    pub(crate) fn page(&self, title: &str, content: &impl Template) -> Answer {
+        self.call.page(Some(self), title, content)
+    }
+
+    /// Runs a change and goes to the address that it returns. After a problem, the caller shows its form again.
+    pub(crate) async fn change(&self, change: impl Future<Output = Result<String, Problem>>) -> Answer {
+        if !self.call.sight.can_write() {
+            return Err(Problem::unavailable());
+        }
+        let next = change.await?;
+        self.call.catch_up(&self.token).await;
+        Ok(Redirect::to(&next).into_response())
+    }
+
+    pub(crate) fn with(mut self, problem: Problem) -> Self {
+        self.call.problem = Some(problem);
+        self
+    }
+
+    /// Address and title.
+    pub(crate) fn menu(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        MENU.iter().filter(|(.., roles)| roles.contains(&self.role)).map(|(path, title, _)| (*path, *title))
+    }
+
+    pub(crate) fn offers(&self, path: &str) -> bool {
+        self.menu().any(|(offered, _)| offered == path)
+    }
+
+    pub(crate) fn can_book(&self) -> bool {
+        matches!(self.role, Reception | Clinician | Manager) && self.call.sight.can_write()
+    }
+
+    pub(crate) fn can_squeeze_in(&self) -> bool {
+        matches!(self.role, Clinician | Manager)
+    }
+
+    pub(crate) fn is_clinician(&self) -> bool {
+        self.role == Clinician
+    }
+
+    pub(crate) fn chooses_unit(&self) -> bool {
+        self.units.len() > 1 && (self.role == Manager || !self.person.unit_ids.is_empty())
+    }
+
+    pub(crate) fn id(&self) -> String {
+        id_text(&self.person.id)
+    }
+
+    pub(crate) fn version(&self) -> String {
+        self.call.sight.version(Some(&self.unit.id))
+    }
+}

@@ -1,0 +1,92 @@
+//! Days and times as people say them, in a unit's time zone.
+
+use crate::fields::Fields;
+use crate::problem::Problem;
+use jiff::civil::{Date, DateTime, Time};
+use jiff::tz::TimeZone;
+use jiff::{Span, Timestamp};
+use plantao_client::time::ZONE_DEFAULT;
+
+const WEEKDAYS: [&str; 7] = ["segunda", "terça", "quarta", "quinta", "sexta", "sábado", "domingo"];
+const MONTHS: [&str; 12] = [
+    "janeiro",
+    "fevereiro",
+    "março",
+    "abril",
+    "maio",
+    "junho",
+    "julho",
+    "agosto",
+    "setembro",
+    "outubro",
+    "novembro",
+    "dezembro",
+];
+pub(crate) const DAY_MINUTES: i64 = 24 * 60;
+
+pub(crate) struct Zone(TimeZone);
+
+impl Zone {
+    pub(crate) fn named(name: &str) -> Self {
+        Self(TimeZone::get(name).or_else(|_| TimeZone::get(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC))
+    }
+
+    fn civil(&self, ms: i64) -> DateTime {
+        self.0.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX))
+    }
+
+    pub(crate) fn day(&self, ms: i64) -> Date {
+        self.civil(ms).date()
+    }
+
+    pub(crate) fn today(&self) -> Date {
+        self.day(now_ms())
+    }
+
+    pub(crate) fn clock(&self, ms: i64) -> String {
+        self.civil(ms).strftime("%H:%M").to_string()
+    }
+
+    pub(crate) fn moment(&self, ms: i64) -> String {
+        self.civil(ms).strftime("%d/%m/%Y %H:%M").to_string()
+    }
+
+    pub(crate) fn span(&self, start_ms: i64, end_ms: i64) -> String {
+        format!("{}–{}", self.clock(start_ms), self.clock(end_ms))
+    }
+
+    /// On the wall clock of `day`; earlier and later days give its edges.
+    pub(crate) fn minute(&self, day: Date, ms: i64) -> i64 {
+        self.civil(ms).duration_since(day.into()).as_mins().clamp(0, DAY_MINUTES)
+    }
+
+    pub(crate) fn instant(&self, day: Date, time: Time) -> Result<i64, Problem> {
+        self.0.to_timestamp(day.to_datetime(time)).map(Timestamp::as_millisecond).map_err(|_| Problem::field("dia"))
+    }
+
+    pub(crate) fn typed(&self, fields: &Fields, day: &'static str, time: &'static str) -> Result<i64, Problem> {
+        self.instant(fields.parsed(day)?, fields.parsed(time)?)
+    }
+}
+
+pub(crate) fn now_ms() -> i64 {
+    Timestamp::now().as_millisecond()
+}
+
+pub(crate) fn add_days(day: Date, days: i8) -> Date {
+    day.saturating_add(Span::new().days(days))
+}
+
+/// "terça, 22 de dezembro"
+pub(crate) fn spoken(day: Date) -> String {
+    let (weekday, month) = (day.weekday().to_monday_zero_offset().unsigned_abs(), day.month().unsigned_abs());
+    format!("{}, {} de {}", WEEKDAYS[usize::from(weekday)], day.day(), MONTHS[usize::from(month) - 1])
+}
+
+/// To the minute, because open pages are refreshed each minute.
+pub(crate) fn ago(ms: i64) -> String {
+    match (now_ms() - ms) / 60_000 {
+        ..1 => "há menos de 1 min".to_owned(),
+        minutes => format!("há {}", plantao_text::protection::duration(minutes * 60_000)),
+    }
+}
