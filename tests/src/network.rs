@@ -15,8 +15,8 @@ use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 /// Next address: each node of this process has its own.
@@ -255,6 +255,9 @@ impl Network {
 
     /// Certificate and key of a person or program `unit/kind/name`, issued when first asked for.
     pub fn credentials(&self, who: &str) -> (PathBuf, PathBuf) {
+        // All certificates share one `ca.crt`, and tests ask from several threads.
+        static ISSUING: Mutex<()> = Mutex::new(());
+        let _alone = ISSUING.lock();
         let (into, name) = (self.directory.path().join("people"), who.replace('/', "-"));
         let (certificate, key) = (into.join(format!("{name}.crt")), into.join(format!("{name}.key")));
         if !certificate.exists() {
