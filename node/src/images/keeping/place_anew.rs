@@ -1,7 +1,8 @@
 //! Images that stand on fewer nodes than the network could give them by now: committed before a node had joined, or placed on
 //! one whose directory was given up. The leader places them anew; each node then fetches what it should hold.
 //!
-//! Nothing is looked at while the directories that count stay the same: then every image was placed among them.
+//! All images are looked at when the directories that count change. An upload that was under way then commits later, with its old
+//! places, so the walk is repeated after pauses that double.
 
 use super::Keeper;
 use crate::images::placement::choose_nodes;
@@ -23,6 +24,7 @@ const PLACED_MAX: usize = 256;
 /// For as long as the node runs; idle while it does not lead.
 pub async fn place_anew(keeper: Keeper) {
     let mut settled: Option<BTreeSet<NodeId>> = None;
+    let mut calm_looks = 0_u64;
     loop {
         sleep(LOOK_EVERY).await;
         if !keeper.requests.consensus().leads() {
@@ -30,8 +32,11 @@ pub async fn place_anew(keeper: Keeper) {
             settled = None;
             continue;
         }
-        match step(&keeper, settled.as_ref()).await {
-            Ok(now) => settled = now,
+        match step(&keeper, settled.as_ref().filter(|_| !calm_looks.is_power_of_two())).await {
+            Ok(now) => {
+                calm_looks = if now == settled { calm_looks + 1 } else { 1 };
+                settled = now;
+            }
             Err(Error::Unavailable { .. } | Error::Busy | Error::Unknown) => {}
             Err(error) => warn!(%error, "images cannot be placed anew"),
         }
