@@ -42,6 +42,11 @@ async fn filled(directory: &Path, count: u8) -> Journal {
     journal
 }
 
+/// From the first header. A note ends in a random tag, so its last byte can look like the room behind it.
+fn note_bytes(segment: &[u8]) -> usize {
+    8 + u32::from_be_bytes(*segment.first_chunk().unwrap()) as usize
+}
+
 #[tokio::test]
 async fn what_was_noted_is_there_after_a_restart_and_in_order() {
     let dir = tempfile::tempdir().unwrap();
@@ -80,8 +85,8 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
     drop(filled(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
     let mut good = std::fs::read(&path).unwrap();
-    let room = good.split_off(good.iter().rposition(|byte| *byte != 0xa5).unwrap() + 1);
-    assert!(good.len() + room.len() == 256 << 10 && good.len().is_multiple_of(10), "notes, and room for more");
+    let room = good.split_off(10 * note_bytes(&good));
+    assert!(good.len() + room.len() == 256 << 10 && room.iter().all(|byte| *byte == 0xa5), "notes, and room for more");
     for cut in (0..good.len()).step_by(7) {
         std::fs::write(&path, &good[..cut]).unwrap();
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
@@ -114,8 +119,7 @@ async fn after_a_loss_no_note_keeps_a_number_that_the_trail_has() {
     drop(filled(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
     let whole = std::fs::read(&path).unwrap();
-    let notes = whole.iter().rposition(|byte| *byte != 0xa5).unwrap() + 1;
-    std::fs::write(&path, &whole[..notes / 10 * 4]).unwrap();
+    std::fs::write(&path, &whole[..4 * note_bytes(&whole)]).unwrap();
 
     let journal = filled(dir.path(), 3).await;
     let seen = |journal: &Journal, from| -> Vec<_> {
