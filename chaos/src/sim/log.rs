@@ -70,8 +70,8 @@ pub(crate) struct Contents {
     pub(crate) image: Image,
     /// What survives a power cut for certain.
     pub(crate) durable: Image,
-    /// What did before the directory was last put back from a copy.
-    before: Image,
+    /// What did before the directory was last replaced, and the time before: an old copy is set aside moments after it was put back.
+    before: [Image; 2],
     /// Numbered: a log that was closed in the middle of a flush leaves some, and the next flush of the same disk writes them too.
     pending: VecDeque<(u64, Operation)>,
     submitted: u64,
@@ -81,7 +81,7 @@ impl Contents {
     /// Whether the entry survives a power cut, or would have if nobody had put the directory back: what the node acknowledged just
     /// before is committed a moment later.
     pub(crate) fn has_kept(&self, id: EntryId) -> bool {
-        self.durable.holds(id) || self.before.holds(id)
+        self.durable.holds(id) || self.before.iter().any(|image| image.holds(id))
     }
 }
 
@@ -108,7 +108,8 @@ impl LogDisk {
     pub(crate) fn put_back(&self, image: &Image) {
         let mut contents = self.lock();
         contents.pending.clear();
-        contents.before = std::mem::replace(&mut contents.durable, image.clone());
+        contents.before.swap(0, 1);
+        contents.before[0] = std::mem::replace(&mut contents.durable, image.clone());
         contents.image = image.clone();
     }
 
