@@ -25,6 +25,7 @@ mod request;
 mod revocation;
 mod root;
 mod signing;
+mod unwritten;
 mod vault;
 
 pub use browser::BrowserCertificates;
@@ -38,6 +39,7 @@ pub use revocation::{
 };
 pub use root::roots_in;
 pub use signing::ReportKey;
+pub use unwritten::Unwritten;
 pub use vault::Passphrase;
 
 use crate::files::{self, Readers};
@@ -181,11 +183,10 @@ pub struct Issued {
 }
 
 /// What a renewal did.
-#[allow(clippy::large_enum_variant, reason = "one at a time, on its way to the screen")]
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Renewal {
-    /// A new leaf with a new key is in place.
-    Renewed(Issued),
+pub enum Renewal<T = Issued> {
+    /// A new leaf with a new key.
+    Renewed(T),
     /// Nothing yet: the leaf is younger than two thirds of its life.
     NotDue {
         /// When it will be, Unix seconds.
@@ -378,12 +379,17 @@ impl Authority {
     /// Issues a leaf and writes `<name>.crt`, `<name>.key` and `ca.crt` into `into`, synced. It is in the index before
     /// its key is on disk, so that no certificate exists that the list does not show.
     pub fn issue(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Issued, Error> {
+        self.prepare(request, into, name, now)?.write()
+    }
+
+    /// As [`Self::issue`], but the caller writes the files.
+    pub fn prepare(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Unwritten, Error> {
         check_file_name(name)?;
         let key = into.join(format!("{name}.key"));
         if key.try_exists().map_err(Error::read(&key))? {
             return Err(Error::AlreadyExists { path: key });
         }
-        self.issue_over(request, into, name, now)
+        self.prepare_over(request, into, name, now)
     }
 
     /// Every certificate issued and not long expired, oldest first.
@@ -396,6 +402,20 @@ impl Authority {
     /// they are no pair, keeps what it has and looks again; after a crash in between, renew once more with
     /// [`RenewWhen::Now`].
     pub fn renew(&self, directory: &Path, name: &Slug, when: RenewWhen, now: SystemTime) -> Result<Renewal, Error> {
+        Ok(match self.prepare_renewal(directory, name, when, now)? {
+            Renewal::Renewed(leaf) => Renewal::Renewed(leaf.write()?),
+            Renewal::NotDue { due_at } => Renewal::NotDue { due_at },
+        })
+    }
+
+    /// As [`Self::renew`], but the caller writes the files.
+    pub fn prepare_renewal(
+        &self,
+        directory: &Path,
+        name: &Slug,
+        when: RenewWhen,
+        now: SystemTime,
+    ) -> Result<Renewal<Unwritten>, Error> {
         check_file_name(name)?;
         let path = directory.join(format!("{name}.crt"));
         let pem = files::read(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
@@ -410,7 +430,7 @@ impl Authority {
         if when == RenewWhen::Due && unix_seconds(now) < due_at {
             return Ok(Renewal::NotDue { due_at });
         }
-        self.issue_over(&Request::like(&record)?, directory, name, now).map(Renewal::Renewed)
+        self.prepare_over(&Request::like(&record)?, directory, name, now).map(Renewal::Renewed)
     }
 
     /// Makes a new root and trusts it beside the others; the one of before goes on signing until [`Self::switch_root`],
@@ -504,7 +524,7 @@ impl Authority {
         })
     }
 
-    fn issue_over(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Issued, Error> {
+    fn prepare_over(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Unwritten, Error> {
         let leaf = self.plan(request, now)?;
         let signed = self.sign(&leaf, &request.terms.marks)?;
         let record = self.record(request, &leaf, signed.serial.clone(), signed.fingerprint);
@@ -516,12 +536,8 @@ impl Authority {
             key: into.join(format!("{name}.key")),
             roots: into.join(BUNDLE),
         };
-        let roots = self.roots_pem.as_bytes();
-        files::write(&issued.roots, roots, Readers::Everybody).map_err(Error::write(&issued.roots))?;
-        files::write(&issued.key, signed.key_pem.as_bytes(), Readers::Owner).map_err(Error::write(&issued.key))?;
-        files::write(&issued.certificate, signed.certificate_pem.as_bytes(), Readers::Everybody)
-            .map_err(Error::write(&issued.certificate))?;
-        Ok(issued)
+        let SignedLeaf { key_pem, certificate_pem, .. } = signed;
+        Ok(Unwritten { issued, roots_pem: self.roots_pem.clone(), key_pem: Some(key_pem), certificate_pem })
     }
 
     fn record(

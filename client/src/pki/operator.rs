@@ -54,7 +54,7 @@ impl OperatorAccess<'_> {
         super::check_file_name(&self.name)?;
         let issue = |terms| {
             let request = Request { identity: identity.clone(), names: Vec::new(), terms };
-            authority.issue_over(&request, &directory, &self.name, SystemTime::now())
+            authority.prepare_over(&request, &directory, &self.name, SystemTime::now())?.write()
         };
         issue(Terms::default())?;
         let files = CredentialsPaths::in_directory(Path::new(cluster.as_str()), self.name.as_str());

@@ -4,8 +4,8 @@
 
 use super::Issued;
 use super::index::IssuedRecord;
-use super::{Authority, Error, Request, hexadecimal, params_of, serial};
-use crate::files::{self, Readers};
+use super::{Authority, Error, Request, Unwritten, hexadecimal, params_of, serial};
+use crate::files::{self};
 use crate::identity::Identity;
 use crate::identity::Slug;
 use crate::transport::CredentialsPaths;
@@ -95,22 +95,20 @@ impl Authority {
         Ok(Answered { record, certificate_pem: certificate.pem() })
     }
 
-    /// As [`Self::issue`], for a key that stays with its owner.
-    pub fn issue_for(
+    /// As [`Self::prepare`], for a key that stays with its owner.
+    pub fn prepare_for(
         &self,
         request_pem: &str,
         wanted: &Request,
         into: &Path,
         name: &Slug,
         now: SystemTime,
-    ) -> Result<Issued, Error> {
+    ) -> Result<Unwritten, Error> {
         super::check_file_name(name)?;
         files::create_directory(into).map_err(Error::write(into))?;
         let Answered { record, certificate_pem } = self.answer(request_pem, wanted, now)?;
         let CredentialsPaths { certificate, roots, .. } = CredentialsPaths::in_directory(into, name.as_str());
-        files::write(&roots, self.roots_pem.as_bytes(), Readers::Everybody).map_err(Error::write(&roots))?;
-        files::write(&certificate, certificate_pem.as_bytes(), Readers::Everybody)
-            .map_err(Error::write(&certificate))?;
-        Ok(Issued { record, certificate, key: PathBuf::new(), roots })
+        let issued = Issued { record, certificate, key: PathBuf::new(), roots };
+        Ok(Unwritten { issued, roots_pem: self.roots_pem.clone(), key_pem: None, certificate_pem })
     }
 }

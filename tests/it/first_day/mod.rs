@@ -24,6 +24,12 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let software = program(&site, "software", "--role integration");
     site.run(OFFICE, &format!("{software} patient register --unit centro --name 'Ana Prado'"));
     a_thief_makes_no_certificate(&site);
+    // A renewal that the network never hears of leaves the working key in place.
+    site.run(OFFICE, "sha256sum software.* >sums; ! plantao pki renew software --out . --now --admin-endpoint 10.0.0.1:7409 --timeout 1 && sha256sum -c sums");
+    site.run(
+        OFFICE,
+        &format!("plantao pki renew software --out . --now && ! sha256sum -c sums && {software} unit list"),
+    );
     if site.spawn(OFFICE, "command -v openssl").end().0 == 0 {
         site.follow(include_str!("../../../docs/operations/certificates.md"));
         let names = site.run("jardins", "openssl x509 -in tls/node.crt -noout -ext subjectAltName");
@@ -93,6 +99,12 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut stranger = site.apply(&inviting, "estranho", "");
     assert_eq!(inviting.word_after("com o código"), stranger.word_after("Código"));
     assert!(site.apply(&inviting, "moema", "").end().1.contains("já foi usado"));
+    assert!(
+        site.apply(&site.spawn(OFFICE, "plantao member add bras"), "estranho", "")
+            .end()
+            .1
+            .contains("outro setup ou join")
+    );
     inviting.answer("0000-0000");
     assert_eq!((inviting.end().0, stranger.end().0), (130, 1));
     assert_eq!(site.run("estranho", "find . -type f"), "");

@@ -68,25 +68,21 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     let (authority, lang, now) = (args.authority.open(session)?, session.out.lang, SystemTime::now());
     let (request, file) = request(args, &authority)?;
     let network = request.terms.marks.leased.then(|| session.admin()).transpose()?;
-    let issued = match &args.request {
+    let leaf = match &args.request {
         Some(path) => {
             let pem = input::file(path, REQUEST_BYTES_MAX)?;
-            authority.issue_for(&String::from_utf8_lossy(&pem), &request, &args.out, &file, now)?
+            authority.prepare_for(&String::from_utf8_lossy(&pem), &request, &args.out, &file, now)?
         }
-        None => authority.issue(&request, &args.out, &file, now)?,
+        None => authority.prepare(&request, &args.out, &file, now)?,
     };
     if let Some((network, _)) = network {
-        if let Err(failure) = admit(&network, &issued.record).await {
-            // They work nowhere, and would stop a second try.
-            let _ = [&issued.certificate, &issued.key].map(std::fs::remove_file);
-            return Err(failure);
-        }
+        admit(&network, leaf.record()).await?;
         session.out.remark(&install::leased(lang));
     }
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.remark(&install::without_host(lang));
     }
-    session.out.report(&issued_view(lang, &session.zone, &issued))
+    session.out.report(&issued_view(lang, &session.zone, &leaf.write()?))
 }
 
 /// What to issue, and the name of its files.

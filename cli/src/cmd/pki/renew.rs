@@ -93,15 +93,12 @@ pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Fail
         return nodes(&args, &authority, session).await;
     };
     let when = if args.now { RenewWhen::Now } else { RenewWhen::Due };
-    // Before the files change: they may be those of this very context.
-    let network = session.admin();
-    let renewed = authority.renew(out, &parse("NAME", name)?, when, SystemTime::now());
-    match renewed? {
-        Renewal::Renewed(issued) => {
-            if issued.record.marks().leased {
-                admit(&network?.0, &issued.record).await?;
+    match authority.prepare_renewal(out, &parse("NAME", name)?, when, SystemTime::now())? {
+        Renewal::Renewed(leaf) => {
+            if leaf.record().marks().leased {
+                admit(&session.admin()?.0, leaf.record()).await?;
             }
-            session.out.report(&issued_view(session.out.lang, &session.zone, &issued))?;
+            session.out.report(&issued_view(session.out.lang, &session.zone, &leaf.write()?))?;
         }
         Renewal::NotDue { due_at } => {
             let due = session.zone.minute(due_at.saturating_mul(1_000), session.out.lang);

@@ -61,6 +61,8 @@ pub(in crate::cmd) struct Machine<'a> {
     pub(super) hosts: Vec<SubjectName>,
     /// Only paths that held nothing before.
     written: Vec<PathBuf>,
+    /// Without it, a forgotten `join` would remove the keys and data of a later one.
+    lock: Option<fs::File>,
 }
 
 impl MachineArguments {
@@ -86,7 +88,18 @@ impl MachineArguments {
             None => file.with_file_name("keys"),
         };
         let (hosts, written) = (Vec::new(), Vec::new());
-        Ok(Machine { arguments: self, settings: &config.set, console, file, data, keys, service, hosts, written })
+        Ok(Machine {
+            arguments: self,
+            settings: &config.set,
+            console,
+            file,
+            data,
+            keys,
+            service,
+            hosts,
+            written,
+            lock: None,
+        })
     }
 }
 
@@ -118,7 +131,7 @@ impl Machine<'_> {
 
     /// Writes keys and a draft of the configuration, and checks that the ports are free.
     pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<Config> {
-        fs::create_dir_all(self.file.parent().unwrap_or(Path::new("/")))?;
+        self.reserve()?;
         create_dir_durably(&self.keys)?;
         for key in self.key_files(purpose).into_iter().filter(|key| !key.exists()) {
             write_durably(&key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
@@ -182,6 +195,16 @@ impl Machine<'_> {
             is_trial: self.is_trial(),
             console: self.console,
         }
+    }
+
+    fn reserve(&mut self) -> anyhow::Result<()> {
+        let directory = self.file.parent().unwrap_or(Path::new("/"));
+        fs::create_dir_all(directory)?;
+        let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();
+        ensure!(is_free, "another setup or join is running on this machine: end it first");
+        // Another one may have finished while this one asked its questions.
+        ensure!(!self.file.exists(), "this machine has a node already: {} exists", self.file.display());
+        Ok(())
     }
 
     fn is_trial(&self) -> bool {

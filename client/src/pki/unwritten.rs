@@ -1,0 +1,33 @@
+//! The files of a leaf, between signing and writing.
+
+use super::{Error, Issued, IssuedRecord};
+use crate::files::{self, Readers};
+use zeroize::Zeroizing;
+
+/// A signed leaf. A leased one works only once the network admits it, and must not replace a working one before that.
+#[must_use = "nothing is on disk yet"]
+pub struct Unwritten {
+    pub(super) issued: Issued,
+    pub(super) roots_pem: String,
+    /// `None` for a key that stays with its owner.
+    pub(super) key_pem: Option<Zeroizing<String>>,
+    pub(super) certificate_pem: String,
+}
+
+impl Unwritten {
+    /// What the authority noted.
+    pub const fn record(&self) -> &IssuedRecord {
+        &self.issued.record
+    }
+
+    /// Writes roots, key and certificate, in this order.
+    pub fn write(self) -> Result<Issued, Error> {
+        let write = |path, pem: &str, readers| files::write(path, pem.as_bytes(), readers).map_err(Error::write(path));
+        write(&self.issued.roots, &self.roots_pem, Readers::Everybody)?;
+        if let Some(key_pem) = &self.key_pem {
+            write(&self.issued.key, key_pem, Readers::Owner)?;
+        }
+        write(&self.issued.certificate, &self.certificate_pem, Readers::Everybody)?;
+        Ok(self.issued)
+    }
+}
