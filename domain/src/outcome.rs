@@ -308,7 +308,7 @@ pub enum Rejection {
     TooManyCertificates,
     /// A merge would mix two people's charts.
     #[n(51)]
-    #[error("these registrations have different CPFs, or are more than eight")]
+    #[error("these registrations have different CPFs or are more than eight, or the duplicate is merged already")]
     NotOnePerson,
     /// One answer for every cause, so that it tells a stranger nothing.
     #[n(52)]
@@ -534,7 +534,7 @@ impl Rejection {
             Self::ReplacementUnderWay => "wait until it has caught up, or remove it before you plan another",
             Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
             Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
-            Self::NotOnePerson => "check who they are, and correct a wrong CPF first",
+            Self::NotOnePerson => "check who they are, and first correct a wrong CPF or undo the other merge",
             Self::SignInRefused => "check what you typed; after ten failures, wait 15 minutes or ask a manager",
             Self::NeedsSecondPerson => "ask another manager, the data protection officer or an operator",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",

@@ -4,6 +4,7 @@
 use super::limits::{COPIES_WANTED, SITES_MIN};
 use super::rows::{self, ImageRow, PartOf, PartRow, ReceiptRow};
 use crate::consents::rows::{Purpose, consent, consents_of_patient};
+use crate::id::PatientId;
 use crate::id::{DiskId, NodeId, StoreIncarnation, UploadId};
 use crate::members::rows::StoreRow;
 use crate::outcome::Rejection;
@@ -156,15 +157,24 @@ pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<
     if linked.is_some_and(|row| row.revoked_at.is_none_or(|revoked| at < revoked)) {
         return Ok(None);
     }
+    for patient in crate::patients::rows::same_person(view, image.patient)? {
+        if allows_images(view, patient, at)? {
+            return Ok(None);
+        }
+    }
+    Ok(Some(Rejection::Revoked))
+}
+
+fn allows_images(view: &dyn View, patient: PatientId, at: ClusterTime) -> Result<bool, ViewFault> {
     let mut after = None;
     loop {
-        let page = consents_of_patient(view, image.patient, after, PAGE_ROWS_MAX)?;
+        let page = consents_of_patient(view, patient, after, PAGE_ROWS_MAX)?;
         if page.iter().any(|(_, row)| consents::covers(row, Purpose::ClinicalImages, at)) {
-            return Ok(None);
+            return Ok(true);
         }
         match page.last() {
             Some((last, _)) if page.len() == PAGE_ROWS_MAX => after = Some(*last),
-            _ => return Ok(Some(Rejection::Revoked)),
+            _ => return Ok(false),
         }
     }
 }

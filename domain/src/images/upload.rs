@@ -130,7 +130,7 @@ impl Rule for OpenUpload<'_> {
         }
         if let Some(visit) = new.visit {
             let row = agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
-            if row.patient != new.patient {
+            if !patients::rows::same_person(view, new.patient)?.contains(&row.patient) {
                 return Err(Rejection::Invalid { field: Field::Visit }.into());
             }
         }
@@ -287,7 +287,7 @@ impl Rule for ExpireIntents {
 /// Refuses a consent that does not cover clinical images of this patient now.
 pub(super) fn check_consent(case: &Case<'_>, id: ConsentId, patient: PatientId) -> Result<(), Stop> {
     let row = consent(case.view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
-    if row.patient != patient {
+    if !patients::rows::same_person(case.view, patient)?.contains(&row.patient) {
         return Err(Rejection::NotCovered.into());
     }
     if row.revoked_at.is_some() {

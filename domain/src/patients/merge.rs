@@ -66,7 +66,11 @@ impl Rule for Merge {
             group.retain(|id| *id != self.duplicate);
             put(&mut changes, rows::same_person_key(self.duplicate), &[self.duplicate]);
         } else {
-            group.extend(rows::same_person(case.view, self.duplicate)?);
+            // An undo takes out one registration, so no other may come along and stay in a stranger's chart.
+            if rows::same_person(case.view, self.duplicate)?.len() > 1 {
+                return Err(Rejection::NotOnePerson.into());
+            }
+            group.push(self.duplicate);
             check_one_person(case.view, &group)?;
         }
         group.iter().for_each(|id| put(&mut changes, rows::same_person_key(*id), &group));

@@ -47,7 +47,7 @@ fn other_units_amend_and_no_shows_return_only_at_the_new_level() {
 #[test]
 fn merged_registrations_are_one_person_until_they_are_separated() {
     let mut world = World::newest();
-    for (n, cpf) in [(7, tag(77)), (8, NO_TOKEN), (9, tag(99))] {
+    for (n, cpf) in [(6, NO_TOKEN), (7, tag(77)), (8, NO_TOKEN), (9, tag(99))] {
         world.send(register_patient(n, 1, vec![cpf]));
     }
     assert_eq!(code(world.send_as(who(Role::Clinician, None), merge(8, 7, false))), 1001);
@@ -56,6 +56,7 @@ fn merged_registrations_are_one_person_until_they_are_separated() {
         [confirmed(0, true), confirmed(0, false)]
     );
     assert_eq!(world.send(merge(9, 8, false)), rejected(Rejection::NotOnePerson));
+    assert_eq!(world.send(merge(7, 6, false)), rejected(Rejection::NotOnePerson), "an undo would leave 8 with 6");
     assert_eq!(rows::same_person(&world.rows, patient(8)).unwrap(), [patient(7), patient(8)]);
     world.send(book(1, 7, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse));
     let elsewhere = book(2, 8, slot(1, 2, 2, hours(1, 2)), Overlap::Refuse);

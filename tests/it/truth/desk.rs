@@ -37,10 +37,10 @@ fn reception_finds_merges_and_books_in_the_units_time() {
         "for n in 1 2 3 4 5; do (head -c 128 /dev/zero; echo DICM slice $n) >$n.dcm; done; touch -d 2026-01-01 *.dcm",
     );
     run(
-        "consent grant --id c --patient maria --unit centro --purpose clinical-images --from 2026-01-01 --document 1.dcm",
+        "consent grant --id c --patient outra --unit centro --purpose clinical-images --from 2026-01-01 --document 1.dcm",
     );
     for files in ["1", "2", "3", "4", "5", "3", "*"] {
-        run(&format!("image put --patient maria --consent c --kind ct {files}.dcm"));
+        run(&format!("image put --patient maria --consent c --visit a --kind ct {files}.dcm"));
     }
     assert_eq!(count("image list --patient outra", "images"), 5);
 }
