@@ -131,6 +131,16 @@ await tour({ prontuario: `/prontuario?paciente=${patients[0]}`, imagens: `/pront
 await manager.goto(`${origin("centro")}/prontuario?paciente=${patients[3]}`);
 await inspect(manager, "emergencia");
 await submit(manager, "Abrir em emergência", { motivo: "Chegou inconsciente" });
+
+// An idle chart clears itself even if its server is silent.
+await manager.evaluate("document.body.dataset.idleSeconds = 1");
+await manager.route("**/presenca*", (route) => route.abort());
+await until(async () => (await manager.innerText("#content")) === "");
+await manager.unrouteAll();
+await manager.waitForURL(/entrar$/);
+await manager.goto(`${origin("centro")}/pacientes`);
+await submit(manager, "Buscar", { busca: "7706" });
+assert(manager.url().endsWith("/pacientes") && (await manager.innerText("main")).includes("7706"), manager.url());
 await change(manager, "renata");
 await tour({
   semana: `/agenda?dia=${DAY}&ver=semana&por=sala`, busca: "/pacientes?busca=7706", paciente: `/paciente?id=${patients[6]}`,

@@ -6,8 +6,10 @@ const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
 
 const { person = "" } = document.body.dataset;
+const isAgenda = location.pathname === "/agenda";
 let { version = "" } = document.body.dataset;
 let silence = 0;
+let isCleared = false;
 
 /** @param {string} id @param {Document} page @returns {HTMLElement} */
 const part = (id, page = document) => /** @type {HTMLElement} */ (page.getElementById(id));
@@ -55,11 +57,15 @@ async function pulse() {
   const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}`);
   if (answer.status === 401) {
     document.body.replaceChildren();
-    location.replace(`/entrar?volta=${encodeURIComponent(location.pathname + location.search)}`);
+    location.replace(isAgenda ? `/entrar?volta=${encodeURIComponent(location.pathname + location.search)}` : "/entrar");
     return new Promise(() => {});
   }
   /** @type {{version: string, tone: string, word: string}} */
   const beat = await answer.json();
+  if (isCleared) {
+    location.replace("/entrar");
+    return new Promise(() => {});
+  }
   const live = document.querySelector("[data-live]")?.getAttribute("data-live");
   const isOutdated = live === "standing" ? !part("standing").classList.contains(beat.tone) : live === "" && beat.version !== version;
   // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.
@@ -70,6 +76,13 @@ async function pulse() {
     showStanding(beat.tone, beat.word);
   }
   expectAnswer();
+}
+
+/** A silent server cannot lock an idle page. The agenda stays: the clinic works from it meanwhile. @returns {void} */
+function clearIfIdle() {
+  const isIdle = Date.now() - performance.timeOrigin > Number(document.body.dataset.idleSeconds) * 1_000;
+  isCleared ||= isIdle && !isAgenda && document.body.classList.contains("silent");
+  if (isCleared) part("content").replaceChildren();
 }
 
 /** @param {number} ms @returns {Promise<void>} */
@@ -84,8 +97,13 @@ addEventListener("submit", (event) => {
 // After a check-in in the afternoon, the agenda returns to the afternoon.
 document.querySelector(".grid")?.scrollTo(0, Number(sessionStorage.scroll ?? 0));
 addEventListener("pagehide", () => document.querySelectorAll(".grid").forEach((grid) => (sessionStorage.scroll = grid.scrollTop)));
+// A search is posted to keep names out of the history. Going back to it shows the empty form.
+if (location.pathname === "/pacientes") history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 
 expectAnswer();
-for (;;) await pause(await pulse().then(() => PAUSE_MS, () => RETRY_MS));
+for (;;) {
+  await pause(await pulse().then(() => PAUSE_MS, () => RETRY_MS));
+  clearIfIdle();
+}

@@ -47,7 +47,7 @@ impl FromRequest<Arc<App>> for Visit {
             return Err(Redirect::to("/").into_response());
         }
         let back =
-            call.head.uri.path_and_query().filter(|_| call.head.method.is_safe()).map_or("", |path| path.as_str());
+            call.head.uri.path_and_query().filter(|back| back.path() == "/agenda").map_or("", |path| path.as_str());
         let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
         Self::of(call)
             .await

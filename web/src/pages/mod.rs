@@ -44,7 +44,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/agenda", get(agenda::show))
         .route("/agendamento", get(booking::form).post(booking::save))
         .route("/bloqueio", get(blocks::form).post(blocks::save))
-        .route("/pacientes", get(patients::search))
+        .route("/pacientes", get(patients::search).post(patients::search))
         .route("/paciente", get(patients::form).post(patients::save))
         .route("/prontuario", get(chart::show).post(chart::break_glass))
         .route("/imagem", get(images::send))
