@@ -51,7 +51,7 @@ impl Protection {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
             locked: everybody.iter().filter(|one| one.is_locked(now)).count(),
             reviews_due: everybody.iter().filter(|one| one.is_review_due(now)).count(),
-            emergencies: self.requests.unreviewed_emergencies()?,
+            emergencies: self.requests.unreviewed_emergencies()?.len(),
         };
         Ok(Facts {
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),

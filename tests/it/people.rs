@@ -53,6 +53,25 @@ async fn a_program_names_only_listed_roles_and_the_trail_says_who_asserted() {
     }
     named(&vendor, Kind::Clinician).book(encaixe).await.unwrap();
 
+    site.run(OFFICE, "plantao unit add lapa --name Lapa");
+    let visitor = vendor
+        .acting_for(&Acting::Asserted { id: "18", role: Kind::Clinician, name: "Rui Dias", unit: "lapa" })
+        .unwrap();
+    for count in ["1", "2"] {
+        visitor
+            .break_glass(v1::BreakGlassRequest {
+                header: None,
+                patient_id: patient.to_wire(),
+                reason: "desmaio".into(),
+            })
+            .await
+            .unwrap();
+        site.until(OFFICE, "plantao events --admin-endpoint 10.0.0.1:7401 | grep -c PLT-1804", 0, count);
+    }
+    visitor.get_patient(v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() }).await.unwrap();
+    let local = program(&site, "local", "--role dpo --unit centro");
+    site.until(OFFICE, &format!("{local} audit who --patient {patient} --since 1h | grep -c 'Rui Dias'"), 0, "3");
+
     site.run(OFFICE, "plantao pki revoke erp --yes");
     let officer = program(&site, "encarregada", "--role dpo");
     let trail = site.run(OFFICE, &format!("{officer} audit who --patient {patient} --since 1h"));
@@ -81,9 +100,12 @@ async fn a_page_has_only_the_rights_of_a_session_and_alone_for_twelve_hours() {
         })
         .await
         .unwrap();
-    page.enrol(v1::EnrolRequest { token: invited.token, password: password.clone(), ..Default::default() })
-        .await
-        .unwrap();
+    let not_after_ms = jiff::Timestamp::now().as_millisecond() + 60_000;
+    let header = Some(v1::RequestHeader { request_id: Id::random().unwrap().to_wire(), not_after_ms });
+    let enrolment = v1::EnrolRequest { header, token: invited.token, password: password.clone(), ..Default::default() };
+    page.enrol(enrolment.clone()).await.unwrap();
+    page.enrol(enrolment.clone()).await.expect("a retry gets the first answer");
+    assert_eq!(page.enrol(v1::EnrolRequest { header: None, ..enrolment }).await.unwrap_err().code(), Some(1803));
     let token = page.sign_in(v1::SignInRequest { login, password, ..Default::default() }).await.unwrap();
     site.until(OFFICE, "plantao digest", 0, "");
     let session = Acting::Session { token: &token, unit: "" };

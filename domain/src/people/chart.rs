@@ -2,9 +2,10 @@
 
 use super::manage::check_oversees;
 use super::rows::{self, EmergencyRow, later};
+use crate::agenda::Slot;
 use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
 use crate::bounds::contents;
-use crate::id::{ActorId, PatientId, UnitId};
+use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::level::LEVEL_PEOPLE;
 use crate::outcome::{Field, Rejection, What};
 use crate::patients::rows as patients;
@@ -45,23 +46,32 @@ fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Inte
     for (id, row) in bookings.iter().filter(|(_, row)| {
         row.booked_by != reader.id && row.state != AppointmentState::Cancelled && is_own(reader, row.slot.unit)
     }) {
-        // Somebody else must have chosen a slot here and now: moving another's booking closer opens nothing.
-        let mut before = None;
-        for number in 1..=row.version {
-            let Some(agenda::AppointmentVersionRow { slot, by, .. }) = agenda::appointment_version(view, *id, number)?
-            else {
-                continue;
-            };
-            if before.replace(slot) != Some(slot)
-                && by != reader.id
-                && is_own(reader, slot.unit)
-                && (window.start..window.end).contains(&slot.interval.start)
-            {
-                return Ok(true);
-            }
+        if chosen_by_others(view, reader, *id, row.version)?
+            .is_some_and(|slot| is_own(reader, slot.unit) && (window.start..window.end).contains(&slot.interval.start))
+        {
+            return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// The slot that a booking would hold without the reader's changes; `None` if it would be cancelled.
+fn chosen_by_others(
+    view: &dyn View,
+    reader: &Actor,
+    id: AppointmentId,
+    versions: u32,
+) -> Result<Option<Slot>, ViewFault> {
+    let (mut before, mut chosen, mut is_cancelled) = (None, None, false);
+    for number in 1..=versions {
+        let Some(version) = agenda::appointment_version(view, id, number)? else { continue };
+        let is_moved = before.replace(version.slot) != Some(version.slot);
+        if version.by != reader.id {
+            chosen = is_moved.then_some(version.slot).or(chosen);
+            is_cancelled = version.state == AppointmentState::Cancelled;
+        }
+    }
+    Ok(chosen.filter(|_| !is_cancelled))
 }
 
 fn has_record(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {

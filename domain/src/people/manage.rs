@@ -120,9 +120,11 @@ impl Rule for Manage {
             .filter(|row| row.ended_at.is_none())
             .ok_or(Rejection::Unknown { what: What::Person })?;
         check_oversees(case, &row.units)?;
-        // One human can hold two certificates.
-        let is_same =
-            |first: Actor| first.id == case.actor.id || (first.through.is_none() && case.actor.through.is_none());
+        // One human can hold two certificates, or an operator's certificate and an operator's login.
+        let is_same = |first: Actor| {
+            first.id == case.actor.id
+                || [first, case.actor].iter().all(|actor| actor.through.is_none() || actor.role == Role::Operator)
+        };
         let row = match self.1 {
             Change::Keep if case.actor.id != row.id || is_only_manager(case.view, &row)? => {
                 PersonRow { reviewed_at: case.at, ..row }
@@ -190,9 +192,8 @@ fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, Vi
     })
 }
 
+/// Managers who await confirmation count too; otherwise resetting them one by one would make the last one the only one.
 fn is_only_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
-    let is_other = |one: &PersonRow| {
-        one.id != row.id && one.role == Role::Manager && one.ended_at.is_none() && one.awaits_second_to.is_none()
-    };
+    let is_other = |one: &PersonRow| one.id != row.id && one.role == Role::Manager && one.ended_at.is_none();
     Ok(row.role == Role::Manager && !rows::people(view)?.iter().any(is_other))
 }

@@ -135,6 +135,15 @@ impl PersonRow {
         self.access.locked_until.is_some_and(|until| now < until)
     }
 
+    /// This row for a network that is restored to its time: only what opens both it and the `newest` row still works.
+    #[must_use]
+    pub fn restored(self, newest: Self) -> Self {
+        let (then, mut access) = (self.access, newest.access);
+        access.sessions.retain(|session| then.sessions.contains(session));
+        let is_unchanged = then.secrets == access.secrets && then.invitation == access.invitation;
+        Self { ended_at: newest.ended_at, access: if is_unchanged { access } else { Access::default() }, ..self }
+    }
+
     /// Whether the quarterly review is due.
     #[must_use]
     pub fn is_review_due(&self, now: ClusterTime) -> bool {

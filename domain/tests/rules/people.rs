@@ -76,11 +76,18 @@ fn only_staff_of_the_own_units_and_the_first_manager_need_no_second_person() {
         (node, enrol(3), 0),
         (operator, invite(4, Role::Clinician, &[1]), 0),
         (who(Role::Manager, None), manage(4, Change::Confirm), 1802),
+        (manager, invite(5, Role::Operator, &[1]), 0),
+        (signed_in(5, Role::Operator), manage(4, Change::Confirm), 1802),
         (node, enrol(4), 1801),
         (manager, manage(2, Change::Reset(tag(2))), 0),
         (node, sign_in(2, Factor::None), 1801),
         (manager, manage(2, Change::End), 0),
         (node, enrol(2), 1801),
+        (manager, invite(6, Role::Manager, &[1]), 0),
+        (operator, manage(6, Change::Confirm), 0),
+        (operator, manage(6, Change::Reset(tag(6))), 0),
+        (operator, manage(1, Change::Reset(tag(1))), 0),
+        (node, enrol(1), 1801),
     ];
     for (line, (actor, command, expected)) in table.into_iter().enumerate() {
         assert_eq!(code(world.send_as(actor, command)), expected, "line {line}");
@@ -113,14 +120,30 @@ fn codes_work_once_and_ten_failures_lock_for_fifteen_minutes() {
 }
 
 #[test]
+fn a_restore_revives_no_session_code_or_password() {
+    let mut world = World::newest();
+    let mut after = |commands: &[Command]| {
+        commands.iter().for_each(|command| assert_eq!(code(world.send(command.clone())), 0));
+        rows::person(&world.rows, person(1)).unwrap().unwrap()
+    };
+    let then = after(&[invite(1, Role::Manager, &[]), enrol(1), sign_in(1, Factor::Code(6))]);
+    assert_eq!(then.clone().restored(then.clone()), then);
+    let used =
+        then.clone().restored(after(&[sign_in(1, Factor::Recovery(tag(50))), step(1, Step::SignOut(tag(60)))])).access;
+    assert!(used.secrets == then.access.secrets && used.sessions.is_empty() && used.recovery_codes.is_empty());
+    assert_eq!(then.clone().restored(after(&[manage(1, Change::Reset(tag(2)))])).access, Default::default());
+    assert!(then.restored(after(&[manage(1, Change::End)])).ended_at.is_some());
+}
+
+#[test]
 fn nothing_that_the_reader_does_opens_a_chart_but_an_emergency() {
     let (mut world, reader, desk) = (World::newest(), signed_in(9, Role::Clinician), who(Role::Reception, None));
     let opens = |world: &World| may_open_chart(&world.rows, &reader, patient(1), time(world.now), 720 * HOUR).unwrap();
     let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
-    let closer = Command::MoveAppointment {
-        appointment: appointment(2),
-        seen_version: 1,
-        slot: slot(1, 1, 1, hours(3, 4)),
+    let moved = |n, seen_version, hour| Command::MoveAppointment {
+        appointment: appointment(n),
+        seen_version,
+        slot: slot(1, 1, 1, hours(hour, hour + 1)),
         overlap: Overlap::Refuse,
     };
     let table = [
@@ -128,7 +151,10 @@ fn nothing_that_the_reader_does_opens_a_chart_but_an_emergency() {
         (desk, state(1, 1, AppointmentState::Arrived), false),
         (reader, add_record(1, 1, 1), false),
         (desk, here(2, 2_000), false),
-        (reader, closer, false),
+        (reader, moved(2, 1, 3), false),
+        (desk, here(5, 9), true),
+        (desk, moved(5, 1, 3_000), false),
+        (reader, moved(5, 2, 9), false),
         (desk, book(3, 1, slot(2, 3, 3, hours(5, 6)), Overlap::Refuse), false),
         (desk, here(4, 7), true),
         (desk, state(4, 1, AppointmentState::Cancelled), false),

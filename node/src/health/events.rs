@@ -151,10 +151,11 @@ fn picture(
     let seen = |member: &crate::consensus::MemberStatus| {
         (member.id, Seen { name: member.member.name.clone(), voter: member.voter })
     };
-    let emergency = requests
+    let emergencies = requests
         .unreviewed_emergencies()
-        .is_ok_and(|count| count > 0)
-        .then_some("an emergency access waits for its review");
+        .unwrap_or_default()
+        .into_iter()
+        .map(|at| ((EMERGENCY, at.millis().to_string()), "an emergency access waits for its review".to_owned()));
     Picture {
         us: status.node,
         term: status.term,
@@ -169,7 +170,7 @@ fn picture(
         warnings: warnings
             .iter()
             .map(|warning| (Picture::warning_key(warning.code, &warning.message), warning.message.clone()))
-            .chain(emergency.map(|message| (Picture::warning_key(EMERGENCY, message), message.to_owned())))
+            .chain(emergencies)
             .collect(),
     }
 }

@@ -47,7 +47,7 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<Sight, Er
         return Ok(sight);
     }
     sight.watched.extend(["network-".to_owned(), "silent-".to_owned()]);
-    if requests.unreviewed_emergencies()? > 0 {
+    if !requests.unreviewed_emergencies()?.is_empty() {
         sight.troubles.insert("network-emergency".to_owned(), (Trouble::emergency(), Duration::ZERO));
     }
     let silent: Vec<_> =

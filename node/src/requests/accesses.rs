@@ -33,10 +33,17 @@ impl Requests {
 
     fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
         let (view, mut page) = (&**self.state(), BTreeMap::new());
+        let registrations = rows::same_person(view, question.patient)?;
+        // An entry carries the reader's unit, and a unit answers for its own patients wherever they are read.
+        let mut only_in = actor.unit;
+        for id in &registrations {
+            let home = rows::patient(view, *id)?.map(|row| row.unit);
+            only_in.take_if(|own| home == Some(*own));
+        }
         let mut keep = |entry: AuditEntry| {
             if entry.sequence > question.after_sequence
                 && entry.at >= question.since
-                && actor.unit.is_none_or(|own| entry.unit == Some(own))
+                && only_in.is_none_or(|own| entry.unit == Some(own))
             {
                 page.insert(entry.sequence, entry);
                 if page.len() > PAGE_MAX {
@@ -44,7 +51,7 @@ impl Requests {
                 }
             }
         };
-        for patient in rows::same_person(view, question.patient)? {
+        for patient in registrations {
             agendas_showing(view, patient, &mut keep)?;
             let mut after = None;
             loop {

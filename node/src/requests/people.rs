@@ -76,11 +76,10 @@ impl Requests {
         Ok(found)
     }
 
-    pub(crate) fn unreviewed_emergencies(&self) -> Result<usize, Error> {
-        Ok(rows::emergencies(&**self.state(), ClusterTime::default())?
-            .iter()
-            .filter(|row| row.reviewed_by.is_none())
-            .count())
+    /// When each was declared. No two share a time.
+    pub(crate) fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
+        let all = rows::emergencies(&**self.state(), ClusterTime::default())?;
+        Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
     }
 
     pub(crate) fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {

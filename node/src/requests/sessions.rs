@@ -102,7 +102,11 @@ impl Requests {
 
     pub(crate) async fn enrol(&self, call: Call<'_>, enrolment: Enrolment) -> Result<Written, Error> {
         let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
-        let row = self.invitation(&token).await?;
+        let row = match self.invitation(&token).await {
+            // The first try may have used the invitation and lost its answer.
+            Err(Error::NoSession) => return self.first_answer(call)?.ok_or(Error::NoSession),
+            other => other?,
+        };
         let profile = self.profile(&row)?;
         if is_guessable(&password, &format!("{} {}", profile.login, profile.name)) {
             return Err(Error::Invalid { field: "password", why: "is too easy to guess" });
@@ -171,10 +175,20 @@ impl Requests {
     }
 
     async fn authenticate(&self, call: Call<'_>, id: ActorId, step: Step) -> Result<Written, Error> {
-        // Not bound to this node: a retry through another one must get the same answer.
-        let tag = self.with_keys(|| self.keyring().people_digest("request", call.canonical))?;
+        let tag = self.tag_of(call)?;
         let (actor, command) = (self.own_actor(call.caller), Command::Authenticate(Authenticate(id, step)));
         self.write_request(super::write::envelope(self.node(), call.header, tag, actor, command)).await
+    }
+
+    fn first_answer(&self, call: Call<'_>) -> Result<Option<Written>, Error> {
+        let (tag, stored) = (self.tag_of(call)?, rows::outcome(&**self.state(), call.header.request_id)?);
+        let index = self.consensus().progress().index;
+        Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| Written::new(stored.outcome, index)))
+    }
+
+    /// Not bound to this node: a retry through another one must get the same answer.
+    fn tag_of(&self, call: Call<'_>) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().people_digest("request", call.canonical))
     }
 
     fn recovery_digest(&self, code: &str) -> Result<Tag, Error> {

@@ -31,7 +31,7 @@ pub(super) struct Later {
     revocations: Vec<(Actor, Command)>,
     /// Certificates with lower numbers may exist.
     next_node: u64,
-    /// Rows of the newest state that take access away.
+    /// Rows that take access away.
     ended: Changes,
 }
 
@@ -57,8 +57,12 @@ impl Later {
             let key = rows::certificate_key(&row.certificate.serial);
             later.ended.insert(key.clone(), newest.get(&key)?);
         }
-        for row in rows::people(&newest)?.iter().filter(|row| row.ended_at.is_some()) {
-            later.ended.insert(rows::person_key(row.id), newest.get(&rows::person_key(row.id))?);
+        for row in rows::people(&newest)? {
+            if let Some(then) = rows::person(restored, row.id)? {
+                later
+                    .ended
+                    .insert(rows::person_key(row.id), Some(plantao_domain::codec::encode_row(&then.restored(row))));
+            }
         }
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
