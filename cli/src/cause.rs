@@ -22,6 +22,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 /// A node counts as hung if it takes this long, and four times as long as the quickest. A longer `--timeout` allows more.
 const HUNG_AFTER: Duration = Duration::from_millis(600);
+/// A busy survivor must not look like a lost majority.
+pub(crate) const MAJORITY_WAIT: Duration = Duration::from_secs(2);
 const KNOCK_TIME_MAX: Duration = Duration::from_millis(1_200);
 const SLOW_AFTER: Duration = Duration::from_millis(1_300);
 const SHUNNED_FOR: Duration = Duration::from_secs(5);
@@ -136,10 +138,14 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
         .enumerate()
         .map(|(at, address)| async move { (at, knock_at(cluster, needs, at, address).await) });
     let (mut asking, began) = (asking.collect::<FuturesUnordered<_>>(), Instant::now());
-    let mut until = None;
+    let (mut until, mut answers) = (None, 0);
     while let Ok(Some((at, knock))) = timeout_at(until.unwrap_or(began + KNOCK_TIME_MAX), asking.next()).await {
         if !matches!(knock, Knock::Down(_)) {
-            until.get_or_insert(began + hung_after(session.patience(), began.elapsed()));
+            answers += 1;
+            let is_minority = needs == Needs::AdminPorts && 2 * answers <= addresses.len();
+            let patience = hung_after(session.patience(), began.elapsed());
+            let end = began + if is_minority { patience.max(MAJORITY_WAIT) } else { patience };
+            until = Some(end.min(until.unwrap_or(end)));
         }
         // Calls go to the first address until it fails.
         if (needs, at) == (Needs::PublicPort, 0) && matches!(knock, Knock::Works) {

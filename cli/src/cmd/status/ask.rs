@@ -1,6 +1,6 @@
 //! Asks all nodes for their status, so that the answers describe one moment.
 
-use crate::cause::hung_after;
+use crate::cause::{MAJORITY_WAIT, hung_after};
 use crate::failure::chain;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -50,10 +50,18 @@ async fn ask_once(cluster: &Cluster) -> Vec<Asked> {
         nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();
     let mut until = began + policy.attempt_timeout;
     while let Ok(Some((at, answer))) = timeout_at(until, asking.next()).await {
-        if answer.is_ok() {
-            until = until.min(began + hung_after(policy.read_deadline, began.elapsed()));
-        }
         asked[at].answer = answer.map_err(|error| chain(&error));
+        if asked[at].answer.is_ok() {
+            let patience = hung_after(policy.read_deadline, began.elapsed());
+            until = until.min(began + if has_majority(&asked) { patience } else { patience.max(MAJORITY_WAIT) });
+        }
     }
     asked
+}
+fn has_majority(asked: &[Asked]) -> bool {
+    let answers = || asked.iter().filter_map(|one| one.answer.as_ref().ok());
+    answers().any(|one| {
+        let voters = || one.members.iter().filter(|member| member.role() != NodeRole::Learner);
+        2 * voters().filter(|voter| answers().any(|other| other.node_id == voter.node_id)).count() > voters().count()
+    })
 }
