@@ -156,6 +156,7 @@ impl App {
             warnings: Arc::new(move || status.current_warnings()),
             zone: config.links.zone.clone(),
             after: config.notices.after,
+            file: self.core.data.incident(),
         };
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let members =

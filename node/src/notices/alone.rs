@@ -6,15 +6,17 @@
 use super::Notices;
 use crate::outages::earlier;
 use crate::requests::Error;
+use crate::storage::fs::{read_bounded, write_durably};
 use plantao_domain::notices::{Incident, Notice};
-use plantao_domain::rows;
+use plantao_domain::{codec, rows};
 use plantao_text::notices::Trouble;
+use std::path::Path;
 use std::time::Duration;
 use tokio::time::Instant;
 
 const UNIT_WAITS: Duration = Duration::from_secs(15 * 60);
+const FILE_BYTES_MAX: u64 = 64 << 10;
 
-#[derive(Default)]
 pub(super) struct Alone {
     /// An incident that the rows lack, with its message until that is sent.
     unlogged: Option<(Incident, Option<Notice>)>,
@@ -22,11 +24,28 @@ pub(super) struct Alone {
 }
 
 impl Alone {
+    pub(super) fn load(file: &Path) -> Self {
+        let saved = read_bounded(file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
+        Self { unlogged: saved.flatten(), tried: None }
+    }
+
     pub(super) async fn look(&mut self, notices: &Notices) -> Result<(), Error> {
+        let (before, result) = (self.unlogged.clone(), self.advance(notices).await);
+        if self.unlogged != before {
+            let (file, bytes) = (notices.file.clone(), codec::encode_row(&self.unlogged));
+            // Other tasks report a failing disk, and the incident stays in memory.
+            let _ = crate::work::blocking(move || write_durably(&file, &bytes)).await;
+        }
+        result
+    }
+
+    async fn advance(&mut self, notices: &Notices) -> Result<(), Error> {
         let (view, condition) = (&**notices.requests.state(), notices.outages.condition());
         let topic = format!("alone-{}", notices.requests.node());
         let logged = rows::incident(view, &topic)?;
-        self.unlogged.take_if(|(incident, _)| Some(&*incident) == logged.as_ref());
+        self.unlogged.take_if(|(incident, _)| {
+            incident.topic != topic || logged.as_ref().is_some_and(|row| row.since >= incident.since)
+        });
         if condition.is_confirmed {
             let ended = || notices.turn(&topic, logged.as_ref(), None, earlier(notices.now(), condition.lasting));
             let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));

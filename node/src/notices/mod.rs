@@ -23,6 +23,7 @@ use plantao_domain::notices::{Incident, NoteSent, Notice, QueueNotice, Turn};
 use plantao_domain::{ClusterTime, Command, Interval, rows};
 use plantao_text::notices::{self as say, Trouble};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::{debug, warn};
@@ -42,6 +43,8 @@ pub(crate) struct Notices {
     pub(crate) warnings: Warnings,
     pub(crate) zone: Zone,
     pub(crate) after: Duration,
+    /// Holds an incident that began without a majority.
+    pub(crate) file: PathBuf,
 }
 
 /// For each topic, whether it is in trouble and since when this node has seen that.
@@ -50,7 +53,7 @@ type Seen = BTreeMap<String, (bool, Instant)>;
 impl Notices {
     pub(crate) async fn run(self) {
         let watch = async {
-            let (mut seen, mut alone) = (Seen::new(), alone::Alone::default());
+            let (mut seen, mut alone) = (Seen::new(), alone::Alone::load(&self.file));
             loop {
                 sleep(LOOK_EVERY).await;
                 if let Err(error) = self.look(&mut seen, &mut alone).await {
@@ -74,8 +77,10 @@ impl Notices {
             true => self.report(Interval { start: self.month_start(now), end: now }).await?,
             false => (say::TEST.0.to_owned(), say::TEST.1.to_owned()),
         };
-        self.send(&Notice { id: format!("test-{}.{}", self.requests.node(), now.millis()), at: now, subject, body })
-            .await
+        let mail = rows::mail(&**self.requests.state())?;
+        anyhow::ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
+        let notice = Notice { id: format!("test-{}.{}", self.requests.node(), now.millis()), at: now, subject, body };
+        smtp::send(&mail, self.identity.cluster().as_str(), &notice).await
     }
 
     async fn look(&self, seen: &mut Seen, alone: &mut alone::Alone) -> Result<(), Error> {
@@ -167,7 +172,7 @@ impl Notices {
     /// Whether nothing is left to send.
     async fn deliver(&self) -> Result<bool, Error> {
         let view = &**self.requests.state();
-        if !self.requests.consensus().leads() || rows::mail(view)?.server.is_empty() || rows::outbox(view)?.is_empty() {
+        if !self.is_sender() || rows::mail(view)?.server.is_empty() || rows::outbox(view)?.is_empty() {
             return Ok(true);
         }
         // A deposed leader must not send what the new one sends.
@@ -181,17 +186,25 @@ impl Notices {
                 Err(error) if smtp::is_refusal(&error) => {}
                 Err(_) => break,
             }
-            if !self.requests.consensus().leads() {
+            if !self.is_sender() {
                 break;
             }
         }
         Ok(rows::outbox(view)?.is_empty())
     }
 
+    fn is_sender(&self) -> bool {
+        let status = self.requests.consensus().status();
+        let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
+        match overdue(&self.requests).and_then(|_| stand_in(&members, self.now())) {
+            Some(node) => node == status.node,
+            None => self.requests.consensus().leads(),
+        }
+    }
+
     async fn send(&self, notice: &Notice) -> anyhow::Result<()> {
         let mail = rows::mail(&**self.requests.state())?;
-        anyhow::ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
-        let sent = smtp::send(&mail, self.identity.cluster().as_str(), notice).await;
+        let sent = smtp::send_to_any(&mail, self.identity.cluster().as_str(), notice).await;
         // The server's words may quote an address, so only `plantao notice test` shows them.
         sent.inspect_err(|_| warn!(notice = notice.id, "the mail server did not accept a notice"))
     }
@@ -215,4 +228,21 @@ pub(crate) fn overdue(requests: &Requests) -> Option<usize> {
     let view = &**requests.state();
     let outbox = rows::mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::outbox(view).ok())?;
     (outbox.first()?.at < earlier(requests.consensus().time(), OVERDUE_AFTER)).then_some(outbox.len())
+}
+/// The leader's line may block SMTP, so every second minute belongs to another member while notices are overdue.
+fn stand_in(members: &[u64], now: ClusterTime) -> Option<u64> {
+    let minute = usize::try_from(now.millis() / 60_000).ok().filter(|minute| minute % 2 == 1)?;
+    members.get((minute / 2).checked_rem(members.len())?).copied()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_member_gets_a_minute_and_the_leader_those_between() {
+        let senders =
+            [0, 1, 2, 3, 5, 7].map(|minute| stand_in(&[1, 3, 8], ClusterTime::saturating_from_millis(minute * 60_000)));
+        assert_eq!(senders, [None, Some(1), None, Some(3), Some(8), Some(1)]);
+    }
 }

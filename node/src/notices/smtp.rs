@@ -24,6 +24,17 @@ pub(super) async fn send(mail: &Mail, network: &str, notice: &Notice) -> anyhow:
     Ok(())
 }
 
+/// One closed mailbox makes the server refuse the whole message. Then each recipient gets a copy, and one delivery is enough.
+pub(super) async fn send_to_any(mail: &Mail, network: &str, notice: &Notice) -> anyhow::Result<()> {
+    let mut sent = send(mail, network, notice).await;
+    if mail.to.len() > 1 && sent.as_ref().is_err_and(is_refusal) {
+        for to in &mail.to {
+            sent = sent.or(send(&Mail { to: vec![to.clone()], ..mail.clone() }, network, notice).await);
+        }
+    }
+    sent
+}
+
 /// Whether the server refuses this message for good, so that the next one may still pass.
 pub(super) fn is_refusal(error: &anyhow::Error) -> bool {
     error

@@ -38,7 +38,9 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<Sight, Er
             _ if OF_NODE.contains(&code) => {
                 (format!("{own}{code}"), status.member(status.node).map(|own| own.member.name.as_str()))
             }
-            _ if OF_NETWORK.contains(&code) && watches_network => (format!("network-{code}"), None),
+            _ if OF_NETWORK.contains(&code) && watches_network => {
+                (format!("network-{code}-{:08x}", subject(&message)), None)
+            }
             _ => continue,
         };
         sight.troubles.entry(topic).or_insert((Trouble::warning(node, code, &message, &help), Duration::ZERO));
@@ -59,4 +61,20 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<Sight, Er
         sight.troubles.insert(format!("silent-{}", one.id), (trouble(&one.member.name, spare), lasting));
     }
     Ok(sight)
+}
+/// Tells two full disks apart, but not the same forgotten disk on two days.
+fn subject(message: &str) -> u32 {
+    crc32fast::hash(message.split(' ').filter(|word| word.parse::<u64>().is_err()).collect::<String>().as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::subject;
+
+    #[test]
+    fn names_make_another_incident_and_counts_do_not() {
+        let overdue = |copy, days| subject(&format!("the copy {copy} was last attached {days} days ago"));
+        assert_eq!(overdue("usb1", 9), overdue("usb1", 10));
+        assert_ne!(overdue("usb1", 9), overdue("usb2", 9));
+    }
 }

@@ -228,6 +228,11 @@ impl DataDir {
         self.root.join("confirmed")
     }
 
+    /// An incident that the log does not have yet.
+    pub fn incident(&self) -> PathBuf {
+        self.root.join("incident")
+    }
+
     /// File: how often the directory was started.
     pub fn starts(&self) -> PathBuf {
         self.root.join("starts")

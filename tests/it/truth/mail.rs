@@ -13,8 +13,22 @@ for name in sorted(glob.glob("box/new/*"), key=os.path.getmtime):
     message = email.message_from_binary_file(open(name, "rb"), policy=email.policy.default)
     print(message["subject"], "|", *message.get_content().split())'"#;
 
+const HANDLER: &str = r#"
+import aiosmtpd.handlers
+class Box(aiosmtpd.handlers.Mailbox):
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith("saiu@"):
+            return "550 no such mailbox"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+"#;
+
 fn server(site: &Site) -> Running {
-    site.spawn("centro", "python3 -m aiosmtpd -n -l 10.0.0.1:2525 --tlscert tls/node.crt --tlskey tls/node.key -c aiosmtpd.handlers.Mailbox box")
+    std::fs::write(site.path("centro/handler.py"), HANDLER).unwrap();
+    site.spawn(
+        "centro",
+        "python3 -m aiosmtpd -n -l 10.0.0.1:2525 --tlscert tls/node.crt --tlskey tls/node.key -c handler.Box box",
+    )
 }
 
 /// Exactly these messages arrive, in this order. Empties the box.
@@ -41,7 +55,7 @@ fn an_incident_costs_one_message_and_its_end_another() {
     if site.spawn("centro", "python3 -c 'import aiosmtpd'").end().0 != 0 {
         return skip("Python's aiosmtpd is not installed");
     }
-    site.environment.push(("PLANTAO_NOTICES_AFTER", "5s".into()));
+    site.environment.push(("PLANTAO_NOTICES_AFTER", "10s".into()));
     site.follow(include_str!("../../../docs/operations/install.md"));
     let smtp = server(&site);
     let set = "plantao notice set --smtp 10.0.0.1:2525 --from plantao@clinica.example --to dona@clinica.example --contact 'TI: 5555-0100'";
@@ -61,6 +75,8 @@ fn an_incident_costs_one_message_and_its_end_another() {
         "{report}"
     );
 
+    site.run(OFFICE, &format!("{set} --smtp-ca estetica-sul/ca.crt --to saiu@clinica.example"));
+    site.until(OFFICE, "plantao notice test", 6, "550");
     let dead = leader(&site);
     site.stop(&dead, Signal::KILL);
     assert!(expect(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
@@ -77,7 +93,9 @@ fn an_incident_costs_one_message_and_its_end_another() {
 
     ["centro", "jardins"].into_iter().for_each(|unit| site.stop(unit, Signal::KILL));
     expect(&site, &["cofre perdeu o contato com centro, jardins"]);
-    ["centro", "jardins"].into_iter().for_each(|unit| site.start(unit));
+    // The off-site node remembers its alarm over a restart.
+    site.stop("cofre", Signal::KILL);
+    ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
     expect(&site, &["Resolvido: cofre perdeu"]);
 
     if std::fs::exists(FAKETIME).unwrap() {
