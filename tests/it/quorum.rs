@@ -329,6 +329,11 @@ pub(crate) async fn members_of_the_past_are_refused_and_stop(world: &mut World) 
     }
     // One whose directory does not know it yet is told before it votes: as when it was restored from a copy.
     fs::remove_file(network.node("jardins").data_dir().join("superseded")).unwrap();
+    // After a crash the rows may lack a member that the log has.
+    for rows in ["state", "snapshots"] {
+        fs::remove_dir_all(network.node("jardins").data_dir().join(rows)).unwrap();
+        fs::create_dir(network.node("jardins").data_dir().join(rows)).unwrap();
+    }
     let output = network.run("run", network.node("jardins"), &[]);
     assert!(!output.status.success() && text(&output).contains("PLT-3201"), "{}", text(&output));
     assert!(!text(&output).contains("ready node"), "it served before it asked: {}", text(&output));

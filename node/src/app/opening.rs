@@ -29,6 +29,7 @@ use anyhow::{Context, bail};
 use futures_util::future::BoxFuture;
 use plantao_client::identity::Identity;
 use plantao_client::transport::{CredentialsPaths, TlsVersions};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -200,7 +201,7 @@ impl Core {
             Some(begun) => Recognition::go_on(begun, &log, state.meta().applied),
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
         };
-        ask_incarnation(&data, &*state, us, levels.newest(), &recognition, &channels).await?;
+        ask_incarnation(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start(RaftParts {
             node: identity.node.0,
@@ -346,14 +347,17 @@ async fn open_recognition(
 async fn ask_incarnation(
     data: &DataDir,
     state: &dyn StateStore,
+    log: &Log,
     us: Affiliation,
     newest_level: u32,
     recognition: &Recognition,
     channels: &PeerChannels,
 ) -> anyhow::Result<()> {
     let known = offline::membership_of_state(&state.meta().membership).context("the membership cannot be read")?;
-    let members = known.unwrap_or_default().members.into_iter().map(|member| (member.id, member.member.peer_address));
-    match incarnations::ask(&members.collect::<Vec<_>>(), us, newest_level, recognition, channels).await {
+    let unapplied = offline::unapplied_membership(log, state.meta().applied).await;
+    let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
+    let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
+    match incarnations::ask(&Vec::from_iter(addresses), us, newest_level, recognition, channels).await {
         Some(newer) => Err(superseded(data, newer)),
         None => Ok(()),
     }

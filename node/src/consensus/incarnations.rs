@@ -3,7 +3,7 @@
 //! (docs/decisions/members-and-recovery.md).
 //!
 //! ```text
-//! start ─► Hello to every member of the state, 1 s at most ─► one refuses for a newer incarnation: no Raft, no services
+//! start ─► Hello to every known member, 1 s at most ─► one refuses for a newer incarnation: no Raft, no services
 //! later ─► Hello of every second; every call that comes in
 //! ```
 //! The first one comes before Raft, because two old members could otherwise elect each other before they ask the third. Who

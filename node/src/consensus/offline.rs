@@ -9,7 +9,12 @@ use bytes::Bytes;
 use super::log_store::{self, DecodeEntryError};
 use super::state_machine::log_id;
 use super::types::{EntryPayload, Member, Membership, Proposal, StoredMembership};
+use crate::storage::log::Log;
 use crate::storage::state::EntryId;
+
+/// Twice the distance between checkpoints.
+const UNAPPLIED_READ_MAX: u64 = 10_000;
+const READ_BYTES: usize = 4 << 20;
 
 /// One node of a membership.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -69,6 +74,21 @@ pub fn membership_of_state(bytes: &[u8]) -> Result<Option<OfflineMembership>, se
     }
     let stored: StoredMembership = serde_json::from_slice(bytes)?;
     Ok(Some(OfflineMembership::of(stored.membership())))
+}
+
+/// The newest membership among the last entries after `applied`: after a crash, only the log may name a recent member.
+/// An entry that cannot be read ends the search; Raft reports it when it reads the same entries.
+pub async fn unapplied_membership(log: &Log, applied: Option<EntryId>) -> Option<OfflineMembership> {
+    let (end, mut newest) = (log.state().next_index(), None);
+    let mut next = applied.map_or(0, |id| id.index + 1).max(end.saturating_sub(UNAPPLIED_READ_MAX));
+    while next < end
+        && let Ok(entries) = log.read(next..end, Some(READ_BYTES)).await
+        && let Some(last) = entries.last()
+    {
+        next = last.id.index + 1;
+        newest = entries.iter().rev().find_map(|entry| membership_of(&entry.payload).ok()?).or(newest);
+    }
+    newest
 }
 
 /// The membership in an entry's payload, if it is one.
