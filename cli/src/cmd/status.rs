@@ -7,6 +7,7 @@
 //! ```
 
 mod ask;
+mod lag;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
@@ -188,14 +189,12 @@ impl Status {
                     Some(own) => Some(own.applied_index),
                     None => (member.matched_index != 0).then_some(member.matched_index),
                 };
-                // A new leader still searches for what the others have. Their own word is newer.
-                let is_current = has.is_some_and(|has| has > member.matched_index && has + 1 >= last_log_index);
                 Node {
                     lag: leading.and(has).map(|has| last_log_index.saturating_sub(has)),
                     alive: own.is_some() || (leading.is_some() && heard) || (trusts_links && greeted),
                     silence: None,
                     member: Member {
-                        behind_ms: member.behind_ms.map(|ms| if is_current { 0 } else { ms }),
+                        behind_ms: lag::behind_ms(member, has.unwrap_or(0), last_log_index),
                         ..member.clone()
                     },
                     own,

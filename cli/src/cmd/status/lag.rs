@@ -1,0 +1,28 @@
+//! How old a member's data is, from the leader's word and its own.
+
+use plantao_proto::admin::v1::Member;
+
+/// Two answers are this far apart at most, so a smaller overestimate is normal under load.
+const TOLERANCE_MS: u64 = 1_000;
+
+/// A new leader still searches for what a member has, and meanwhile overstates its age. `None`: nobody knows it yet.
+pub(super) fn behind_ms(member: &Member, own_index: u64, leader_index: u64) -> Option<u64> {
+    let (unnoticed, missing) = (own_index.saturating_sub(member.matched_index), leader_index.saturating_sub(own_index));
+    match member.behind_ms? {
+        _ if unnoticed > 0 && missing <= 1 => Some(0),
+        ms if unnoticed > missing && ms > TOLERANCE_MS => None,
+        ms => Some(ms),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_searching_leader_invents_no_age_and_real_lag_stays() {
+        let member = Member { matched_index: 100, behind_ms: Some(25_000), ..Member::default() };
+        let ages = [203, 201, 102, 100].map(|own_index| behind_ms(&member, own_index, 203));
+        assert_eq!(ages, [Some(0), None, Some(25_000), Some(25_000)]);
+    }
+}
