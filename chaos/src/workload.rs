@@ -283,10 +283,12 @@ impl<W: World> Program<W> {
             Outcome::Refused { code, .. } => *code != refusal::UNKNOWN,
             _ => false,
         };
+        // Nor is "too late" kept: while its life lasts, a node that finds network time ahead may still accept it.
+        let is_expired = matches!(outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
         self.end(begun, &operation, outcome);
         let copy = Copy { operation, header, life };
         match self.chance.below(100) {
-            0..4 if is_kept => return self.repeat(&copy).await,
+            0..4 if is_kept && !is_expired => return self.repeat(&copy).await,
             4..8 if is_kept => self.copies.push_back(copy),
             _ => {}
         }

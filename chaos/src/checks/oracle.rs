@@ -10,7 +10,7 @@
 //! ```
 
 use super::{Findings, Lie};
-use crate::history::{Booking, Call, Operation, Outcome, Slot, Stage};
+use crate::history::{Booking, Call, Life, Operation, Outcome, Slot, Stage};
 use crate::model::{is_about_the_request, refusal};
 use plantao_client::Id;
 use plantao_domain::cluster::NodeDescription;
@@ -132,8 +132,12 @@ impl Replay {
             let Some(request) = call.request else { continue };
             let told = || format!("request {request}, told {:?}", call.outcome);
             let entry = self.decided.get(&request);
+            // Stamps are ahead of the programs' clock after a jump, so an answer that came in time outweighs them. The first call
+            // speaks for its repetitions.
             if let (Some(entry), Some(life)) = (entry, call.life)
                 && !is_about_the_request(entry.refusal)
+                && !call.again
+                && !heard_decision_in_time(call, life)
             {
                 findings.require(entry.at_ms <= life.not_after_ms, "late", || {
                     format!("{} was decided {} ms after its time", told(), entry.at_ms - life.not_after_ms)
@@ -299,6 +303,16 @@ fn check_repetitions(calls: &[Call], findings: &mut Findings) {
             format!("request {request} was told {:?}, and again {:?}", first.get(&request), call.outcome)
         });
     }
+}
+
+fn heard_decision_in_time(call: &Call, life: Life) -> bool {
+    let is_decision = match call.outcome {
+        Outcome::Confirmed { .. } => true,
+        Outcome::Refused { code, .. } => !is_about_the_request(code),
+        _ => false,
+    };
+    let end_ns = call.invoked_ns + life.for_ms.unsigned_abs() * 1_000_000;
+    is_decision && call.returned_ns.is_some_and(|returned_ns| returned_ns <= end_ns)
 }
 
 /// How often each version of a record was shown, by the network's own account.

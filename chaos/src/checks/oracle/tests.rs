@@ -1,8 +1,8 @@
 //! Made-up logs, right ones and wrong ones.
 
 use super::*;
+use crate::history::AsOf;
 use crate::history::tests::{call, id};
-use crate::history::{AsOf, Life};
 
 fn request(n: u8, call: Call) -> Call {
     Call { request: Some(id(n)), ..call }
@@ -213,10 +213,23 @@ fn a_repetition_gets_the_same_answer() {
 #[test]
 fn a_request_that_was_decided_after_its_time_is_found() {
     let (mut calls, trail) = run();
+    calls[0].returned_ns = Some(100_000_001);
     // The trail's entry of request 41 is of the time 1,010.
     calls[0].life = Some(Life { not_after_ms: 1_010, for_ms: 100 });
     assert_eq!(judged(&calls, &trail), [""; 0]);
     calls[0].life = Some(Life { not_after_ms: 1_009, for_ms: 100 });
+    assert_eq!(judged(&calls, &trail), ["late"]);
+}
+
+#[test]
+fn a_stamp_that_is_ahead_makes_no_timely_answer_late() {
+    let (mut calls, trail) = run();
+    for call in &mut calls {
+        call.life = Some(Life { not_after_ms: 500, for_ms: 100 });
+    }
+    calls.push(Call { again: true, outcome: Outcome::Unknown, ..calls[0].clone() });
+    assert_eq!(judged(&calls, &trail), [""; 0]);
+    calls[0].outcome = Outcome::Unknown;
     assert_eq!(judged(&calls, &trail), ["late"]);
 }
 
