@@ -14,7 +14,7 @@ use plantao_tests::wait::until;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 use tokio::process::Command;
@@ -301,19 +301,25 @@ pub(crate) async fn the_root_is_changed_under_load(world: &World) {
     }
 }
 
-/// A certificate for a node, put in place as the manual says: first the key, then the certificate.
-fn put_in_place(world: &World, node: &str, lifetime: Option<Duration>) -> i64 {
+/// Gives a node a certificate of 40 seconds, and tells when it ends.
+fn give_short_certificate(world: &World, node: &str) -> i64 {
+    let lifetime = Some(Duration::from_secs(40));
     let identity: Identity = format!("spiffe://{CLUSTER}/node/{}", world.network.node(node).id()).parse().unwrap();
     let into = world.network.directory().join("by-hand").join(id().to_string());
     let request = Request { identity, names: Vec::new(), terms: Terms { lifetime, ..Terms::default() } };
     let issued = authority(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
+    put_in_place(world, node, &issued.key, &issued.certificate);
+    issued.record.not_after
+}
+
+/// As the manual says: first the key, then the certificate.
+fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
     let tls = world.network.node(node).tls_dir();
-    for (from, to) in [(&issued.key, "node.key"), (&issued.certificate, "node.crt")] {
+    for (from, to) in [(key, "node.key"), (certificate, "node.crt")] {
         let new = tls.join(format!("{to}.by-hand"));
         fs::copy(from, &new).unwrap();
         fs::rename(&new, tls.join(to)).unwrap();
     }
-    issued.record.not_after
 }
 
 /// Nobody renewed anything: the network refuses itself, loses nothing, and comes back by files alone.
@@ -323,7 +329,7 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
     for node in ALL {
         let world = &*world;
         until(&format!("{node} to take a short certificate"), || async {
-            let not_after_ms = put_in_place(world, node, Some(Duration::from_secs(40))) * 1000;
+            let not_after_ms = give_short_certificate(world, node) * 1000;
             let deadline = tokio::time::Instant::now() + Duration::from_secs(10);
             loop {
                 let admin = world.network.admin(node);
@@ -349,6 +355,8 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
         .await;
     }))
     .await;
+    let (exit, _, said) = pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
+    assert!(exit == Some(12) && said.contains("PLT-9043"), "{exit:?}: {said}");
     // One is stopped meanwhile, as somebody in despair does. It starts with good files only.
     world.network.kill("jardins").await;
     let refused = world.network.run("run", world.network.node("jardins"), &[]);
@@ -357,7 +365,12 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
     assert!(said.contains("expired"), "{said}");
 
     for node in ALL {
-        put_in_place(world, node, None);
+        let number = world.network.node(node).id().to_string();
+        let out = world.network.directory().join("by-hand").join(node);
+        pki_done(world, &["issue", "--out", out.to_str().unwrap(), "--node", &number, "--host", "centro.example"])
+            .await;
+        let file = |ending| out.join(format!("node-{number}.{ending}"));
+        put_in_place(world, node, &file("key"), &file("crt"));
     }
     world.network.run_node("jardins").await;
     for node in ALL {
