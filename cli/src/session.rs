@@ -15,7 +15,7 @@ use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::Distrust;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
-use plantao_proto::public::v1::{Consistency, ReadOptions};
+use plantao_proto::public::v1::{Consistency, KeptContent, ReadOptions};
 use plantao_text::{Named, Say, Word};
 use serde_json::{Map, json};
 use std::sync::OnceLock;
@@ -261,7 +261,12 @@ fn written_view(session: &Session, change: Change, header: &Header, written: &Re
             value["changed"] = written.changed.into();
             value["index"] = written.index.into();
             value["holder_appointment_id"] = written.conflict.map(|held| held.holder.to_string()).into();
-            let word = if written.changed { Word::Confirmed } else { Word::AlreadySo };
+            let word = match (written.changed, written.kept_content) {
+                (true, _) => Word::Confirmed,
+                (false, KeptContent::Different) => Word::KeptOther,
+                (false, _) => Word::AlreadySo,
+            };
+            value["differs"] = (word == Word::KeptOther).into();
             fields.push((Word::Outcome, lang.word(word).into()));
             fields.push((Word::Id, change.object.to_string().into()));
             fields.push((Word::Version, written.version.to_string().into()));

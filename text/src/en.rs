@@ -16,6 +16,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::AdminEndpoints => "admin endpoints",
         Word::AdminKey => "admin key",
         Word::AlreadySo => "already so, nothing changed",
+        Word::KeptOther => "NOT stored: this id exists with other data, which was kept",
         Word::Applied => "applied",
         Word::Appointment => "appointment",
         Word::Arrived => "arrived",

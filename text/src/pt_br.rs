@@ -17,6 +17,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::AdminEndpoints => "endereços de administração",
         Word::AdminKey => "chave de administração",
         Word::AlreadySo => "já estava assim; nada mudou",
+        Word::KeptOther => "NÃO gravado: este id já existe com outros dados, que foram mantidos",
         Word::Applied => "aplicado",
         Word::Appointment => "agendamento",
         Word::Arrived => "chegou",

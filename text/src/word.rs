@@ -187,6 +187,7 @@ pub enum Word {
     Visit,
     // Outcomes.
     AlreadySo,
+    KeptOther,
     Confirmed,
     // Of `health`, `doctor`, `events`.
     See(SeeWord),
