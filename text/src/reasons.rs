@@ -20,6 +20,12 @@ pub fn portuguese(english: &str) -> String {
     if let Some(told) = sentence(english) {
         return told;
     }
+    if let Some((refusal, advice)) = english.split_once("); ").map(|(head, advice)| (&english[..=head.len()], advice))
+        && let Some(code) = code_of(refusal)
+    {
+        let told = Some(portuguese(advice)).filter(|told| told != advice);
+        return format!("{}; {}", portuguese(refusal), told.as_deref().unwrap_or(code.fix(Lang::PtBr)));
+    }
     let mut cuts: Vec<(usize, &str)> = BETWEEN.iter().flat_map(|mark| english.match_indices(mark)).collect();
     cuts.sort_unstable();
     // The longest beginning that is known; a sentence may have colons of its own.
@@ -54,9 +60,11 @@ fn numbered(text: &str) -> (&str, &str) {
 
 /// What the number behind an unknown sentence means.
 fn by_number(text: &str) -> Option<String> {
-    let (_, number) = numbered(text);
-    let digits = number.strip_prefix(" (PLT-")?.strip_suffix(')')?;
-    Some(codes::find(digits.parse().ok()?)?.what(Lang::PtBr).to_owned() + number)
+    Some(code_of(text)?.what(Lang::PtBr).to_owned() + numbered(text).1)
+}
+
+fn code_of(text: &str) -> Option<&'static codes::Code> {
+    codes::find(numbered(text).1.strip_prefix(" (PLT-")?.strip_suffix(')')?.parse().ok()?)
 }
 
 /// What stands in the places of a sentence; `None`: it is another one.
@@ -154,6 +162,10 @@ mod tests {
     #[test]
     fn what_is_not_known_is_told_by_its_number_or_stays_as_it_is() {
         assert_eq!(portuguese("x: a newer node says more (PLT-2303)"), "x: um nó não responde (PLT-2303)");
+        assert_eq!(
+            portuguese("x: no right (PLT-1001); some advice; and more"),
+            "x: seu perfil não permite isto (PLT-1001); use uma identidade com essa permissão ou peça a um gestor"
+        );
         for text in ["", ": ", "a;b: ", "something new", "ação: é"] {
             assert_eq!(portuguese(text), text);
         }

@@ -18,6 +18,14 @@ fn leader(site: &Site) -> String {
         .into()
 }
 
+fn has_english(text: &str) -> bool {
+    let english = [
+        "the", "of", "is", "at", "to", "and", "this", "network", "node", "rows", "entry", "voter", "written",
+        "patients", "none", "state",
+    ];
+    text.split(|c: char| !c.is_alphabetic()).any(|word| english.contains(&word))
+}
+
 /// One of three tries must be in time: other tests share the processors.
 fn quickly<T>(what: &str, limit_ms: u128, work: impl Fn() -> T) -> T {
     let mut tries = (0..3).map(|_| (Instant::now(), work()));
@@ -78,6 +86,7 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
     let mut table = vec![
         (format!("{desk} status"), 8, "PLT-9016"),
         (format!("{desk} audit list"), 8, "PLT-9016"),
+        ("plantao patient find maria".into(), 8, "PLT-9016"),
         (format!("{foreign} status"), 12, "PLT-9045"),
         (format!("{foreign} unit list"), 12, "PLT-9045"),
         ("plantao --cluster outra status".into(), 12, "PLT-9045"),
@@ -100,6 +109,7 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
         });
         let (ended, text) = running.end();
         assert!(ended == exit && text.contains(&format!("erro {code}")), "{line}: {ended}: {text}");
+        assert!(!has_english(&text), "{line}: {text}");
         text
     };
     table.into_iter().for_each(|row| drop(check(&site, row)));
@@ -197,9 +207,5 @@ fn every_step_of_the_printed_runbooks_works() {
 
     let tools = "verify; plantaod quorum show; plantaod quorum recover --keep jardins; plantaod extract --recovery-file papel.txt --out x";
     let said = site.run("novo", &format!("export PLANTAO_LANG=pt-br; plantaod {tools}"));
-    let english = [
-        "the", "of", "is", "at", "to", "and", "network", "node", "rows", "entry", "voter", "written", "patients",
-        "none", "state",
-    ];
-    assert!(!said.split(|c: char| !c.is_alphabetic()).any(|word| english.contains(&word)), "{said}");
+    assert!(!has_english(&said), "{said}");
 }
