@@ -207,6 +207,7 @@ fn advice(findings: &[Finding], lang: Lang) -> Vec<See> {
         let (_, help) = finding.told(lang);
         match advice.iter_mut().find(|(id, _, same)| *id == finding.id && *same == help) {
             _ if help.is_empty() => {}
+            Some((_, about, _)) if about.contains(&finding.about.as_str()) => {}
             Some((_, about, _)) => about.push(&finding.about),
             None => advice.push((&finding.id, vec![&finding.about], help)),
         }

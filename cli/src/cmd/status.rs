@@ -23,6 +23,7 @@ use crate::session::Session;
 use crate::when;
 use ask::FRESH_MS;
 use clap::Args;
+use plantao_client::config::Ports;
 use plantao_proto::admin::v1::{GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
 use plantao_text::see::See;
 use plantao_text::{CopiesOfNode, CutLink, LeadSay, Say};
@@ -201,10 +202,16 @@ impl Status {
                 }
             })
             .collect();
-        // Nobody answered there, so nobody can say whose address it is, unless only one is left.
+        // A silent address belongs to the node whose peer port lies beside it, or to the only one that is left.
         let mut silent: Vec<(String, String)> =
             asked.iter().filter_map(|one| Some((one.address.clone(), one.answer.as_ref().err()?.clone()))).collect();
         let mut mute: Vec<&mut Node> = nodes.iter_mut().filter(|node| node.own.is_none()).collect();
+        mute.retain_mut(|node| {
+            let admin = Ports::of_peer(&node.member.peer_address).map(|ports| ports.admin());
+            let own = silent.iter().position(|(address, _)| Some(address) == admin.as_ref());
+            node.silence = own.map(|at| silent.remove(at)).map(|(address, why)| format!("{address}: {why}"));
+            node.silence.is_none()
+        });
         if let ([node], [(address, why)]) = (mute.as_mut_slice(), silent.as_slice()) {
             node.silence = Some(format!("{address}: {why}"));
             silent.clear();

@@ -138,7 +138,8 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
         [&site.json(OFFICE, "plantao status")["may_lose"], &site.json(OFFICE, "plantao member list")["may_lose"]],
         [0, 0]
     );
-    assert!(site.spawn(OFFICE, "plantao doctor").end().1.contains("perda de mais 0"));
+    let (_, doctor) = site.spawn(OFFICE, "plantao doctor").end();
+    assert!(doctor.contains("perda de mais 0") && !doctor.contains("jardins, jardins"), "{doctor}");
 
     // A voter that answers after a second still makes the majority.
     let slow =
@@ -148,7 +149,8 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
 
     let began = Instant::now();
     site.stop("cofre", Signal::KILL);
-    site.until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
+    let lost = site.until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
+    assert_eq!(lost.matches("systemctl status").count(), 2, "one line for each silent node: {lost}");
     assert!(check(&site, (format!("{desk} unit list"), 5, "PLT-9023")).contains("--stale"));
     assert!(site.run(OFFICE, &format!("{desk} unit list --stale")).contains("centro"));
     site.start("cofre");

@@ -58,6 +58,7 @@ async fn ask_once(cluster: &Cluster) -> Vec<Asked> {
     }
     asked
 }
+
 fn has_majority(asked: &[Asked]) -> bool {
     let answers = || asked.iter().filter_map(|one| one.answer.as_ref().ok());
     answers().any(|one| {
