@@ -54,6 +54,7 @@ crate::sentences::sentences! {
     lease_left(days) = "válido; sem uso, mais {days} dias", "valid; {days} more days without use";
     lease_lapsed() = "suspenso por falta de uso", "lapsed for lack of use";
     lease_expired() = "vencido", "expired";
+    lease_replaced(state) = "{state}; já substituído", "{state}; replaced already";
     lease_revoked() = "revogado", "revoked";
     page_at(address) = "Página da unidade: http://{address}", "The unit's page: http://{address}";
     page_process(process, log) = "A página roda com o PID {process}, com log em {log}.", "The page runs with PID {process} and logs to {log}.";

@@ -13,6 +13,7 @@ crate::sentences::sentences! {
     no_majority() = "sem contato com a maioria", "no contact with a majority";
     ask_smtp_password() = "Senha do servidor de e-mail: ", "Password of the mail server: ";
     mail_set() = "Vale para todos os nós → plantao notice test", "It applies to all nodes → plantao notice test";
+    mail_off() = "Nenhum aviso é enviado por e-mail → plantao notice set --help", "No notice is sent by e-mail → plantao notice set --help";
     mail_accepted(node) = "O servidor de e-mail aceitou a mensagem de {node}.", "The mail server accepted the message from {node}.";
     mail_waiting(subject) = "Aguardando envio: {subject}", "Waiting to be sent: {subject}";
     asserted(name) = "{name} (segundo o programa)", "{name} (asserted)";

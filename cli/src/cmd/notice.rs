@@ -111,12 +111,13 @@ fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
 fn view(lang: Lang, GetMailResponse { mail, waiting }: GetMailResponse) -> Report {
     let Mail { server, from, to, contact, .. } = mail.unwrap_or_default();
     let item = json!({"server": server, "from": from, "to": to, "contact": contact, "waiting": waiting});
-    let fields = vec![
-        (Word::Address, server.into()),
-        (Word::Email, format!("{from} → {}", to.join(", ")).into()),
-        (Word::Contact, contact.into()),
-    ];
-    let footer = waiting.iter().map(|subject| remarks::mail_waiting(lang, subject)).collect();
+    let mut footer: Vec<String> = waiting.iter().map(|subject| remarks::mail_waiting(lang, subject)).collect();
+    let mut fields = vec![(Word::Contact, contact.into())];
+    if server.is_empty() {
+        footer.push(remarks::mail_off(lang));
+    } else {
+        fields.extend([(Word::Address, server.into()), (Word::Email, format!("{from} → {}", to.join(", ")).into())]);
+    }
     Report {
         kind: "mail",
         head: Map::new(),

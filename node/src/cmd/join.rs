@@ -28,10 +28,11 @@ use std::time::Duration;
 
 const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Joins a network with a one-use token.
+/// Joins a network with an invitation, or by hand with a one-use token.
 #[derive(Debug, clap::Args)]
 pub struct Join {
     /// The line that `plantao member add NAME` printed. Keys, configuration, certificate and service follow from it.
+    #[arg(required_unless_present_any = ["peer", "token_file"])]
     #[arg(conflicts_with_all = ["peer", "token_file", "certificate", "call_later"])]
     invitation: Option<String>,
     #[command(flatten)]
@@ -39,10 +40,10 @@ pub struct Join {
     #[command(flatten)]
     config: ConfigArguments,
     /// Peer listener of any member, host:port.
-    #[arg(long, value_name = "HOST:PORT", required_unless_present = "invitation")]
+    #[arg(long, value_name = "HOST:PORT", requires = "token_file")]
     peer: Option<String>,
     /// File with the token; never an argument, where others could read it.
-    #[arg(long, value_name = "FILE", required_unless_present = "invitation")]
+    #[arg(long, value_name = "FILE", requires = "peer")]
     token_file: Option<PathBuf>,
     /// Certificate spiffe://<network>/node/new/<name>; default: the configured one.
     #[arg(long, value_name = "FILE", requires = "key")]

@@ -229,6 +229,7 @@ pub(crate) fn overdue(requests: &Requests) -> Option<usize> {
     let outbox = rows::mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::outbox(view).ok())?;
     (outbox.first()?.at < earlier(requests.consensus().time(), OVERDUE_AFTER)).then_some(outbox.len())
 }
+
 /// The leader's line may block SMTP, so every second minute belongs to another member while notices are overdue.
 fn stand_in(members: &[u64], now: ClusterTime) -> Option<u64> {
     let minute = usize::try_from(now.millis() / 60_000).ok().filter(|minute| minute % 2 == 1)?;

@@ -62,6 +62,7 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<Sight, Er
     }
     Ok(sight)
 }
+
 /// Tells two full disks apart, but not the same forgotten disk on two days.
 fn subject(message: &str) -> u32 {
     crc32fast::hash(message.split(' ').filter(|word| word.parse::<u64>().is_err()).collect::<String>().as_bytes())

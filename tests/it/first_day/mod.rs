@@ -93,6 +93,9 @@ fn a_revoked_key_ends_everywhere(site: &mut Site) {
 fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
     site.until("centro", "plantaod setup", 1, "já tem um nó");
+    site.until("moema", "plantaod join", 2, "not provided:\n  <INVITATION>\n");
+    site.until("centro", "plantao pki list | grep -c 'já substituído'", 0, "2");
+    site.until("centro", "plantao notice show", 0, "plantao notice set");
     site.until(OFFICE, "plantao member add jardins", 2, "plantao member replace jardins --invite");
 
     let mut inviting = site.spawn(OFFICE, "plantao member add moema");

@@ -76,6 +76,9 @@ pub(super) fn of(known: &KnownCertificate) -> Certificate {
 
 pub(super) fn view(lang: Lang, zone: &Zone, mut all: Vec<KnownCertificate>) -> Report {
     all.sort_by_cached_key(|known| of(known).identity);
+    let is_lasting =
+        |known: &&KnownCertificate| of(known).leased && known.revoked_ms.is_none() && known.lease_days_left != Some(0);
+    let lasting: Vec<String> = all.iter().filter(is_lasting).map(|known| of(known).identity).collect();
     let (items, rows) = all
         .iter()
         .map(|known| {
@@ -87,6 +90,9 @@ pub(super) fn view(lang: Lang, zone: &Zone, mut all: Vec<KnownCertificate>) -> R
                 Some(days) => ("valid", install::lease_left(lang, days)),
                 None => ("valid", install::lease_valid(lang)),
             };
+            // `setup` leaves one such certificate: it admitted the operator's leased one.
+            let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
+            let told = if is_replaced { install::lease_replaced(lang, told) } else { told };
             let item = json!({
                 "serial": serial, "identity": identity, "state": state, "leased": leased,
                 "not_after": when::rfc3339(not_after_ms), "lease_days_left": known.lease_days_left,
