@@ -149,6 +149,10 @@ await tour({
 await submit(manager, "Marcar como revisado");
 assert(!(await find(manager, "inconsciente").isVisible()));
 
+// Only today has a line at the present time.
+await tour({ hoje: "/agenda?ver=semana" });
+assert.deepEqual([await manager.locator(".now").count(), await desk.locator(".now").count()], [1, 0]);
+
 // The leader dies: both desks go on, the leader's own through the other unit.
 run("plantao switchover --to centro --reason teste --yes");
 await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}`);

@@ -4,6 +4,8 @@ const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
+/** About an hour of the grid. */
+const PAST_PIXELS = 100;
 
 const { person = "" } = document.body.dataset;
 const isAgenda = location.pathname === "/agenda";
@@ -94,8 +96,9 @@ addEventListener("submit", (event) => {
   event.submitter?.setAttribute("aria-busy", "true");
   setTimeout(() => event.submitter?.removeAttribute("aria-busy"), SILENCE_MS);
 });
-// After a check-in in the afternoon, the agenda returns to the afternoon.
-document.querySelector(".grid")?.scrollTo(0, Number(sessionStorage.scroll ?? 0));
+// The agenda opens at the present hour. After a check-in, it returns to where it was.
+const now = /** @type {HTMLElement | null} */ (document.querySelector(".now"));
+document.querySelector(".grid")?.scrollTo(0, Number(sessionStorage.scroll ?? (now?.offsetTop ?? 0) - PAST_PIXELS));
 addEventListener("pagehide", () => document.querySelectorAll(".grid").forEach((grid) => (sessionStorage.scroll = grid.scrollTop)));
 // A search is posted to keep names out of the history. Going back to it shows the empty form.
 if (location.pathname === "/pacientes") history.replaceState(null, "", location.href);

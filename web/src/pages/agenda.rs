@@ -51,6 +51,8 @@ struct Column<'a> {
     /// The fields of a new booking here, without its time.
     slot: [(&'static str, String); 3],
     cards: Vec<(&'a Card, Place)>,
+    /// The present minute, if the column shows today.
+    now: Option<i64>,
 }
 
 #[derive(Template)]
@@ -184,6 +186,7 @@ impl<'a> Column<'a> {
             title: entry.name.clone(),
             slot,
             cards: cards.iter().copied().zip(places(cards.iter().map(minutes))).collect(),
+            now: (day == visit.zone.today()).then(|| visit.zone.minute(day, when::now_ms())),
         }
     }
 }

@@ -74,13 +74,12 @@ impl Summary {
             each("content").map(|part| &part["attachment"]).chain(each("presentedForm")).filter_map(attached_text),
         );
         lines.retain(|line| !line.is_empty());
-        Self {
-            kind: translated(&KINDS, text(&fhir["resourceType"])),
-            title: titles.map(text).into_iter().find(|title| !title.is_empty()).unwrap_or_default().into(),
-            states,
-            lines,
-            source: format!("{fhir:#}"),
-        }
+        let kind = translated(&KINDS, text(&fhir["resourceType"]));
+        let (kind, title) = match titles.map(text).into_iter().find(|title| !title.is_empty()) {
+            Some(title) => (kind, title.to_owned()),
+            None => (String::new(), kind),
+        };
+        Self { kind, title, states, lines, source: format!("{fhir:#}") }
     }
 }
 
@@ -130,6 +129,7 @@ mod tests {
             ["Observação", "PCR", "registrado por engano"]
         );
         assert_eq!(summary.lines, ["<0,5 mg/L", "ok"]);
+        assert_eq!(Summary::of(br#"{"resourceType": "Encounter"}"#).title, "Atendimento");
         assert_eq!(Summary::of(b"texto livre").lines, ["texto livre"]);
     }
 }
