@@ -152,6 +152,12 @@ assert(!(await find(manager, "inconsciente").isVisible()));
 // Only today has a line at the present time.
 await tour({ hoje: "/agenda?ver=semana" });
 assert.deepEqual([await manager.locator(".now").count(), await desk.locator(".now").count()], [1, 0]);
+await manager.goto(agenda("centro"));
+await manager.evaluate("document.querySelector('.grid').scrollTop = 200");
+for (const [address, expected] of [[agenda("centro"), 200], [`${origin("centro")}/agenda?dia=2020-01-06`, 0]]) {
+  await manager.goto(address);
+  assert.equal(await manager.evaluate("document.querySelector('.grid').scrollTop"), expected, "only the same day keeps its position");
+}
 
 // The leader dies: both desks go on, the leader's own through the other unit.
 run("plantao switchover --to centro --reason teste --yes");

@@ -96,10 +96,15 @@ addEventListener("submit", (event) => {
   event.submitter?.setAttribute("aria-busy", "true");
   setTimeout(() => event.submitter?.removeAttribute("aria-busy"), SILENCE_MS);
 });
-// The agenda opens at the present hour. After a check-in, it returns to where it was.
+// Today opens at the present hour. After a check-in, a day returns to where it was.
 const now = /** @type {HTMLElement | null} */ (document.querySelector(".now"));
-document.querySelector(".grid")?.scrollTo(0, Number(sessionStorage.scroll ?? (now?.offsetTop ?? 0) - PAST_PIXELS));
-addEventListener("pagehide", () => document.querySelectorAll(".grid").forEach((grid) => (sessionStorage.scroll = grid.scrollTop)));
+const day = part("content").querySelector("h1")?.textContent;
+const scrolled = sessionStorage.day === day ? Number(sessionStorage.scroll) : (now?.offsetTop ?? 0) - PAST_PIXELS;
+document.querySelector(".grid")?.scrollTo(0, scrolled);
+addEventListener("pagehide", () => {
+  const grid = document.querySelector(".grid");
+  if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop });
+});
 // A search is posted to keep names out of the history. Going back to it shows the empty form.
 if (location.pathname === "/pacientes") history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.

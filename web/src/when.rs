@@ -79,8 +79,12 @@ pub(crate) fn add_days(day: Date, days: i8) -> Date {
 
 /// "terça, 22 de dezembro"
 pub(crate) fn spoken(day: Date) -> String {
-    let (weekday, month) = (day.weekday().to_monday_zero_offset().unsigned_abs(), day.month().unsigned_abs());
-    format!("{}, {} de {}", WEEKDAYS[usize::from(weekday)], day.day(), MONTHS[usize::from(month) - 1])
+    format!("{} de {}", in_week(day), MONTHS[usize::from(day.month().unsigned_abs()) - 1])
+}
+
+/// "terça, 22"
+pub(crate) fn in_week(day: Date) -> String {
+    format!("{}, {}", WEEKDAYS[usize::from(day.weekday().to_monday_zero_offset().unsigned_abs())], day.day())
 }
 
 /// To the minute, because open pages are refreshed each minute.

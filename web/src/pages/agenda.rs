@@ -96,7 +96,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let columns: Vec<Column<'_>> = match chosen {
         Some(entry) => (0..7)
             .map(|nth| when::add_days(view.first(), nth))
-            .map(|day| Column { title: when::spoken(day), ..Column::of(entry, day, &cards, &visit) })
+            .map(|day| Column { title: when::in_week(day), ..Column::of(entry, day, &cards, &visit) })
             .collect(),
         None => entries.iter().map(|entry| Column::of(entry, day, &cards, &visit)).collect(),
     };
