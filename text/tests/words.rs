@@ -109,3 +109,24 @@ fn what_reaches_a_person_without_a_number_has_its_portuguese() {
         .collect();
     assert!(untold.is_empty(), "text/src/reasons.txt lacks:\n{}", untold.join("\n"));
 }
+
+/// A run of these tools prints only some of their sentences, and the rare ones come on the worst day.
+#[test]
+fn the_offline_tools_have_portuguese_for_every_sentence() {
+    let commands = crate_root().join("../node/src/cmd");
+    let mut sources = vec![commands.join("inspect.rs")];
+    ["extract", "quorum"].into_iter().for_each(|tool| files(&commands.join(tool), &mut sources));
+    let mut english = BTreeSet::new();
+    for path in sources.iter().filter(|path| !path.ends_with("tests.rs")) {
+        // Some files declare their tests above the code.
+        let text = std::fs::read_to_string(path).unwrap().replace("#[cfg(test)]", "");
+        english.extend(["context(", "bail!(", "format!(", "error(", "out,"].iter().flat_map(|it| sentences(&text, it)));
+    }
+    assert!(english.len() > 80, "{}", english.len());
+    let is_untold = |sentence: &String| {
+        let told = portuguese(&sentence.replace("{}", "7"));
+        ["the", "its", "of", "is", "are", "not", "cannot", "missing"].iter().any(|word| has(&told, word))
+    };
+    let untold: Vec<String> = english.into_iter().filter(is_untold).collect();
+    assert!(untold.is_empty(), "text/src/reasons.txt lacks:\n{}", untold.join("\n"));
+}
