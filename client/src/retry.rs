@@ -138,47 +138,73 @@ where
     F: Fn(Channel, Duration) -> Fut,
     Fut: Future<Output = Result<Response<T>, Status>>,
 {
-    let policy = cluster.policy();
-    let endpoints = u32::try_from(cluster.endpoint_count()).unwrap_or(u32::MAX);
-    let mut attempts = 0_u32;
-    let mut doubtful = false;
-    let mut elsewhere = 0_u32;
-    let mut pause = policy.pause_min;
+    let mut tries = Tries::new(cluster, intent, until);
     loop {
-        attempts = attempts.saturating_add(1);
-        let at = cluster.current();
-        let endpoint = cluster.endpoint(at);
-        let left = until.saturating_duration_since(Instant::now());
-        // The first try is made in any case, and with time for an answer: whether it is too late is for the network to judge, by
-        // its clock.
-        let is_late = attempts == 1 && left.is_zero();
-        let timeout = if is_late { policy.attempt_timeout } else { policy.attempt_timeout.min(left) };
-        let timeout = timeout.max(Duration::from_millis(1));
+        let (channel, timeout) = tries.begin();
         // On the heap, and at once: a call is some kilobytes, and would be copied with each future around it.
-        let called = Box::pin(call(endpoint.channel(cluster.lane()), timeout));
+        let called = Box::pin(call(channel, timeout));
         // The channel's own timer starts after connecting; this one bounds both.
-        let attempt = tokio::time::timeout(timeout + Duration::from_millis(100), called);
-        let status = match attempt.await {
-            Ok(Ok(response)) => {
-                return Ok(Answered {
-                    message: response.into_inner(),
-                    attempts,
-                    doubtful,
-                    endpoint: endpoint.address().to_owned(),
-                });
-            }
+        let status = match tokio::time::timeout(timeout + Duration::from_millis(100), called).await {
+            Ok(Ok(response)) => return Ok(tries.answered(response.into_inner())),
             Ok(Err(status)) => status,
             Err(_) => Status::deadline_exceeded("no answer in time"),
         };
-        let answer = || Box::new(Answer::from_status(&status, endpoint.address()));
+        tokio::time::sleep(tries.failed(status)?).await;
+    }
+}
+
+/// The tries of one call. It does not depend on the type of the message, so it is compiled once and not for each rpc.
+struct Tries<'a> {
+    cluster: &'a Cluster,
+    intent: Intent,
+    until: Instant,
+    /// The endpoint of the current try.
+    at: usize,
+    attempts: u32,
+    /// Whether an earlier try may have been done.
+    doubtful: bool,
+    /// Tries that ended with [`Verdict::Elsewhere`].
+    elsewhere: u32,
+    pause: Duration,
+}
+
+impl<'a> Tries<'a> {
+    fn new(cluster: &'a Cluster, intent: Intent, until: Instant) -> Self {
+        let pause = cluster.policy().pause_min;
+        Self { cluster, intent, until, at: 0, attempts: 0, doubtful: false, elsewhere: 0, pause }
+    }
+
+    /// Starts the next try, and returns its channel and its timeout.
+    fn begin(&mut self) -> (Channel, Duration) {
+        self.attempts = self.attempts.saturating_add(1);
+        self.at = self.cluster.current();
+        let left = self.until.saturating_duration_since(Instant::now());
+        // The first try is made in any case, and with time for an answer: whether it is too late is for the network to judge, by
+        // its clock.
+        let is_late = self.attempts == 1 && left.is_zero();
+        let timeout_max = self.cluster.policy().attempt_timeout;
+        let timeout = if is_late { timeout_max } else { timeout_max.min(left) };
+        (self.cluster.endpoint(self.at).channel(self.cluster.lane()), timeout.max(Duration::from_millis(1)))
+    }
+
+    fn answered<T>(&self, message: T) -> Answered<T> {
+        let endpoint = self.cluster.endpoint(self.at).address().to_owned();
+        Answered { message, attempts: self.attempts, doubtful: self.doubtful, endpoint }
+    }
+
+    /// Returns the pause before the next try, or the error that ends the call.
+    fn failed(&mut self, status: Status) -> Result<Duration, Error> {
+        let Self { cluster, intent, at, .. } = *self;
+        let endpoints = u32::try_from(cluster.endpoint_count()).unwrap_or(u32::MAX);
+        let answer = || Box::new(Answer::from_status(&status, cluster.endpoint(at).address()));
         let not_done = certainly_not_done(&status);
         let verdict = judge(status.code(), intent, not_done);
         // A final status speaks of this try only: an earlier one may have been done.
-        let doubtful_before = doubtful && matches!(intent, Intent::Write { .. });
+        let doubtful_before = self.doubtful && matches!(intent, Intent::Write { .. });
         if doubtful_before && matches!(verdict, Verdict::Invalid | Verdict::Denied) {
-            return Err(given_up(intent, doubtful, answer()));
+            return Err(given_up(intent, self.doubtful, answer()));
         }
-        doubtful |= !not_done;
+        self.doubtful |= !not_done;
         match verdict {
             Verdict::Invalid => return Err(Error::Invalid(answer())),
             Verdict::Denied => return Err(Error::Denied(answer())),
@@ -186,25 +212,25 @@ where
             // Whether the earlier try was done can still be learnt.
             Verdict::Elsewhere if doubtful_before => {}
             Verdict::Elsewhere => {
-                elsewhere += 1;
-                if elsewhere >= endpoints {
-                    return Err(given_up(intent, doubtful, answer()));
+                self.elsewhere += 1;
+                if self.elsewhere >= endpoints {
+                    return Err(given_up(intent, self.doubtful, answer()));
                 }
             }
             Verdict::Again => {}
         }
         cluster.leave(at);
-        let wait = jittered(pause);
+        let wait = jittered(self.pause);
         // The next endpoint at once; a pause only after each round over all of them.
-        let round_over = attempts.is_multiple_of(endpoints.max(1));
+        let round_over = self.attempts.is_multiple_of(endpoints.max(1));
         let wait = if round_over { wait } else { Duration::from_millis(1) };
         if round_over {
-            pause = (pause * 2).min(policy.pause_max);
+            self.pause = (self.pause * 2).min(cluster.policy().pause_max);
         }
-        if Instant::now() + wait >= until {
-            return Err(given_up(intent, doubtful, answer()));
+        if Instant::now() + wait >= self.until {
+            return Err(given_up(intent, self.doubtful, answer()));
         }
-        tokio::time::sleep(wait).await;
+        Ok(wait)
     }
 }
 

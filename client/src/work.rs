@@ -1,5 +1,6 @@
 //! Work that blocks, where it may: on a thread made for it, or, in a simulation, as a task that takes no time.
 
+use futures_util::FutureExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::task::JoinHandle;
 
@@ -19,5 +20,7 @@ pub fn is_inline() -> bool {
 
 /// Runs `work` where it may block. Needs a Tokio runtime. Dropping the handle does not end the work.
 pub fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
-    if is_inline() { tokio::spawn(async move { work() }) } else { tokio::task::spawn_blocking(work) }
+    // Tokio compiles its tasks for each type of closure. With a box it compiles them for each `T` only.
+    let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
+    if is_inline() { tokio::spawn(async move { work() }.boxed()) } else { tokio::task::spawn_blocking(work) }
 }

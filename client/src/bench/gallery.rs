@@ -6,6 +6,7 @@ use crate::id::Id;
 use crate::images::{CHUNK_BYTES, IMAGE_BYTES_MAX, NewImage, PutError, ReadError, upload_id};
 use crate::services::LOCAL;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -34,8 +35,8 @@ pub struct Gallery {
 
 impl Gallery {
     /// With a new consent of `patient`. Each image has `bytes`, from 140 to 2 GiB, which are held in memory once.
-    pub async fn prepare(cluster: &Cluster, unit: Id, patient: Id, bytes: usize) -> Result<Self, Error> {
-        Self::with_images(cluster, unit, patient, bytes, false).await
+    pub fn prepare(cluster: &Cluster, unit: Id, patient: Id, bytes: usize) -> BoxFuture<'_, Result<Self, Error>> {
+        Box::pin(async move { Self::with_images(cluster, unit, patient, bytes, false).await })
     }
 
     /// As [`Self::prepare`], and with images to read where `reads` says so.
@@ -89,37 +90,39 @@ impl Gallery {
     }
 
     /// Stores one that nobody has, up to its acknowledgement; gives its id. Holds its bytes meanwhile.
-    pub async fn put(&self, cluster: &Cluster) -> Result<Id, Error> {
-        let image_id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
-        let image = NewImage {
-            upload_id: upload_id(image_id),
-            image_id,
-            patient_id: self.patient,
-            unit_id: self.unit,
-            visit_id: None,
-            consent_id: self.consent,
-            kind: "carga".to_owned(),
-            media_type: v1::MediaType::Dicom,
-            taken_ms: 0,
-            name: String::new(),
-            remarks: String::new(),
-        };
-        let mut bytes = self.base.clone();
-        for chunk in bytes.chunks_mut(CHUNK_BYTES as usize) {
-            let stamp = self.next.fetch_add(1, Ordering::Relaxed).to_le_bytes();
-            // The last chunk may be shorter than where a stamp stands.
-            match chunk.get_mut(STAMP..STAMP + 8) {
-                Some(place) => place.copy_from_slice(&stamp),
-                None => chunk.iter_mut().zip(stamp).for_each(|(byte, stamp)| *byte ^= stamp),
+    pub fn put<'a>(&'a self, cluster: &'a Cluster) -> BoxFuture<'a, Result<Id, Error>> {
+        Box::pin(async move {
+            let image_id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
+            let image = NewImage {
+                upload_id: upload_id(image_id),
+                image_id,
+                patient_id: self.patient,
+                unit_id: self.unit,
+                visit_id: None,
+                consent_id: self.consent,
+                kind: "carga".to_owned(),
+                media_type: v1::MediaType::Dicom,
+                taken_ms: 0,
+                name: String::new(),
+                remarks: String::new(),
+            };
+            let mut bytes = self.base.clone();
+            for chunk in bytes.chunks_mut(CHUNK_BYTES as usize) {
+                let stamp = self.next.fetch_add(1, Ordering::Relaxed).to_le_bytes();
+                // The last chunk may be shorter than where a stamp stands.
+                match chunk.get_mut(STAMP..STAMP + 8) {
+                    Some(place) => place.copy_from_slice(&stamp),
+                    None => chunk.iter_mut().zip(stamp).for_each(|(byte, stamp)| *byte ^= stamp),
+                }
             }
-        }
-        match cluster.put_image(&image, Arc::new(Bytes::from(bytes)), |_| {}).await {
-            Ok(_) => Ok(image_id),
-            Err(PutError::Call(error)) => Err(error),
-            Err(PutError::Waiting { .. }) => Err(Error::Protocol("an image that waits for another site")),
-            // What is in memory can be read, and is what it was.
-            Err(_) => Err(Error::Protocol("an image of a run that cannot be put")),
-        }
+            match cluster.put_image(&image, Arc::new(Bytes::from(bytes)), |_| {}).await {
+                Ok(_) => Ok(image_id),
+                Err(PutError::Call(error)) => Err(error),
+                Err(PutError::Waiting { .. }) => Err(Error::Protocol("an image that waits for another site")),
+                // What is in memory can be read, and is what it was.
+                Err(_) => Err(Error::Protocol("an image of a run that cannot be put")),
+            }
+        })
     }
 
     /// Reads the `nth` as the node has it, and compares its SHA-256.

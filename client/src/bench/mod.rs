@@ -14,6 +14,7 @@ use crate::error::Error;
 use crate::id::Id;
 use crate::services::{LINEARIZABLE, LOCAL};
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use histogram::Histogram;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
@@ -180,52 +181,54 @@ struct Stage {
 }
 
 /// Runs the load against `cluster`. Takes `warmup` + `duration` and the time to prepare.
-pub async fn run(cluster: &Cluster, options: &BenchOptions) -> Result<BenchReport, BenchError> {
-    check(options)?;
-    let stage = Arc::new(Box::pin(Stage::prepare(cluster, options)).await.map_err(BenchError::Prepare)?);
-    let begin = Instant::now() + options.warmup;
-    let end = begin + options.duration;
-    let mut clients = JoinSet::new();
-    for nth in 0..options.clients {
-        let cluster = cluster.spread(nth % options.connections_max);
-        let (stage, kind) = (Arc::clone(&stage), options.kind);
-        clients.spawn(async move { work(&cluster, &stage, kind, nth, begin, end).await });
-    }
-    let mut all = Counted { histogram: Histogram::new(), errors: 0, unknown: 0, retried: 0, first_error: None };
-    while let Some(counted) = clients.join_next().await {
-        // A client that panicked was a bug of this module; its operations are missing, which an error must show.
-        let Ok(counted) = counted else {
-            all.errors += 1;
-            continue;
-        };
-        all.histogram.merge(&counted.histogram);
-        all.errors += counted.errors;
-        all.unknown += counted.unknown;
-        all.retried += counted.retried;
-        all.first_error = all.first_error.or(counted.first_error);
-    }
-    let seconds = options.duration.as_secs_f64();
-    let ms = |us: u64| us as f64 / 1_000.0;
-    Ok(BenchReport {
-        kind: options.kind,
-        clients: options.clients,
-        value_bytes: options.value_bytes,
-        image_bytes: options.kind.is_of_images().then_some(options.image_bytes),
-        mb_per_second: options
-            .kind
-            .is_of_images()
-            .then(|| all.histogram.count() as f64 * options.image_bytes as f64 / seconds / 1e6),
-        seconds,
-        ops: all.histogram.count(),
-        ops_per_second: all.histogram.count() as f64 / seconds,
-        p50: ms(all.histogram.quantile(500)),
-        p99: ms(all.histogram.quantile(990)),
-        p999: ms(all.histogram.quantile(999)),
-        max: ms(all.histogram.max()),
-        errors: all.errors,
-        unknown: all.unknown,
-        retried: all.retried,
-        first_error: all.first_error,
+pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a, Result<BenchReport, BenchError>> {
+    Box::pin(async move {
+        check(options)?;
+        let stage = Arc::new(Box::pin(Stage::prepare(cluster, options)).await.map_err(BenchError::Prepare)?);
+        let begin = Instant::now() + options.warmup;
+        let end = begin + options.duration;
+        let mut clients = JoinSet::new();
+        for nth in 0..options.clients {
+            let cluster = cluster.spread(nth % options.connections_max);
+            let (stage, kind) = (Arc::clone(&stage), options.kind);
+            clients.spawn(async move { work(&cluster, &stage, kind, nth, begin, end).await });
+        }
+        let mut all = Counted { histogram: Histogram::new(), errors: 0, unknown: 0, retried: 0, first_error: None };
+        while let Some(counted) = clients.join_next().await {
+            // A client that panicked was a bug of this module; its operations are missing, which an error must show.
+            let Ok(counted) = counted else {
+                all.errors += 1;
+                continue;
+            };
+            all.histogram.merge(&counted.histogram);
+            all.errors += counted.errors;
+            all.unknown += counted.unknown;
+            all.retried += counted.retried;
+            all.first_error = all.first_error.or(counted.first_error);
+        }
+        let seconds = options.duration.as_secs_f64();
+        let ms = |us: u64| us as f64 / 1_000.0;
+        Ok(BenchReport {
+            kind: options.kind,
+            clients: options.clients,
+            value_bytes: options.value_bytes,
+            image_bytes: options.kind.is_of_images().then_some(options.image_bytes),
+            mb_per_second: options
+                .kind
+                .is_of_images()
+                .then(|| all.histogram.count() as f64 * options.image_bytes as f64 / seconds / 1e6),
+            seconds,
+            ops: all.histogram.count(),
+            ops_per_second: all.histogram.count() as f64 / seconds,
+            p50: ms(all.histogram.quantile(500)),
+            p99: ms(all.histogram.quantile(990)),
+            p999: ms(all.histogram.quantile(999)),
+            max: ms(all.histogram.max()),
+            errors: all.errors,
+            unknown: all.unknown,
+            retried: all.retried,
+            first_error: all.first_error,
+        })
     })
 }
 

@@ -5,13 +5,15 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use crate::retry::{self, Intent};
+use crate::services::timed;
 use crate::transport::MESSAGE_BYTES_MAX;
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use std::future::Future;
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
+use tonic::{Response, Status};
 
 /// For a node that looks for what an earlier try left.
 const STATUS_TIME_MAX: Duration = Duration::from_secs(28);
@@ -24,76 +26,81 @@ pub(super) fn client(channel: Channel) -> ImageServiceClient<Channel> {
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
 }
 
-pub(super) fn timed<M>(message: M, timeout: Duration) -> Request<M> {
-    let mut request = Request::new(message);
-    request.set_timeout(timeout);
-    request
-}
-
 impl Cluster {
     /// Announces an image, or says again what was announced; gives where the upload is.
     ///
     /// # Errors
     /// As any write.
-    pub async fn begin_upload(&self, mut request: v1::BeginUploadRequest) -> Result<v1::Upload, Error> {
-        let is_new = request.header.is_none();
-        let header = self.header(request.header.take())?;
-        request.header = Some(header.clone());
-        let calling = |channel, timeout| {
-            let message = timed(request.clone(), timeout);
-            async move {
-                let response = client(channel).begin_upload(message).await?;
-                Ok(response.map(|response| (response.outcome, response.upload)))
+    pub fn begin_upload(&self, mut request: v1::BeginUploadRequest) -> BoxFuture<'_, Result<v1::Upload, Error>> {
+        Box::pin(async move {
+            let is_new = request.header.is_none();
+            let header = self.header(request.header.take())?;
+            request.header = Some(header.clone());
+            let calling = |channel, timeout| {
+                let message = timed(request.clone(), timeout);
+                async move {
+                    let response = client(channel).begin_upload(message).await?;
+                    Ok(response.map(|response| (response.outcome, response.upload)))
+                }
+            };
+            let begun = self.write_telling(&header, calling).await;
+            if is_new && let Some(next) = self.redated_after(&header, &begun) {
+                request.header = Some(next);
+                return self.begin_upload(request).await;
             }
-        };
-        let begun = self.write_telling(&header, calling).await;
-        if is_new && let Some(next) = self.redated_after(&header, &begun) {
-            request.header = Some(next);
-            return Box::pin(self.begin_upload(request)).await;
-        }
-        let (_, upload) = begun?;
-        upload.ok_or(Error::Protocol("an upload is missing"))
+            let (_, upload) = begun?;
+            upload.ok_or(Error::Protocol("an upload is missing"))
+        })
     }
 
     /// Where an upload is.
     ///
     /// # Errors
     /// As any read.
-    pub async fn upload_status(&self, upload_id: Id) -> Result<v1::Upload, Error> {
-        let request = v1::UploadStatusRequest { upload_id: upload_id.to_wire() };
-        let response = self
-            .patient_read(STATUS_TIME_MAX, |channel, timeout| {
-                let message = timed(request.clone(), timeout);
-                async move { client(channel).upload_status(message).await }
-            })
-            .await?;
-        response.upload.ok_or(Error::Protocol("an upload is missing"))
+    pub fn upload_status(&self, upload_id: Id) -> BoxFuture<'_, Result<v1::Upload, Error>> {
+        Box::pin(async move {
+            let request = v1::UploadStatusRequest { upload_id: upload_id.to_wire() };
+            let response = self
+                .patient_read(STATUS_TIME_MAX, |channel, timeout| {
+                    let message = timed(request.clone(), timeout);
+                    async move { client(channel).upload_status(message).await }
+                })
+                .await?;
+            response.upload.ok_or(Error::Protocol("an upload is missing"))
+        })
     }
 
     /// Gives an upload up; one that is committed stays.
     ///
     /// # Errors
     /// As any write.
-    pub async fn abandon_upload(&self, upload_id: Id) -> Result<crate::Written, Error> {
-        let header = self.new_header()?;
-        let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
-        self.write(&header, |channel, timeout| {
-            let message = timed(request.clone(), timeout);
-            async move { Ok(client(channel).abandon_upload(message).await?.map(|response| response.outcome)) }
+    pub fn abandon_upload(&self, upload_id: Id) -> BoxFuture<'_, Result<crate::Written, Error>> {
+        Box::pin(async move {
+            let header = self.new_header()?;
+            let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
+            self.write(&header, |channel, timeout| {
+                let message = timed(request.clone(), timeout);
+                async move { Ok(client(channel).abandon_upload(message).await?.map(|response| response.outcome)) }
+            })
+            .await
         })
-        .await
     }
 
     /// Whether an image is whole, and each copy there; audited.
     ///
     /// # Errors
     /// As any read.
-    pub async fn verify_image(&self, request: v1::VerifyImageRequest) -> Result<v1::VerifyImageResponse, Error> {
-        self.patient_read(VERIFY_TIME_MAX, |channel, timeout| {
-            let message = timed(request.clone(), timeout);
-            async move { client(channel).verify_image(message).await }
+    pub fn verify_image(
+        &self,
+        request: v1::VerifyImageRequest,
+    ) -> BoxFuture<'_, Result<v1::VerifyImageResponse, Error>> {
+        Box::pin(async move {
+            self.patient_read(VERIFY_TIME_MAX, |channel, timeout| {
+                let message = timed(request.clone(), timeout);
+                async move { client(channel).verify_image(message).await }
+            })
+            .await
         })
-        .await
     }
 
     /// A read whose single try may take longer than others.

@@ -8,13 +8,14 @@
 //! Nothing here takes silence for an answer: a put ends with the node's acknowledgement, with a refusal, or with an error
 //! that says whether the image may be there all the same.
 
-use super::calls::{client, timed};
+use super::calls::client;
 use super::source::{ImageSource, Reading, SourceError};
 use super::{CHUNK_BYTES, IMAGE_BYTES_MAX, guess, next_upload};
 use crate::connect::Cluster;
 use crate::error::{Answer, Error};
 use crate::id::Id;
 use crate::retry;
+use crate::services::timed;
 use crate::services::{LINEARIZABLE, written};
 use bytes::Bytes;
 use plantao_proto::public::v1;

@@ -21,6 +21,7 @@ use crate::images::{FileSource, ImageSource, NewImage, PutError, PutOptions, Rea
 use crate::services::LINEARIZABLE;
 use crate::time::{TIME_MS_MAX, unix_ms};
 use futures_util::TryStreamExt;
+use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_proto::public::v1;
 use sha2::{Digest, Sha256};
@@ -338,28 +339,30 @@ pub async fn read_back_images(
 ///
 /// # Errors
 /// As there.
-pub async fn read_back_images_of(
-    cluster: &Cluster,
-    directory: &Path,
-    name: Option<&str>,
+pub fn read_back_images_of<'a>(
+    cluster: &'a Cluster,
+    directory: &'a Path,
+    name: Option<&'a str>,
     read: v1::ReadOptions,
-    on_progress: OnProgress<'_>,
-) -> Result<ReadBackReport, ImportError> {
-    let labels = Labels::of_source(name.map(str::to_owned));
-    check(directory).await?;
-    let started = Instant::now();
-    let phase = Phase::Images;
-    let mut report = ReadBackReport::default();
-    match Box::pin(compare(cluster, directory, labels, read, on_progress, &mut report)).await {
-        Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => {
-            report.failed += 1;
-            report.issue(Issue::unreadable(phase.file(), &error));
+    on_progress: OnProgress<'a>,
+) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
+    Box::pin(async move {
+        let labels = Labels::of_source(name.map(str::to_owned));
+        check(directory).await?;
+        let started = Instant::now();
+        let phase = Phase::Images;
+        let mut report = ReadBackReport::default();
+        match Box::pin(compare(cluster, directory, labels, read, on_progress, &mut report)).await {
+            Ok(()) => {}
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => {
+                report.failed += 1;
+                report.issue(Issue::unreadable(phase.file(), &error));
+            }
         }
-    }
-    report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-    Ok(report)
+        report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        Ok(report)
+    })
 }
 
 async fn compare(

@@ -41,6 +41,7 @@ use crate::id::Id;
 use crate::services::Written;
 use bytes::Bytes;
 use fhir::{Ask, Known};
+use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use futures_util::{TryStreamExt, pin_mut};
 use identity::{CODE_EXISTS, Persona, Registered};
@@ -183,25 +184,31 @@ impl Importer {
     ///
     /// # Errors
     /// Only when there is nothing to begin with; bad lines, refusals and a lost cluster are in the report.
-    pub async fn run(&self, directory: &Path, on_progress: OnProgress<'_>) -> Result<ImportReport, ImportError> {
-        check(directory).await?;
-        let started = Instant::now();
-        let known = Known {
-            labels: Labels::of_source(self.source.clone()),
-            zone: self.zone.clone(),
-            lists_patients: is_there(directory, Phase::Patients).await,
-            ..Known::default()
-        };
-        let mut run = Run { cluster: &self.cluster, known, report: ImportReport::default() };
-        for phase in Phase::ALL {
-            match phase {
-                _ if run.report.stopped.is_some() => {}
-                Phase::Images => Box::pin(run.images(directory, on_progress)).await,
-                _ => Box::pin(run.phase(directory, phase, on_progress)).await,
+    pub fn run<'a>(
+        &'a self,
+        directory: &'a Path,
+        on_progress: OnProgress<'a>,
+    ) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
+        Box::pin(async move {
+            check(directory).await?;
+            let started = Instant::now();
+            let known = Known {
+                labels: Labels::of_source(self.source.clone()),
+                zone: self.zone.clone(),
+                lists_patients: is_there(directory, Phase::Patients).await,
+                ..Known::default()
+            };
+            let mut run = Run { cluster: &self.cluster, known, report: ImportReport::default() };
+            for phase in Phase::ALL {
+                match phase {
+                    _ if run.report.stopped.is_some() => {}
+                    Phase::Images => Box::pin(run.images(directory, on_progress)).await,
+                    _ => Box::pin(run.phase(directory, phase, on_progress)).await,
+                }
             }
-        }
-        run.report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        Ok(run.report)
+            run.report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+            Ok(run.report)
+        })
     }
 }
 

@@ -10,6 +10,7 @@ use super::{
 use crate::connect::Cluster;
 use crate::error::Error;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_proto::public::v1;
 use serde::Serialize;
@@ -100,25 +101,27 @@ pub async fn read_back(
 ///
 /// # Errors
 /// As there.
-pub async fn read_back_of(
-    cluster: &Cluster,
-    directory: &Path,
-    name: Option<&str>,
+pub fn read_back_of<'a>(
+    cluster: &'a Cluster,
+    directory: &'a Path,
+    name: Option<&'a str>,
     read: v1::ReadOptions,
-    on_progress: OnProgress<'_>,
-) -> Result<ReadBackReport, ImportError> {
-    check(directory).await?;
-    let known = Known { labels: Labels::of_source(name.map(str::to_owned)), ..Known::default() };
-    let started = Instant::now();
-    let phase = Phase::Records;
-    let mut report = ReadBackReport::default();
-    if let Err(error) = Box::pin(compare(cluster, directory, known, read, on_progress, &mut report)).await {
-        report.failed += 1;
-        let why = format!("the files cannot be read: {error}");
-        report.issue(Issue::new(phase.file(), 0, IssueKind::Failed, why, "look at the files and their rights"));
-    }
-    report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-    Ok(report)
+    on_progress: OnProgress<'a>,
+) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
+    Box::pin(async move {
+        check(directory).await?;
+        let known = Known { labels: Labels::of_source(name.map(str::to_owned)), ..Known::default() };
+        let started = Instant::now();
+        let phase = Phase::Records;
+        let mut report = ReadBackReport::default();
+        if let Err(error) = Box::pin(compare(cluster, directory, known, read, on_progress, &mut report)).await {
+            report.failed += 1;
+            let why = format!("the files cannot be read: {error}");
+            report.issue(Issue::new(phase.file(), 0, IssueKind::Failed, why, "look at the files and their rights"));
+        }
+        report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        Ok(report)
+    })
 }
 
 /// Units and patients as the files have them, without asking the cluster that is to be proven.

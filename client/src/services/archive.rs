@@ -1,10 +1,11 @@
 //! A node's archive, its copies and the drills. Each call asks one node, once.
 
-use super::health::timed;
+use super::once::admin_calls;
 use crate::archive::{self, FILE_BYTES_MAX, Files};
 use crate::connect::AdminNode;
 use crate::error::Error;
 use bytes::{Bytes, BytesMut};
+use futures_util::future::BoxFuture;
 use futures_util::{Stream, TryStreamExt as _};
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::archive_service_client::ArchiveServiceClient;
@@ -20,19 +21,8 @@ const ORDER_TIMEOUT: Duration = Duration::from_secs(25);
 /// Longer than a node lets a piece wait for its turn on a capped link.
 const PIECE_TIMEOUT: Duration = Duration::from_secs(150);
 
-macro_rules! calls {
-    ($($(#[$doc:meta])* $name:ident($request:ident) -> $response:ident, $patience:ident;)*) => {
-        impl AdminNode {$(
-            $(#[$doc])*
-            pub async fn $name(&self, request: v1::$request) -> Result<v1::$response, Error> {
-                let mut client = ArchiveServiceClient::new(self.channel());
-                self.once($patience, client.$name(timed(request, $patience))).await
-            }
-        )*}
-    };
-}
-
-calls! {
+admin_calls! {
+    ArchiveServiceClient:
     /// What this node has archived, and the copies that the network knows.
     get_archive(GetArchiveRequest) -> GetArchiveResponse, LOOK_TIMEOUT;
     /// Has the node archive everything up to now.

@@ -1,14 +1,15 @@
 //! What one node says of its own well-being, and its events followed across lost connections. As the rest of the admin
 //! plane: each call asks one node, once.
 
+use super::once::admin_calls;
 use crate::connect::AdminNode;
 use crate::error::Error;
+use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::health_service_client::HealthServiceClient;
-use std::future::Future;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Status, Streaming};
 
 /// Five synced writes on a disk that is dying take their time.
 const DIAGNOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -17,40 +18,19 @@ const SILENCE_MAX: Duration = Duration::from_secs(25);
 /// Between two tries to reach a node whose events are followed.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-impl AdminNode {
+admin_calls! {
+    HealthServiceClient:
     /// Whether this node does its work.
-    pub async fn get_health(&self) -> Result<v1::GetHealthResponse, Error> {
-        let patience = self.policy().attempt_timeout;
-        let mut client = HealthServiceClient::new(self.channel());
-        self.once(patience, client.get_health(timed(v1::GetHealthRequest {}, patience))).await
-    }
-
+    get_health {GetHealthRequest} -> GetHealthResponse;
     /// What goes wrong around this node.
-    pub async fn diagnose(&self) -> Result<v1::DiagnoseResponse, Error> {
-        let mut client = HealthServiceClient::new(self.channel());
-        self.once(DIAGNOSE_TIMEOUT, client.diagnose(timed(v1::DiagnoseRequest {}, DIAGNOSE_TIMEOUT))).await
-    }
+    diagnose {DiagnoseRequest} -> DiagnoseResponse, DIAGNOSE_TIMEOUT;
+}
 
+impl AdminNode {
     /// The events of this node: those that are kept, and with `follow` those that come.
     pub fn events(&self, follow: bool) -> EventFollower {
         EventFollower { node: self.clone(), follow, started_ms: 0, after: 0, stream: None, ended: false, lost: false }
     }
-
-    pub(super) async fn once<T>(
-        &self,
-        patience: Duration,
-        call: impl Future<Output = Result<Response<T>, Status>>,
-    ) -> Result<T, Error> {
-        let answer = timeout(patience + Duration::from_millis(100), call).await;
-        let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
-        answer.map(Response::into_inner).map_err(|status| self.error(&status))
-    }
-}
-
-pub(super) fn timed<M>(message: M, patience: Duration) -> Request<M> {
-    let mut request = Request::new(message);
-    request.set_timeout(patience);
-    request
 }
 
 /// What following events tells.

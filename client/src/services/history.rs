@@ -4,6 +4,7 @@
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::transport::MESSAGE_BYTES_MAX;
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use std::time::{Duration, Instant};
@@ -44,33 +45,35 @@ impl Cluster {
     ///
     /// # Errors
     /// No node answers, or the scope or the time cannot be used.
-    pub async fn plan_restore(&self, request: v1::PlanRestoreRequest) -> Result<RestorePlan, Error> {
-        use v1::plan_restore_response::Part;
-        let until = Instant::now() + self.policy().read_deadline;
-        loop {
-            let stream = self.read(|channel, _| {
-                // No deadline: it would end the stream.
-                let message = self.request(request.clone());
-                async move { client(channel).plan_restore(message).await }
-            });
-            let mut stream = stream.await?;
-            let mut plan = RestorePlan::default();
-            let broken = loop {
-                match next(&mut stream).await {
-                    Ok(Some(message)) => match message.part {
-                        Some(Part::Item(item)) => plan.items.push(item),
-                        Some(Part::Summary(summary)) => plan.summary = summary,
-                        None => {}
-                    },
-                    Ok(None) => break Status::data_loss("the stream ended early"),
-                    Err(status) => break status,
+    pub fn plan_restore(&self, request: v1::PlanRestoreRequest) -> BoxFuture<'_, Result<RestorePlan, Error>> {
+        Box::pin(async move {
+            use v1::plan_restore_response::Part;
+            let until = Instant::now() + self.policy().read_deadline;
+            loop {
+                let stream = self.read(|channel, _| {
+                    // No deadline: it would end the stream.
+                    let message = self.request(request.clone());
+                    async move { client(channel).plan_restore(message).await }
+                });
+                let mut stream = stream.await?;
+                let mut plan = RestorePlan::default();
+                let broken = loop {
+                    match next(&mut stream).await {
+                        Ok(Some(message)) => match message.part {
+                            Some(Part::Item(item)) => plan.items.push(item),
+                            Some(Part::Summary(summary)) => plan.summary = summary,
+                            None => {}
+                        },
+                        Ok(None) => break Status::data_loss("the stream ended early"),
+                        Err(status) => break status,
+                    }
+                };
+                if is_whole(&plan) {
+                    return Ok(plan);
                 }
-            };
-            if is_whole(&plan) {
-                return Ok(plan);
+                self.go_on_after(&broken, until).await?;
             }
-            self.go_on_after(&broken, until).await?;
-        }
+        })
     }
 
     /// Restores, tells what came back as it does, and gives what is left. `request` keeps its `restore_id` over all tries.

@@ -4,6 +4,7 @@
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::{Id, LabelKind, id_of};
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use tonic::Code;
 
@@ -18,17 +19,23 @@ impl Cluster {
     ///
     /// # Errors
     /// As every read.
-    pub async fn patient_ids(&self, labels: &[String], read: v1::ReadOptions) -> Result<Vec<Id>, Error> {
-        let mut ids = Vec::with_capacity(labels.len());
-        for labels in labels.chunks(LABELS_MAX) {
-            let request = v1::ResolvePatientLabelsRequest { read: Some(read), labels: labels.to_vec() };
-            match self.resolve(&request).await? {
-                Some(found) if found.len() == labels.len() => ids.extend(found),
-                Some(_) => return Err(Error::Protocol("another number of ids than labels")),
-                None => ids.extend(labels.iter().map(|label| id_of(LabelKind::Patient, label))),
+    pub fn patient_ids<'a>(
+        &'a self,
+        labels: &'a [String],
+        read: v1::ReadOptions,
+    ) -> BoxFuture<'a, Result<Vec<Id>, Error>> {
+        Box::pin(async move {
+            let mut ids = Vec::with_capacity(labels.len());
+            for labels in labels.chunks(LABELS_MAX) {
+                let request = v1::ResolvePatientLabelsRequest { read: Some(read), labels: labels.to_vec() };
+                match self.resolve(&request).await? {
+                    Some(found) if found.len() == labels.len() => ids.extend(found),
+                    Some(_) => return Err(Error::Protocol("another number of ids than labels")),
+                    None => ids.extend(labels.iter().map(|label| id_of(LabelKind::Patient, label))),
+                }
             }
-        }
-        Ok(ids)
+            Ok(ids)
+        })
     }
 
     /// `None`: no node knows the question.

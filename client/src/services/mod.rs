@@ -5,6 +5,8 @@
 //! A request without a header gets a fresh one. A request *with* a header keeps it: that is how a program repeats a
 //! write whose outcome it does not know.
 //!
+//! The methods return boxed futures. An `async fn` is compiled again in each crate that awaits it, a box only here.
+//!
 //! [`AdminNode`]: crate::AdminNode
 
 mod admin;
@@ -16,6 +18,7 @@ mod labels;
 mod lead;
 mod members;
 mod notices;
+mod once;
 mod pages;
 mod people;
 mod public;
@@ -38,7 +41,7 @@ use plantao_proto::public::v1;
 use std::future::Future;
 use std::time::{Duration, Instant, SystemTime};
 use tonic::transport::Channel;
-use tonic::{Code, Response, Status};
+use tonic::{Code, Request, Response, Status};
 
 /// A read that sees every write acknowledged before it began.
 pub const LINEARIZABLE: v1::ReadOptions =
@@ -128,6 +131,13 @@ impl Cluster {
         let left = Duration::from_millis(u64::try_from(left_ms).unwrap_or(0)).min(WRITE_LIFETIME_MAX);
         (request_id, Instant::now() + left)
     }
+}
+
+/// A request that tells the node its timeout.
+pub(crate) fn timed<M>(message: M, timeout: Duration) -> Request<M> {
+    let mut request = Request::new(message);
+    request.set_timeout(timeout);
+    request
 }
 
 fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>) -> Result<(Written, T), Error> {

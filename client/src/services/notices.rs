@@ -1,7 +1,8 @@
 //! Calls about e-mail.
 
-use super::health::timed;
+use super::timed;
 use crate::{AdminNode, Cluster, Error};
+use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1::{self, notice_service_client::NoticeServiceClient};
 use std::time::Duration;
 
@@ -10,24 +11,31 @@ const TEST_TIME_MAX: Duration = Duration::from_secs(45);
 
 impl Cluster {
     /// Replaces the settings of e-mail on all nodes.
-    pub async fn set_mail(&self, mail: v1::Mail) -> Result<(), Error> {
-        let request = &v1::SetMailRequest { mail: Some(mail) };
-        let call = |channel, _| async move { NoticeServiceClient::new(channel).set_mail(request.clone()).await };
-        self.admin_plane()?.read(call).await.map(drop)
+    pub fn set_mail(&self, mail: v1::Mail) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            let request = &v1::SetMailRequest { mail: Some(mail) };
+            let call = |channel, _| async move { NoticeServiceClient::new(channel).set_mail(request.clone()).await };
+            self.admin_plane()?.read(call).await.map(drop)
+        })
     }
 
     /// The settings of e-mail, and what waits.
-    pub async fn mail(&self) -> Result<v1::GetMailResponse, Error> {
-        let call = |channel, _| async move { NoticeServiceClient::new(channel).get_mail(v1::GetMailRequest {}).await };
-        self.admin_plane()?.read(call).await
+    pub fn mail(&self) -> BoxFuture<'_, Result<v1::GetMailResponse, Error>> {
+        Box::pin(async move {
+            let call =
+                |channel, _| async move { NoticeServiceClient::new(channel).get_mail(v1::GetMailRequest {}).await };
+            self.admin_plane()?.read(call).await
+        })
     }
 }
 
 impl AdminNode {
     /// This node sends one message.
-    pub async fn send_test(&self, request: v1::SendTestRequest) -> Result<(), Error> {
-        self.once(TEST_TIME_MAX, NoticeServiceClient::new(self.channel()).send_test(timed(request, TEST_TIME_MAX)))
-            .await
-            .map(drop)
+    pub fn send_test(&self, request: v1::SendTestRequest) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            self.once(TEST_TIME_MAX, NoticeServiceClient::new(self.channel()).send_test(timed(request, TEST_TIME_MAX)))
+                .await
+                .map(drop)
+        })
     }
 }

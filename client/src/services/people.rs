@@ -3,6 +3,7 @@
 use super::LINEARIZABLE;
 use crate::identity::Kind;
 use crate::{Cluster, Error, Id};
+use futures_util::future::BoxFuture;
 use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
 use plantao_proto::public::v1::{self, session_service_client::SessionServiceClient};
 use tonic::metadata::{MetadataMap, MetadataValue};
@@ -79,19 +80,21 @@ impl Cluster {
     }
 
     /// Returns the session's token.
-    pub async fn sign_in(&self, request: v1::SignInRequest) -> Result<String, Error> {
-        let header = self.new_header()?;
-        let request = v1::SignInRequest { header: Some(header.clone()), secret: secret()?, ..request };
-        let call = |channel, timeout| {
-            let message = super::health::timed(request.clone(), timeout);
-            async move {
-                Ok(SessionServiceClient::new(channel)
-                    .sign_in(message)
-                    .await?
-                    .map(|answer| (answer.outcome, answer.token)))
-            }
-        };
-        Ok(self.write_telling(&header, call).await?.1)
+    pub fn sign_in(&self, request: v1::SignInRequest) -> BoxFuture<'_, Result<String, Error>> {
+        Box::pin(async move {
+            let header = self.new_header()?;
+            let request = v1::SignInRequest { header: Some(header.clone()), secret: secret()?, ..request };
+            let call = |channel, timeout| {
+                let message = super::timed(request.clone(), timeout);
+                async move {
+                    Ok(SessionServiceClient::new(channel)
+                        .sign_in(message)
+                        .await?
+                        .map(|answer| (answer.outcome, answer.token)))
+                }
+            };
+            Ok(self.write_telling(&header, call).await?.1)
+        })
     }
 
     /// All pages of one patient's trail.

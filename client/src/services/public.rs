@@ -4,6 +4,7 @@ use super::Written;
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::transport::MESSAGE_BYTES_MAX;
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
 use plantao_proto::public::v1::audit_service_client::AuditServiceClient;
 use plantao_proto::public::v1::condition_service_client::ConditionServiceClient;
@@ -21,28 +22,30 @@ macro_rules! writes {
     ($($(#[$doc:meta])* $name:ident($client:ident, $request:ident);)*) => {
         impl Cluster {$(
             $(#[$doc])*
-            pub async fn $name(&self, mut request: v1::$request) -> Result<Written, Error> {
-                let is_new = request.header.is_none();
-                let header = self.header(request.header.take())?;
-                request.header = Some(header.clone());
-                let written = self
-                    .write(&header, |channel, timeout| {
-                        let mut message = self.request(request.clone());
-                        message.set_timeout(timeout);
-                        async move {
-                            let mut client = $client::new(channel)
-                                .max_decoding_message_size(MESSAGE_BYTES_MAX)
-                                .max_encoding_message_size(MESSAGE_BYTES_MAX);
-                            let response = client.$name(message).await?;
-                            Ok(response.map(|response| response.outcome))
-                        }
-                    })
-                    .await;
-                let next = if is_new { self.redated_after(&header, &written) } else { None };
-                let Some(next) = next else { return written };
-                // With a header of its own it is not sent a third time.
-                request.header = Some(next);
-                Box::pin(self.$name(request)).await
+            pub fn $name(&self, mut request: v1::$request) -> BoxFuture<'_, Result<Written, Error>> {
+                Box::pin(async move {
+                    let is_new = request.header.is_none();
+                    let header = self.header(request.header.take())?;
+                    request.header = Some(header.clone());
+                    let written = self
+                        .write(&header, |channel, timeout| {
+                            let mut message = self.request(request.clone());
+                            message.set_timeout(timeout);
+                            async move {
+                                let mut client = $client::new(channel)
+                                    .max_decoding_message_size(MESSAGE_BYTES_MAX)
+                                    .max_encoding_message_size(MESSAGE_BYTES_MAX);
+                                let response = client.$name(message).await?;
+                                Ok(response.map(|response| response.outcome))
+                            }
+                        })
+                        .await;
+                    let next = if is_new { self.redated_after(&header, &written) } else { None };
+                    let Some(next) = next else { return written };
+                    // With a header of its own it is not sent a third time.
+                    request.header = Some(next);
+                    self.$name(request).await
+                })
             }
         )*}
     };
@@ -52,8 +55,8 @@ macro_rules! reads {
     ($($(#[$doc:meta])* $name:ident($client:ident, $request:ident) -> $response:ty;)*) => {
         impl Cluster {$(
             $(#[$doc])*
-            pub async fn $name(&self, request: v1::$request) -> Result<$response, Error> {
-                self.read(|channel, timeout| {
+            pub fn $name(&self, request: v1::$request) -> BoxFuture<'_, Result<$response, Error>> {
+                Box::pin(self.read(move |channel, timeout| {
                     let mut message = self.request(request.clone());
                     message.set_timeout(timeout);
                     async move {
@@ -62,8 +65,7 @@ macro_rules! reads {
                             .max_encoding_message_size(MESSAGE_BYTES_MAX);
                         client.$name(message).await
                     }
-                })
-                .await
+                }))
             }
         )*}
     };
