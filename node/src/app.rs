@@ -292,21 +292,23 @@ impl App {
     }
 
     /// Stops in order: not ready, no new requests, lead handed over, Raft, state flushed.
-    pub async fn stop(mut self) {
-        self.serving.stop().await;
-        // The lead goes first, while this node still answers: writers wait for one round instead of an election.
-        self.core.hand_over().await;
-        self.stopping.cancel();
-        self.serving.end_streams().await;
-        let drained = timeout(DRAIN_TIME_MAX, self.doors.drained()).await;
-        if drained.is_err() {
-            warn!("requests were still open; they are cut off");
-        }
-        self.doors.shut().await;
-        self.giver.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
-        self.tasks.shutdown().await;
-        self.core.stop().await;
-        info!("node stopped");
+    pub fn stop(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.serving.stop().await;
+            // The lead goes first, while this node still answers: writers wait for one round instead of an election.
+            self.core.hand_over().await;
+            self.stopping.cancel();
+            self.serving.end_streams().await;
+            let drained = timeout(DRAIN_TIME_MAX, self.doors.drained()).await;
+            if drained.is_err() {
+                warn!("requests were still open; they are cut off");
+            }
+            self.doors.shut().await;
+            self.giver.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
+            self.tasks.shutdown().await;
+            self.core.stop().await;
+            info!("node stopped");
+        })
     }
 }
 

@@ -1,25 +1,82 @@
-//! Work that blocks: on threads made for it, so that no async thread ever waits for a disk.
+//! Starts tasks and threads. Work that blocks runs on threads made for it, so that no async thread ever waits for a disk.
 //!
 //! ```text
+//! spawn(future)          one future ─► a task
 //! blocking(f)            one piece of work ─► tokio's blocking threads
 //! Worker::start(queue)   everything of one queue, in order ─► a thread of its own
 //! ```
 //! A simulation has one thread and a clock of its own: there both run inline, as tasks (`plantao_client::work::run_inline`), and take no time.
 
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use plantao_client::work::is_inline;
+use std::any::Any;
 use std::io;
+use std::marker::PhantomData;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll};
 use std::thread::JoinHandle as ThreadHandle;
 use std::time::Duration;
-
-pub(crate) use plantao_client::work::blocking;
-use plantao_client::work::is_inline;
 use tokio::sync::mpsc;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
+
+/// The result of a task, without its type. Tokio compiles about 20 kB of code for each type of task. All tasks that start here
+/// have one of two types, which costs each of them two allocations.
+type Erased = Box<dyn Any + Send>;
+
+/// As [`tokio::spawn`], with less code to compile.
+pub(crate) fn spawn<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
+    TaskHandle::new(spawn_erased(Box::pin(future.map(|result| Box::new(result) as Erased))))
+}
+
+#[inline(never)]
+fn spawn_erased(future: BoxFuture<'static, Erased>) -> JoinHandle<Erased> {
+    tokio::spawn(future)
+}
+
+/// Runs `work` where it may block. Needs a Tokio runtime.
+pub(crate) fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> TaskHandle<T> {
+    TaskHandle::new(blocking_erased(Box::new(move || Box::new(work()))))
+}
+
+#[inline(never)]
+fn blocking_erased(work: Box<dyn FnOnce() -> Erased + Send>) -> JoinHandle<Erased> {
+    plantao_client::work::blocking(work)
+}
+
+/// The result of work that runs by itself. Dropping the handle does not end the work.
+#[derive(Debug)]
+pub(crate) struct TaskHandle<T> {
+    task: JoinHandle<Erased>,
+    result: PhantomData<fn() -> T>,
+}
+
+impl<T> TaskHandle<T> {
+    fn new(task: JoinHandle<Erased>) -> Self {
+        Self { task, result: PhantomData }
+    }
+
+    /// Ends the task later, without its result.
+    pub(crate) fn abort_handle(&self) -> AbortHandle {
+        self.task.abort_handle()
+    }
+}
+
+impl<T: 'static> Future for TaskHandle<T> {
+    type Output = Result<T, JoinError>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let result = self.task.poll_unpin(context);
+        result.map_ok(|result| *result.downcast().expect("the handle has the type of its work's result"))
+    }
+}
 
 /// As [`blocking`], as one of `set`.
 pub(crate) fn blocking_in<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() -> T + Send + 'static) {
+    let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
     if is_inline() {
-        set.spawn(async move { work() })
+        set.spawn(async move { work() }.boxed())
     } else {
         set.spawn_blocking(work)
     };
@@ -33,12 +90,12 @@ pub(crate) fn rest(time: Duration) {
 }
 
 /// Runs a future whose steps block, where they may.
-pub(crate) fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
+pub(crate) fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
     if is_inline() {
-        return tokio::spawn(future);
+        return spawn(future);
     }
     let runtime = tokio::runtime::Handle::current();
-    tokio::task::spawn_blocking(move || runtime.block_on(future))
+    blocking(move || runtime.block_on(future))
 }
 
 /// What owns a queue and works through it until all its senders are gone. Cheap to clone.
@@ -58,7 +115,7 @@ impl Worker {
     ) -> io::Result<Self> {
         let mut group = Vec::with_capacity(group_max);
         if is_inline() {
-            tokio::spawn(async move {
+            spawn(async move {
                 while queue.recv_many(&mut group, group_max).await > 0 {
                     work(&mut group);
                 }

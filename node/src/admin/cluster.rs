@@ -13,6 +13,7 @@ use crate::requests::Requests;
 use crate::storage::identity::NodeIdentity;
 use crate::tasks::TaskReport;
 use crate::transport::{ReloadStatus, peer_identity};
+use crate::work;
 use plantao_proto::admin::v1;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -268,7 +269,7 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
         let deadline = tokio::time::Instant::now() + TRANSFER_TIME_MAX;
         // In a task of its own: an operator who hangs up must not stop it half-way.
         let requests = self.requests.clone();
-        let handing = tokio::spawn(async move { hand_over(&requests, actor, &wanted, deadline).await });
+        let handing = work::spawn(async move { hand_over(&requests, actor, &wanted, deadline).await });
         let handed =
             handing.await.map_err(|_| Status::internal("the handover was cut off; look with `plantao status`"))?;
         let handed = handed.map_err(|error| refused(&error))?;

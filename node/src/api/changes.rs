@@ -2,6 +2,7 @@
 
 use super::{PublicServices, caller, convert, refuse};
 use crate::requests::{Following, Requests};
+use crate::work;
 use futures_util::Stream;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
@@ -34,7 +35,7 @@ impl v1::change_service_server::ChangeService for PublicServices {
         let (sender, stream) = mpsc::channel(64);
         let following = self.0.follow(actor, unit, modules, from_index);
         let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.clone() };
-        tokio::spawn(watcher.run(from_index));
+        work::spawn(watcher.run(from_index));
         Ok(Response::new(Box::pin(ReceiverStream::new(stream))))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{caller, convert, refuse, writes};
 use crate::requests::Error;
+use crate::work;
 use futures_util::{Stream, StreamExt, stream};
 use plantao_proto::public::v1;
 use std::pin::Pin;
@@ -71,7 +72,7 @@ writes! {
         let order = convert::order(false);
         let mut page = requests.records(&actor, patient, order, None, STREAM_PAGE).await.map_err(refuse)?;
         let (sender, answers) = tokio::sync::mpsc::channel(1);
-        tokio::spawn(async move {
+        work::spawn(async move {
             loop {
                 let ids: Vec<_> = page.iter().map(|(id, _)| *id).collect();
                 let mut opened = stream::iter(ids).map(|id| requests.record(&actor, id, 0)).buffered(STREAM_AHEAD);

@@ -203,7 +203,7 @@ impl Core {
         };
         ask_incarnation(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
-        let consensus = Consensus::start(RaftParts {
+        let consensus = Consensus::start_node(RaftParts {
             node: identity.node.0,
             cluster_name: identity.cluster_name.clone(),
             timers: config.raft.timers,
@@ -273,18 +273,20 @@ impl Core {
     }
 
     /// Stops Raft and makes everything durable.
-    pub async fn stop(self) {
-        self.consensus.shutdown().await;
-        let state = Arc::clone(&self.state);
-        match crate::work::blocking(move || state.checkpoint()).await {
-            Ok(Ok(meta)) => info!(applied = meta.applied.map_or(0, |id| id.index), "the state is flushed"),
-            Ok(Err(error)) => warn!(%error, "the state is not flushed; the log replays it"),
-            Err(_) => warn!("flushing the state was cut off; the log replays it"),
-        }
-        if let Err(error) = self.log.close().await {
-            warn!(%error, "the log was not closed in order; its last entries are checked at the next start");
-        }
-        drop(self.lock);
+    pub fn stop(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.consensus.shutdown().await;
+            let state = Arc::clone(&self.state);
+            match crate::work::blocking(move || state.checkpoint()).await {
+                Ok(Ok(meta)) => info!(applied = meta.applied.map_or(0, |id| id.index), "the state is flushed"),
+                Ok(Err(error)) => warn!(%error, "the state is not flushed; the log replays it"),
+                Err(_) => warn!("flushing the state was cut off; the log replays it"),
+            }
+            if let Err(error) = self.log.close().await {
+                warn!(%error, "the log was not closed in order; its last entries are checked at the next start");
+            }
+            drop(self.lock);
+        })
     }
 }
 

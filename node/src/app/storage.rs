@@ -18,11 +18,11 @@ use crate::storage::log::Log;
 use crate::storage::rebuild::{self, Distrust, Found, Opened as OpenedState, Options, Start, Unverified, VerifyError};
 use crate::storage::snapshot::Snapshots;
 use crate::storage::state::{EngineKind, StateStore};
+use crate::work::TaskHandle;
 use anyhow::Context;
 use plantao_domain::upgrade;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tracing::{info, warn};
 
@@ -40,7 +40,7 @@ pub(super) enum Rows {
 }
 
 /// Reads the rows.
-pub(super) type Verification = JoinHandle<Result<(), VerifyError>>;
+pub(super) type Verification = TaskHandle<Result<(), VerifyError>>;
 
 /// Where the storage of a node lies.
 #[derive(Clone)]

@@ -7,6 +7,7 @@
 //! A call of its own for each proposal costs both nodes more than the proposal itself. One that finds fewer than
 //! [`CALLS_MAX`] calls under way is sent at once, so whoever is alone never waits.
 
+use crate::work;
 use std::panic::AssertUnwindSafe;
 
 use bytes::Bytes;
@@ -51,7 +52,7 @@ impl Convoy {
     /// Calls with `call`, which must end by itself. Must be called on a runtime.
     pub(super) fn start(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
-        let task = tokio::spawn(run(call, waiting)).abort_handle();
+        let task = work::spawn(run(call, waiting)).abort_handle();
         Self { queue, task }
     }
 

@@ -7,6 +7,7 @@
 //! A proposal may be sent several times, over several ways: its request id makes the copies harmless. What must not get
 //! lost is whether a copy may have been taken: then the answer is *unknown*, never "not done".
 
+use futures_util::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -202,41 +203,43 @@ impl Forwarder {
     ///
     /// # Errors
     /// See [`ForwardError`].
-    pub async fn propose(&self, envelope: Bytes, deadline: Instant) -> Result<Applied, ForwardError> {
-        // Here, because from a node in between the refusal comes back as one of many.
-        check(&envelope).map_err(ForwardError::Malformed)?;
-        let mut question = Question::Propose(envelope);
-        let mut taken = false;
-        let mut pause = PAUSE_MIN;
-        loop {
-            match self.way.ask(&question, deadline).await {
-                Ok(Answer::Applied(applied)) => return Ok(applied),
-                Err(Failure::Proposal(ProposeError::Malformed(error))) => {
-                    return Err(ForwardError::Malformed(error));
-                }
-                Err(Failure::Proposal(ProposeError::Busy)) if !taken => {
-                    return Err(ForwardError::Busy);
-                }
-                Err(Failure::Proposal(ProposeError::Unknown) | Failure::Lost { maybe: true })
-                | Ok(Answer::Index(_)) => {
-                    taken = true;
-                    if planted(Bug::LostIsNotDone) {
-                        return Err(ForwardError::NoLeader);
+    pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<Applied, ForwardError>> {
+        Box::pin(async move {
+            // Here, because from a node in between the refusal comes back as one of many.
+            check(&envelope).map_err(ForwardError::Malformed)?;
+            let mut question = Question::Propose(envelope);
+            let mut taken = false;
+            let mut pause = PAUSE_MIN;
+            loop {
+                match self.way.ask(&question, deadline).await {
+                    Ok(Answer::Applied(applied)) => return Ok(applied),
+                    Err(Failure::Proposal(ProposeError::Malformed(error))) => {
+                        return Err(ForwardError::Malformed(error));
                     }
-                    if planted(Bug::RetryUnderNewId) {
-                        question = self.renamed(question);
+                    Err(Failure::Proposal(ProposeError::Busy)) if !taken => {
+                        return Err(ForwardError::Busy);
                     }
+                    Err(Failure::Proposal(ProposeError::Unknown) | Failure::Lost { maybe: true })
+                    | Ok(Answer::Index(_)) => {
+                        taken = true;
+                        if planted(Bug::LostIsNotDone) {
+                            return Err(ForwardError::NoLeader);
+                        }
+                        if planted(Bug::RetryUnderNewId) {
+                            question = self.renamed(question);
+                        }
+                    }
+                    Err(
+                        Failure::Proposal(ProposeError::NotLeader { .. } | ProposeError::Busy)
+                        | Failure::Read(_)
+                        | Failure::Lost { maybe: false },
+                    ) => {}
                 }
-                Err(
-                    Failure::Proposal(ProposeError::NotLeader { .. } | ProposeError::Busy)
-                    | Failure::Read(_)
-                    | Failure::Lost { maybe: false },
-                ) => {}
+                if !self.pause(&mut pause, deadline).await {
+                    return Err(if taken { ForwardError::Unknown } else { ForwardError::NoLeader });
+                }
             }
-            if !self.pause(&mut pause, deadline).await {
-                return Err(if taken { ForwardError::Unknown } else { ForwardError::NoLeader });
-            }
-        }
+        })
     }
 
     /// [`Bug::RetryUnderNewId`].
@@ -252,19 +255,21 @@ impl Forwarder {
     ///
     /// # Errors
     /// The last reason, see [`ReadError`].
-    pub async fn read_index(&self, deadline: Instant) -> Result<u64, ReadError> {
-        let mut pause = PAUSE_MIN;
-        loop {
-            let error = match timeout_at(deadline, self.rounds.index()).await {
-                Ok(Ok(index)) => return Ok(index),
-                Ok(Err(error @ (ReadError::Busy | ReadError::Stopped))) => return Err(error),
-                Ok(Err(error)) => error,
-                Err(_) => return Err(ReadError::Unreachable),
-            };
-            if !self.pause(&mut pause, deadline).await {
-                return Err(error);
+    pub fn read_index(&self, deadline: Instant) -> BoxFuture<'_, Result<u64, ReadError>> {
+        Box::pin(async move {
+            let mut pause = PAUSE_MIN;
+            loop {
+                let error = match timeout_at(deadline, self.rounds.index()).await {
+                    Ok(Ok(index)) => return Ok(index),
+                    Ok(Err(error @ (ReadError::Busy | ReadError::Stopped))) => return Err(error),
+                    Ok(Err(error)) => error,
+                    Err(_) => return Err(ReadError::Unreachable),
+                };
+                if !self.pause(&mut pause, deadline).await {
+                    return Err(error);
+                }
             }
-        }
+        })
     }
 
     /// Waits until a read on this node's rows is linearizable; gives what it then stands for.

@@ -5,6 +5,9 @@
 //! propose ─► bound ─► whole? ─► leads? ─► stamp ─► openraft ─► log on a majority ─► applied here ─► outcome
 //! ```
 
+use super::log_store::LogStore;
+use super::network::Network;
+use futures_util::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::Arc;
@@ -171,6 +174,11 @@ pub(super) struct Inner {
 pub struct Consensus(pub(super) Arc<Inner>);
 
 impl Consensus {
+    /// As [`Self::start`], on the node's own log and network. It is not generic, so openraft is compiled in this crate only.
+    pub(crate) fn start_node(parts: Parts<LogStore, Network>) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(Self::start(parts))
+    }
+
     /// Starts Raft on opened stores. Must be called on the runtime that it is to use.
     ///
     /// # Errors
@@ -366,34 +374,36 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`ProposeError`]; `Unknown` also when `deadline` passes.
-    pub async fn propose(&self, envelope: Bytes, deadline: Instant) -> Result<Applied, ProposeError> {
-        let permit = Arc::clone(&self.0.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
-        let limit = Deadline::of(&check(&envelope).map_err(ProposeError::Malformed)?);
-        // A lone voter would commit what it proposes.
-        self.0.recognition.takes_part().map_err(|_| ProposeError::NotLeader { leader: None })?;
-        if let Err(forward) = self.0.raft.as_leader() {
-            return Err(ProposeError::NotLeader { leader: forward.leader_id });
-        }
-        self.listen_for_clocks().await;
-        let mut payload = BytesMut::from(envelope);
-        codec::stamp(&mut payload, self.stamp(limit)).map_err(ProposeError::Malformed)?;
-        let (responder, answer) = ProgressResponder::complete_only();
-        let answer = UnderWay { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
-        let proposal = Proposal { payload: payload.freeze() };
-        // From here on the core may have it, whatever goes wrong.
-        timeout_at(deadline, async {
-            self.0.raft.client_write_ff(proposal, Some(responder)).await.map_err(|_| ProposeError::Unknown)?;
-            match answer.wait().await {
-                Some(Ok(response)) => Ok(response.data),
-                // openraft answers so before it appends, and `LogEntryDiscarded` after.
-                Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
-                    Err(ProposeError::NotLeader { leader: forward.leader_id })
-                }
-                Some(Err(_)) | None => Err(ProposeError::Unknown),
+    pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<Applied, ProposeError>> {
+        Box::pin(async move {
+            let permit = Arc::clone(&self.0.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
+            let limit = Deadline::of(&check(&envelope).map_err(ProposeError::Malformed)?);
+            // A lone voter would commit what it proposes.
+            self.0.recognition.takes_part().map_err(|_| ProposeError::NotLeader { leader: None })?;
+            if let Err(forward) = self.0.raft.as_leader() {
+                return Err(ProposeError::NotLeader { leader: forward.leader_id });
             }
+            self.listen_for_clocks().await;
+            let mut payload = BytesMut::from(envelope);
+            codec::stamp(&mut payload, self.stamp(limit)).map_err(ProposeError::Malformed)?;
+            let (responder, answer) = ProgressResponder::complete_only();
+            let answer = UnderWay { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
+            let proposal = Proposal { payload: payload.freeze() };
+            // From here on the core may have it, whatever goes wrong.
+            timeout_at(deadline, async {
+                self.0.raft.client_write_ff(proposal, Some(responder)).await.map_err(|_| ProposeError::Unknown)?;
+                match answer.wait().await {
+                    Some(Ok(response)) => Ok(response.data),
+                    // openraft answers so before it appends, and `LogEntryDiscarded` after.
+                    Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
+                        Err(ProposeError::NotLeader { leader: forward.leader_id })
+                    }
+                    Some(Err(_)) | None => Err(ProposeError::Unknown),
+                }
+            })
+            .await
+            .unwrap_or(Err(ProposeError::Unknown))
         })
-        .await
-        .unwrap_or(Err(ProposeError::Unknown))
     }
 
     /// The index that a linearizable read must wait for; this node must lead. Readers at the same time share a round of

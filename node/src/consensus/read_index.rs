@@ -7,6 +7,7 @@
 //! A round that began before a read came may not serve it. A few rounds may be under way, so that a reader seldom waits
 //! for a round that is not its own.
 
+use crate::work;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
@@ -64,7 +65,7 @@ impl ReadRounds {
     /// Asks with `ask`, which must end by itself.
     pub(super) fn start(ask: impl Fn() -> BoxFuture<'static, Index> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
-        let task = tokio::spawn(run(ask, waiting)).abort_handle();
+        let task = work::spawn(run(ask, waiting)).abort_handle();
         Self { queue, task }
     }
 

@@ -10,6 +10,7 @@
 //! In a pause a node stands only while the lead is *open*: nobody can go on with it. Each node finds that out by itself: from its
 //! vote, from the request to take over, which goes to every voter, or from the log, which announces a handover.
 
+use crate::work;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -122,7 +123,7 @@ impl Consensus {
     /// the transfer, nor what follows if it fails.
     pub(super) async fn transfer_lead(&self, to: u64, term: u64, deadline: Instant) -> Result<(), TransferError> {
         let passing = self.clone();
-        tokio::spawn(async move { passing.watch_transfer(to, term).await });
+        work::spawn(async move { passing.watch_transfer(to, term).await });
         let node = self.node();
         let mut metrics = self.0.raft.metrics();
         let taken_over = timeout_at(deadline, async {

@@ -12,6 +12,7 @@ use crate::consensus::{Link, Role, Status as RaftStatus};
 use crate::images::keeping::Keeper;
 use crate::requests::Requests;
 use crate::telemetry::RequestCounts;
+use crate::work;
 use plantao_proto::admin::v1;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -243,7 +244,7 @@ impl v1::health_service_server::HealthService for HealthServices {
             return Ok(Response::new(answer.clone()));
         }
         let (this, began) = (self.clone(), Instant::now());
-        let looking = crate::work::blocking(move || this.facts());
+        let looking = work::blocking(move || this.facts());
         let facts = looking.await.map_err(|_| Status::internal("looking was cut off; ask again"))??;
         let answer = v1::DiagnoseResponse {
             node_id: self.parts.about.node.node.0,
@@ -265,7 +266,7 @@ impl v1::health_service_server::HealthService for HealthServices {
             Status::resource_exhausted("too many follow the events of this node; end one, or ask another node")
         })?;
         let (sender, answers) = mpsc::channel(PAGE);
-        tokio::spawn(self.clone().tell(request.into_inner(), sender, permit));
+        work::spawn(self.clone().tell(request.into_inner(), sender, permit));
         Ok(Response::new(ReceiverStream::new(answers)))
     }
 }

@@ -12,17 +12,17 @@ use super::error::Error;
 use super::upload::{Answer, Begin, Taking, UploadView};
 use crate::requests::Caller;
 use crate::requests::{self, Header, Written};
+use crate::work;
 use plantao_domain::command::Envelope;
 use plantao_domain::{Outcome, Overlay, UploadId, rows};
 use std::sync::Arc;
-use tokio::task::JoinHandle;
 
 /// An intent on its way.
 pub struct Announced {
     images: Images,
     upload: UploadId,
     /// Goes on when the client hangs up.
-    writing: JoinHandle<Result<Written, Error>>,
+    writing: work::TaskHandle<Result<Written, Error>>,
 }
 
 impl Announced {
@@ -54,7 +54,7 @@ impl Images {
             Err(_) => None,
         };
         let (images, session) = (self.clone(), taking.as_ref().map(Taking::session));
-        let writing = tokio::spawn(async move {
+        let writing = work::spawn(async move {
             let answer = images.announce(intent).await;
             if let Some(session) = session {
                 // Otherwise it is refused, in doubt, or opened by another call, with other places perhaps.

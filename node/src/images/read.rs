@@ -9,6 +9,7 @@ use crate::chunks::ingest::{Slice, slices};
 use crate::crypto::{DataKey, open_chunk};
 use crate::requests::{self, ImageContent};
 use crate::telemetry::metrics;
+use crate::work;
 use bytes::Bytes;
 use futures_util::stream::{self, FuturesUnordered, Stream, StreamExt, TryStreamExt};
 use plantao_domain::images::{Copies, FRAME_BYTES, Holders, PART_OF_THUMBNAIL};
@@ -226,7 +227,7 @@ impl Images {
         if is_held_here {
             let (chunks, bytes) = (self.chunks().clone(), bytes.clone());
             // The reader does not wait for the disk.
-            tokio::spawn(async move {
+            work::spawn(async move {
                 if chunks.put(id, bytes, None).await.is_ok() {
                     metrics::chunk_healed();
                 }
@@ -256,7 +257,7 @@ impl Images {
             Some(opened) => opened,
             None => {
                 let frame = self.fetch_and_heal(id, holders, is_held_here).await?;
-                crate::work::blocking(move || opening(frame.into())).await.map_err(|_| Error::Busy)?
+                work::blocking(move || opening(frame.into())).await.map_err(|_| Error::Busy)?
             }
         };
         Ok(opened.map_err(|_| requests::Error::Damaged)?)

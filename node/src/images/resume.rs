@@ -12,6 +12,7 @@ use super::error::Error;
 use super::session::{Intake, Session};
 use super::upload::TURN_TIME_MAX;
 use crate::crypto::{SealedChunk, open_chunk};
+use crate::work;
 use plantao_domain::rows::UploadRow;
 use plantao_domain::{ChunkId, NodeId, UploadId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,7 +82,7 @@ impl Images {
     /// What came of an upload, once what an earlier try left was taken up. Cancel safe: a task of its own does it.
     pub(super) async fn resumed(&self, session: &Arc<Session>, look: Look) -> Result<OwnedMutexGuard<Intake>, Error> {
         let (images, session) = (self.clone(), Arc::clone(session));
-        let resuming = tokio::spawn(async move {
+        let resuming = work::spawn(async move {
             let waiting = timeout(TURN_TIME_MAX, Arc::clone(&session.intake).lock_owned());
             let mut intake = waiting.await.map_err(|_| Error::Busy)?;
             if !intake.is_resumed || (look == Look::Again && intake.whole.is_none()) {
@@ -122,7 +123,7 @@ impl Images {
                 let plaintext = open_chunk(cluster, patient, &key, frame.to_vec()).ok()?;
                 Some((SealedChunk { id, frame: frame.into() }, plaintext))
             };
-            let Ok(Some((sealed, plaintext))) = crate::work::blocking(opening).await else { break };
+            let Ok(Some((sealed, plaintext))) = work::blocking(opening).await else { break };
             session.change(|copies| {
                 for node in &nodes {
                     copies.suppose(*node, sequence);

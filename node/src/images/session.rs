@@ -18,6 +18,7 @@ use crate::chunks::ingest::{Cutter, Declared, IngestError, Whole};
 use crate::chunks::lanes::Lane;
 use crate::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
 use crate::crypto::{DataKey, SealedChunk, seal_chunk};
+use crate::work;
 use bytes::Bytes;
 use plantao_domain::images::{ChunkEntry, FRAME_BYTES, chunk_count, stored_bytes};
 use plantao_domain::rows::UploadRow;
@@ -50,7 +51,7 @@ pub(super) struct Intake {
     /// Whether what nodes were given before was looked for.
     pub(super) is_resumed: bool,
     /// The task that makes the thumbnail.
-    pub(super) thumbnail: Option<tokio::task::JoinHandle<()>>,
+    pub(super) thumbnail: Option<work::TaskHandle<()>>,
 }
 
 /// Why this node's own directory takes nothing.
@@ -229,7 +230,7 @@ impl Session {
         if sequence < intake.next {
             let (cluster, patient, key) = (self.cluster, self.row.patient, Arc::clone(&self.key));
             let sealing = move || seal_chunk(cluster, patient, &key, &data).id;
-            let id = crate::work::blocking(sealing).await.map_err(|_| Error::Busy)?;
+            let id = work::blocking(sealing).await.map_err(|_| Error::Busy)?;
             let known = self.look(|copies| copies.entry(sequence));
             return if known.is_some_and(|entry| entry.chunk == id) {
                 Ok(true)
@@ -286,7 +287,7 @@ impl Session {
             });
             cut.map(|()| (cutter, sealed))
         };
-        let cut = crate::work::blocking(work).await.map_err(|_| Error::Busy)?;
+        let cut = work::blocking(work).await.map_err(|_| Error::Busy)?;
         let (cutter, sealed) = cut.map_err(|error| refused(error, sequence))?;
         if cutter.bytes() == self.row.bytes {
             intake.whole = Some(cutter.finish(None).map_err(|error| refused(error, sequence))?);
@@ -311,7 +312,7 @@ impl Session {
 
     /// Starts the task that feeds one node, for as long as the session lives.
     pub(super) fn feed(self: &Arc<Self>, images: &Images, node: NodeId) {
-        tokio::spawn(feed(Arc::clone(self), images.clone(), node));
+        work::spawn(feed(Arc::clone(self), images.clone(), node));
     }
 }
 

@@ -7,6 +7,7 @@ use super::{Images, content_type};
 use crate::chunks::content_type::ContentType;
 use crate::chunks::thumbnail::SOURCE_BYTES_MAX;
 use crate::crypto::{SealedChunk, open_chunk, seal_chunk};
+use crate::work;
 use plantao_domain::images::THUMBNAIL_BYTES_MAX;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +28,7 @@ impl Images {
         let is_there = session.look(|copies| copies.entry(THUMBNAIL).is_some());
         if intake.whole.is_some() && intake.thumbnail.is_none() && small && decodes && !is_there {
             let (images, session) = (self.clone(), Arc::clone(session));
-            intake.thumbnail = Some(tokio::spawn(async move {
+            intake.thumbnail = Some(work::spawn(async move {
                 if let Some(sealed) = make_thumbnail(&images, &session, kind).await
                     && !session.is_committed()
                 {
@@ -63,11 +64,11 @@ async fn make_thumbnail(images: &Images, session: &Arc<Session>, kind: ContentTy
         let frame = images.fetch(id, &holders).await.ok()?;
         let key = Arc::clone(&session.key);
         let opening = move || open_chunk(cluster, patient, &key, frame.into()).ok();
-        whole.extend_from_slice(&crate::work::blocking(opening).await.ok()??);
+        whole.extend_from_slice(&work::blocking(opening).await.ok()??);
     }
     let small = Zeroizing::new(turn.make(kind, whole).await.ok()?);
     let fits = (1..=usize::try_from(THUMBNAIL_BYTES_MAX).ok()?).contains(&small.len());
     let key = Arc::clone(&session.key);
     let sealing = move || seal_chunk(cluster, patient, &key, &small);
-    if fits { crate::work::blocking(sealing).await.ok() } else { None }
+    if fits { work::blocking(sealing).await.ok() } else { None }
 }

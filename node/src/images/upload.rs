@@ -17,6 +17,7 @@ use super::{Images, placement};
 use crate::requests::Caller;
 use crate::requests::{self, Header, ImageContent, ImageFound, Reading, Written, node_envelope, propose_as_node};
 use crate::telemetry::metrics;
+use crate::work;
 use bytes::Bytes;
 use plantao_domain::audit::Action;
 use plantao_domain::command::Envelope;
@@ -118,7 +119,7 @@ impl Taking {
         let Some(mut intake) = self.intake.take() else { return Err(Error::Superseded) };
         let (images, session, deadline) = (self.images.clone(), Arc::clone(&self.session), self.deadline);
         // A task of its own: a client that hangs up must not leave the hash behind the chunks.
-        let taking = tokio::spawn(async move {
+        let taking = work::spawn(async move {
             let bytes = data.len();
             let taken = session.take(&mut intake, sequence, data, deadline).await;
             match &taken {
@@ -407,7 +408,7 @@ impl Images {
                 _ => {
                     self.wait_applied(written.index).await?;
                     session.note_committed();
-                    tokio::spawn(trail(self.clone(), Arc::clone(&session)));
+                    work::spawn(trail(self.clone(), Arc::clone(&session)));
                     metrics::image_committed();
                     return self.committed(session.row.image, written, None).await;
                 }

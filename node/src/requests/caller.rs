@@ -3,6 +3,7 @@
 use super::people::{PROFILE, Profile};
 use super::sessions::Token;
 use super::{Error, Requests, role_of};
+use futures_util::future::BoxFuture;
 use plantao_client::identity::{Identity, Kind, Scope};
 use plantao_client::transport::Leaf;
 use plantao_domain::command::Through;
@@ -35,20 +36,23 @@ impl Caller {
 
 impl Requests {
     /// The actor of a call. A unit that this node does not know may be new, so it catches up once.
-    pub async fn caller(&self, caller: &Caller) -> Result<Actor, Error> {
-        let actor = match self.acting(caller) {
-            Err(Error::UnknownUnit) => self.catch_up().await.and_then(|_| self.acting(caller))?,
-            other => other?,
-        };
-        // Without a leader, a later call brings the name.
-        if let Some(Named::Asserted { id, name, .. }) = &caller.person
-            && rows::asserted_name(&**self.state(), actor.id)?.is_none()
-            && self.consensus().status().leader.is_some()
-        {
-            let sealed = self.seal_person(actor.id, PROFILE, &Profile { login: id.clone(), name: name.clone() })?;
-            Box::pin(self.propose_once(self.own_actor(caller), Command::NoteName(NoteName(actor.id, sealed)))).await?;
-        }
-        Ok(actor)
+    pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
+        Box::pin(async move {
+            let actor = match self.acting(caller) {
+                Err(Error::UnknownUnit) => self.catch_up().await.and_then(|_| self.acting(caller))?,
+                other => other?,
+            };
+            // Without a leader, a later call brings the name.
+            if let Some(Named::Asserted { id, name, .. }) = &caller.person
+                && rows::asserted_name(&**self.state(), actor.id)?.is_none()
+                && self.consensus().status().leader.is_some()
+            {
+                let sealed = self.seal_person(actor.id, PROFILE, &Profile { login: id.clone(), name: name.clone() })?;
+                Box::pin(self.propose_once(self.own_actor(caller), Command::NoteName(NoteName(actor.id, sealed))))
+                    .await?;
+            }
+            Ok(actor)
+        })
     }
 
     fn acting(&self, caller: &Caller) -> Result<Actor, Error> {

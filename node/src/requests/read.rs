@@ -6,6 +6,7 @@ use crate::crypto::Kind;
 use crate::deadline;
 use crate::journal::Read;
 use crate::requests::Caller;
+use futures_util::future::BoxFuture;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::outcome::What;
@@ -99,27 +100,29 @@ impl Requests {
     ///
     /// # Errors
     /// No leader answers, or this node is older than allowed.
-    pub async fn settle(&self, consistency: Consistency) -> Result<Reading, Error> {
-        let staleness_ms = match consistency {
-            Consistency::Linearizable if planted(Bug::ReadWithoutIndex) => 0,
-            Consistency::Linearizable => {
-                self.catch_up().await?;
-                0
-            }
-            Consistency::Local { staleness_ms_max } => {
-                let age = self.consensus().leader_contact();
-                let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
-                match staleness_ms_max {
-                    Some(bound_ms) if age_ms > bound_ms => return Err(Error::TooStale { age_ms, bound_ms }),
-                    _ => age_ms,
+    pub fn settle(&self, consistency: Consistency) -> BoxFuture<'_, Result<Reading, Error>> {
+        Box::pin(async move {
+            let staleness_ms = match consistency {
+                Consistency::Linearizable if planted(Bug::ReadWithoutIndex) => 0,
+                Consistency::Linearizable => {
+                    self.catch_up().await?;
+                    0
                 }
+                Consistency::Local { staleness_ms_max } => {
+                    let age = self.consensus().leader_contact();
+                    let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+                    match staleness_ms_max {
+                        Some(bound_ms) if age_ms > bound_ms => return Err(Error::TooStale { age_ms, bound_ms }),
+                        _ => age_ms,
+                    }
+                }
+            };
+            let mut progress = self.consensus().progress();
+            if planted(Bug::AsOfAhead) {
+                progress.index += 20;
             }
-        };
-        let mut progress = self.consensus().progress();
-        if planted(Bug::AsOfAhead) {
-            progress.index += 20;
-        }
-        Ok(Reading { index: progress.index, time: progress.time, consistency, staleness_ms })
+            Ok(Reading { index: progress.index, time: progress.time, consistency, staleness_ms })
+        })
     }
 
     /// Refuses, and notes the refusal, unless the caller may read this.

@@ -6,6 +6,7 @@ use crate::crypto::Keyring;
 use crate::deadline;
 use crate::requests::Caller;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use plantao_domain::command::{Envelope, Tag};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Actor, ClusterTime, Command, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade};
@@ -56,21 +57,23 @@ impl Requests {
     ///
     /// # Errors
     /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
-    pub async fn write(
-        &self,
-        caller: &Caller,
+    pub fn write<'a>(
+        &'a self,
+        caller: &'a Caller,
         header: Header,
         method: &'static str,
-        canonical: &[u8],
+        canonical: &'a [u8],
         draft: Draft,
-    ) -> Result<Written, Error> {
-        let _permit = self.admit()?;
-        let actor = self.caller(caller).await?;
-        match self.write_as(actor, header, method, canonical, draft).await {
-            // Found out by reading at the read index: the same answer as from the log, without an entry.
-            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
-            other => other,
-        }
+    ) -> BoxFuture<'a, Result<Written, Error>> {
+        Box::pin(async move {
+            let _permit = self.admit()?;
+            let actor = self.caller(caller).await?;
+            match self.write_as(actor, header, method, canonical, draft).await {
+                // Found out by reading at the read index: the same answer as from the log, without an entry.
+                Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+                other => other,
+            }
+        })
     }
 
     async fn write_as(
@@ -90,47 +93,51 @@ impl Requests {
     ///
     /// # Errors
     /// As [`Requests::write`].
-    pub async fn propose(&self, mut envelope: Envelope) -> Result<Written, Error> {
-        let (request, not_after) = (envelope.request_id, envelope.not_after);
-        if let Some(written) = self.in_network_time(&mut envelope).await? {
-            return Ok(written);
-        }
-        // Every proposal of this node passes here: what older programs do not read must not enter the log, for they would
-        // stop at it. Rows that lag know a lower level at most.
-        if let Err(rejection) = upgrade::admits(&**self.state(), &envelope.command)? {
-            return Err(Error::Rejected(rejection, self.consensus().progress().index));
-        }
-        // What nodes write for themselves is little, and operators must be able to mend it.
-        if !matches!(envelope.actor.role, Role::Node | Role::Operator)
-            && let Some(low) = self.consensus().disks_stop_writes()
-        {
-            let members = self.consensus().status().members;
-            let voters = members.iter().filter(|member| member.voter).count();
-            return Err(Error::DisksFull { low: low.len(), voters });
-        }
-        let bytes = codec::encode_envelope(&envelope);
-        if bytes.len() > codec::ENTRY_BYTES_MAX {
-            return Err(Error::Invalid { field: "document", why: "too large for one log entry" });
-        }
-        let deadline = deadline::left(REQUEST_TIME_MAX);
-        let applied =
-            self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
-                ForwardError::NoLeader => Error::Unavailable { why: "no leader takes writes at the moment" },
-                ForwardError::Busy => Error::Busy,
-                ForwardError::Malformed(_) => Error::Invalid { field: "request", why: "too large for one log entry" },
-                ForwardError::Unknown => Error::Unknown,
-            })?;
-        // Applied everywhere the same: if this node does not read it, its version is too old to say what happened.
-        let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
-        let outcome = match outcome {
-            Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {
-                Outcome::Confirmed { version: 1, changed: true, node: None }
+    pub fn propose(&self, mut envelope: Envelope) -> BoxFuture<'_, Result<Written, Error>> {
+        Box::pin(async move {
+            let (request, not_after) = (envelope.request_id, envelope.not_after);
+            if let Some(written) = self.in_network_time(&mut envelope).await? {
+                return Ok(written);
             }
-            outcome => outcome,
-        };
-        let index = applied.index - u64::from(planted(Bug::EarlierIndexTold));
-        let late = self.late(request, not_after, (&outcome, index)).await;
-        Ok(Written { outcome, index, late })
+            // Every proposal of this node passes here: what older programs do not read must not enter the log, for they would
+            // stop at it. Rows that lag know a lower level at most.
+            if let Err(rejection) = upgrade::admits(&**self.state(), &envelope.command)? {
+                return Err(Error::Rejected(rejection, self.consensus().progress().index));
+            }
+            // What nodes write for themselves is little, and operators must be able to mend it.
+            if !matches!(envelope.actor.role, Role::Node | Role::Operator)
+                && let Some(low) = self.consensus().disks_stop_writes()
+            {
+                let members = self.consensus().status().members;
+                let voters = members.iter().filter(|member| member.voter).count();
+                return Err(Error::DisksFull { low: low.len(), voters });
+            }
+            let bytes = codec::encode_envelope(&envelope);
+            if bytes.len() > codec::ENTRY_BYTES_MAX {
+                return Err(Error::Invalid { field: "document", why: "too large for one log entry" });
+            }
+            let deadline = deadline::left(REQUEST_TIME_MAX);
+            let applied =
+                self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
+                    ForwardError::NoLeader => Error::Unavailable { why: "no leader takes writes at the moment" },
+                    ForwardError::Busy => Error::Busy,
+                    ForwardError::Malformed(_) => {
+                        Error::Invalid { field: "request", why: "too large for one log entry" }
+                    }
+                    ForwardError::Unknown => Error::Unknown,
+                })?;
+            // Applied everywhere the same: if this node does not read it, its version is too old to say what happened.
+            let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
+            let outcome = match outcome {
+                Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {
+                    Outcome::Confirmed { version: 1, changed: true, node: None }
+                }
+                outcome => outcome,
+            };
+            let index = applied.index - u64::from(planted(Bug::EarlierIndexTold));
+            let late = self.late(request, not_after, (&outcome, index)).await;
+            Ok(Written { outcome, index, late })
+        })
     }
 }
 

@@ -7,6 +7,7 @@ use crate::consensus::TransferError;
 use crate::lead::{self, Forced};
 use crate::requests::Requests;
 use crate::transport::peer_identity;
+use crate::work;
 use plantao_proto::admin::v1;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
@@ -96,7 +97,7 @@ impl v1::lead_service_server::LeadService for LeadServices {
         // In a task of its own: an operator who hangs up must not leave it half told.
         let (requests, forced) = (self.requests.clone(), self.forced.clone());
         let standing =
-            tokio::spawn(async move { lead::stand(&requests, &forced, actor, &request.reason, deadline).await });
+            work::spawn(async move { lead::stand(&requests, &forced, actor, &request.reason, deadline).await });
         let stood = standing.await.map_err(|_| Status::internal("it was cut off; look with `plantao status`"))?;
         let stood = stood.map_err(|error| refused(&error))?;
         Ok(Response::new(v1::StandForElectionResponse {

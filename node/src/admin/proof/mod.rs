@@ -7,6 +7,7 @@ use crate::api::convert::status as status_of;
 use crate::entropy::{SharedEntropy, random};
 use crate::proof::{Options, Progress, ProveError, Prover};
 use crate::requests::{Consistency, Requests};
+use crate::work;
 use convert::Question;
 use futures_util::stream;
 use plantao_proto::admin::v1;
@@ -121,7 +122,7 @@ impl v1::proof_service_server::ProofService for ProofServices {
         })?;
         let (sender, receiver) = mpsc::channel(TOLD_MAX);
         let options = Options { challenge_chunks, check_age_max };
-        tokio::spawn(self.clone().prove(options, sender, permit));
+        work::spawn(self.clone().prove(options, sender, permit));
         let answers = stream::unfold(receiver, |mut receiver| async move {
             let answer = receiver.recv().await?;
             Some((answer, receiver))

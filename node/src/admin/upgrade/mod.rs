@@ -7,6 +7,7 @@ use crate::api::convert::status as status_of;
 use crate::requests::Requests;
 use crate::transport::peer_identity;
 use crate::upgrade::Upgrades;
+use crate::work;
 use plantao_proto::admin::v1;
 use tonic::{Request, Response, Status};
 
@@ -47,8 +48,7 @@ impl v1::upgrade_service_server::UpgradeService for UpgradeServices {
         let v1::FinalizeUpgradeRequest { seen_level, to_level, reason, dry_run } = request.into_inner();
         // In a task of its own: an operator who hangs up must not leave it undecided whether it was proposed.
         let upgrades = self.upgrades.clone();
-        let raising =
-            tokio::spawn(async move { upgrades.finalize(actor, seen_level, to_level, reason, dry_run).await });
+        let raising = work::spawn(async move { upgrades.finalize(actor, seen_level, to_level, reason, dry_run).await });
         let raised =
             raising.await.map_err(|_| Status::internal("it was cut off; look with `plantao upgrade status`"))?;
         let (level, changed) = raised.map_err(|refusal| convert::refused(&refusal))?;

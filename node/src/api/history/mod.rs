@@ -5,6 +5,7 @@ mod convert;
 use super::{PublicServices, caller, convert as common, refuse};
 use crate::requests::undo::Names;
 use crate::requests::{Consistency, Error};
+use crate::work;
 use futures_util::{Stream, StreamExt, stream};
 use plantao_proto::public::v1;
 use std::pin::Pin;
@@ -65,7 +66,7 @@ impl v1::history_service_server::HistoryService for PublicServices {
         let (told, done) = mpsc::channel(RESULTS_AHEAD);
         let requests = self.0.clone();
         // In a task of its own: an entry that is under way ends, even if the caller has gone.
-        let applied = tokio::spawn(async move {
+        let applied = work::spawn(async move {
             let left = requests.apply_restore(&who, &restore, &told).await?;
             drop(told);
             let (actor, reading) = requests.begin(&who, Consistency::Linearizable).await?;

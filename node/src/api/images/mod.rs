@@ -6,6 +6,7 @@ use super::{PublicServices, caller};
 use crate::api::convert as common;
 use crate::images::{Error, Images, Taking, UploadView};
 use crate::requests;
+use crate::work;
 use futures_util::{Stream, StreamExt};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::put_image_request::Part;
@@ -303,7 +304,7 @@ impl ImageServices {
         let sha256 = convert::sha256("sha256", &message.sha256).map_err(refuse_request)?;
         // Goes on when the client hangs up: a commit half-way would leave it in doubt.
         let (images, bytes) = (self.images.clone(), message.bytes);
-        let finishing = tokio::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
+        let finishing = work::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
         let finished = finishing.await.map_err(|_| refuse_request(requests::Error::Unknown))?.map_err(refuse)?;
         let state = &**self.images.requests().state();
         convert::finished(finished, state, self.node()).map_err(refuse_request)
