@@ -16,9 +16,6 @@ mod relay;
 mod services;
 mod starting;
 mod storage;
-#[cfg(test)]
-#[allow(clippy::unwrap_used)]
-mod tests;
 
 use crate::api::Serving;
 use crate::archive::{ArchivePeers, Archiver, Giver, Parts as ArchiveParts};
@@ -106,11 +103,21 @@ impl App {
     /// # Errors
     /// Anything that keeps the node from serving safely, with what to do.
     pub fn start<'a>(config: &'a Config, platform: &'a Platform) -> BoxFuture<'a, anyhow::Result<Self>> {
-        // In a box all of the node is compiled here, and not once more wherever it is awaited.
-        Box::pin(Self::start_unboxed(config, platform))
+        Self::start_with_report(config, platform, TaskReport::default())
     }
 
-    async fn start_unboxed(config: &Config, platform: &Platform) -> anyhow::Result<Self> {
+    /// As [`Self::start`], for a test that makes tasks fail.
+    #[doc(hidden)]
+    pub fn start_with_report<'a>(
+        config: &'a Config,
+        platform: &'a Platform,
+        report: TaskReport,
+    ) -> BoxFuture<'a, anyhow::Result<Self>> {
+        // In a box all of the node is compiled here, and not once more wherever it is awaited.
+        Box::pin(Self::start_unboxed(config, platform, report))
+    }
+
+    async fn start_unboxed(config: &Config, platform: &Platform, report: TaskReport) -> anyhow::Result<Self> {
         let started = std::time::Instant::now();
         let (clock, network) = (platform.clock.clone(), &platform.network);
         let tls = certificates(config, &clock)?;
@@ -119,7 +126,7 @@ impl App {
         let peer = bind(network, Plane::Peer, config.listen.peer, &tls).await?;
         let addresses = Addresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
         let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
-        let (report, stopping) = (TaskReport::default(), CancellationToken::new());
+        let stopping = CancellationToken::new();
         let door =
             |acceptor, plane, counts| Door::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts);
         let mut doors = Doors::new(
@@ -249,6 +256,12 @@ impl App {
     /// Its rows.
     pub fn state(&self) -> &Arc<dyn StateStore> {
         &self.core.state
+    }
+
+    /// Its requests, for a test that proposes without a client.
+    #[doc(hidden)]
+    pub fn requests(&self) -> &Requests {
+        &self.requests
     }
 
     /// Its number.

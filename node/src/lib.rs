@@ -5,6 +5,7 @@
 //! `telemetry`, `clock`, `entropy`, `work`. Only `app` wires components. Each component names its settings, with the words of
 //! `config`, which lists them all.
 
+mod about;
 pub mod admin;
 pub mod api;
 pub mod app;
@@ -28,7 +29,9 @@ pub mod journal;
 pub mod lead;
 mod leases;
 pub mod local_network;
+mod machine;
 pub mod members;
+mod metrics;
 pub mod notices;
 mod outages;
 pub mod peer;
@@ -40,6 +43,9 @@ pub mod storage;
 pub mod survivor;
 pub mod tasks;
 pub mod telemetry;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
 pub mod transport;
 pub mod upgrade;
 pub mod work;

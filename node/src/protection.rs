@@ -1,6 +1,6 @@
 //! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_text::protection` judges and words them.
 
-use crate::admin::About;
+use crate::about::About;
 use crate::archive::State;
 use crate::drill::DRILLS_READ_MAX;
 use crate::entropy::{SystemEntropy, random};

@@ -8,13 +8,17 @@
 //! A task fails when it panics, and when it ends although it should run on.
 
 mod panics;
+mod switch;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 
 pub(crate) use panics::log_panics;
 
-use crate::telemetry::metrics;
+#[doc(hidden)]
+pub use switch::PanicSwitch;
+
+use crate::metrics;
 use futures_util::future::{BoxFuture, FutureExt};
 use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
@@ -125,22 +129,21 @@ struct Report {
     failed: Mutex<BTreeMap<Task, Failed>>,
     /// The task without which the node cannot go on.
     fatal: watch::Sender<Option<Task>>,
-    #[cfg(test)]
-    tests: tests::Switch,
+    /// Only in tests.
+    switch: Option<PanicSwitch>,
 }
 
 impl Default for TaskReport {
     fn default() -> Self {
-        Self(Arc::new(Report {
-            failed: Mutex::default(),
-            fatal: watch::Sender::new(None),
-            #[cfg(test)]
-            tests: tests::Switch::default(),
-        }))
+        Self::new(None)
     }
 }
 
 impl TaskReport {
+    fn new(switch: Option<PanicSwitch>) -> Self {
+        Self(Arc::new(Report { failed: Mutex::default(), fatal: watch::Sender::new(None), switch }))
+    }
+
     /// Tasks that failed within a day, with how often.
     pub(crate) fn failed_lately(&self) -> Vec<(Task, Failed)> {
         let failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -219,11 +222,10 @@ async fn supervise(
     let mut pause = PAUSE_MIN;
     loop {
         let began = Instant::now();
-        #[cfg(test)]
-        let run_now = report.0.tests.may_panic(task, run);
-        #[cfg(not(test))]
-        let run_now = run;
-        let ended = panics::caught(AssertUnwindSafe(run_now)).await;
+        if let Some(switch) = &report.0.switch {
+            run = switch.wrap(task, run);
+        }
+        let ended = panics::caught(AssertUnwindSafe(run)).await;
         if stopping.is_cancelled() || (ended.is_ok() && task.policy() == Policy::Report) {
             return;
         }

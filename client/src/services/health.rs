@@ -65,27 +65,29 @@ impl EventFollower {
 
     /// The next thing to tell; `None`: no more, which never comes while events are followed. Not cancel safe: a call that
     /// is dropped may lose what it was about to give.
-    pub async fn next(&mut self) -> Option<Followed> {
-        loop {
-            if self.ended {
-                return None;
-            }
-            match self.advance().await {
-                Ok(Some(told)) => return Some(told),
-                Ok(None) => {}
-                Err(status) => {
-                    self.stream = None;
-                    self.ended = !self.follow;
-                    let first = !std::mem::replace(&mut self.lost, true);
-                    if self.follow && !first {
-                        sleep(RETRY_PAUSE).await;
-                    }
-                    if first {
-                        return Some(Followed::Lost(self.node.error(&status)));
+    pub fn next(&mut self) -> BoxFuture<'_, Option<Followed>> {
+        Box::pin(async move {
+            loop {
+                if self.ended {
+                    return None;
+                }
+                match self.advance().await {
+                    Ok(Some(told)) => return Some(told),
+                    Ok(None) => {}
+                    Err(status) => {
+                        self.stream = None;
+                        self.ended = !self.follow;
+                        let first = !std::mem::replace(&mut self.lost, true);
+                        if self.follow && !first {
+                            sleep(RETRY_PAUSE).await;
+                        }
+                        if first {
+                            return Some(Followed::Lost(self.node.error(&status)));
+                        }
                     }
                 }
             }
-        }
+        })
     }
 
     async fn advance(&mut self) -> Result<Option<Followed>, Status> {

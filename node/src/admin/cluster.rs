@@ -2,22 +2,18 @@
 
 use super::convert;
 use super::lead::{handover, policy, refused};
+use crate::about::About;
 use crate::api::convert::status as status_of;
-use crate::archive::Archiver;
 use crate::consensus::{self, Link, Role};
 use crate::entropy::SharedEntropy;
-use crate::health::Timeline;
+use crate::health::{self, Timeline};
 use crate::images::keeping::{ImagesReport, Keeper};
 use crate::lead::hand_over;
 use crate::requests::Requests;
-use crate::storage::identity::NodeIdentity;
-use crate::tasks::TaskReport;
-use crate::transport::{ReloadStatus, peer_identity};
+use crate::transport::peer_identity;
 use crate::work;
 use plantao_proto::admin::v1;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::watch;
 use tonic::{Request, Response, Status};
 
 /// How long a handover of the lead may take.
@@ -26,23 +22,6 @@ const TRANSFER_TIME_MAX: Duration = Duration::from_secs(10);
 const SILENT_WARN: Duration = Duration::from_secs(5);
 /// Entries behind the leader at which a member counts as behind.
 const LAG_WARN: u64 = 1_000;
-
-/// What the node is, for status.
-#[derive(Clone)]
-pub struct About {
-    /// Its identity.
-    pub node: Arc<NodeIdentity>,
-    /// `fjall` or `sled`.
-    pub engine: &'static str,
-    /// When the process started.
-    pub started: Instant,
-    /// Its certificate.
-    pub certificate: watch::Receiver<ReloadStatus>,
-    /// Its background tasks.
-    pub tasks: TaskReport,
-    /// Its archive.
-    pub archiver: Archiver,
-}
 
 /// All admin services of one node.
 #[derive(Clone)]
@@ -221,7 +200,7 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
             incarnation: self.about.node.incarnation,
             node_id: me,
             node_name: self.about.node.name.clone(),
-            role: convert::role(status.role == Role::Leader, voter, status.leader.is_some()).into(),
+            role: health::node_role(status.role == Role::Leader, voter, status.leader.is_some()).into(),
             term: status.term,
             leader_id: status.leader.unwrap_or(0),
             last_log_index: status.last_index,

@@ -3,6 +3,7 @@
 use crate::api::convert::status;
 use crate::consensus::{Link, MemberStatus};
 use crate::entropy::{Entropy, random};
+use crate::health::node_role;
 use crate::images::keeping::ImagesReport;
 use crate::join::convert::token_digest;
 use crate::refusal::told;
@@ -94,7 +95,7 @@ pub(crate) fn member(
         country: text(|node| &node.country),
         medium: text(|node| &node.medium),
         peer_address: member.member.peer_address.clone(),
-        role: role(leader == Some(member.id), member.voter, leader.is_some()).into(),
+        role: node_role(leader == Some(member.id), member.voter, leader.is_some()).into(),
         keyed: member.member.keyed,
         matched_index: member.matched.unwrap_or(0),
         last_contact_ms: member.silent_for.map(|silent| u64::try_from(silent.as_millis()).unwrap_or(u64::MAX)),
@@ -145,15 +146,5 @@ pub(crate) fn link(link: &Link, now_ms: i64) -> admin::Link {
         reachable: link.reachable,
         since_ms: now_ms.saturating_sub(lasting_ms),
         cut: link.cut,
-    }
-}
-
-/// The role of a member, as the wire has it.
-pub(crate) fn role(leads: bool, voter: bool, knows_leader: bool) -> admin::NodeRole {
-    match (leads, voter, knows_leader) {
-        (true, ..) => admin::NodeRole::Leader,
-        (false, false, _) => admin::NodeRole::Learner,
-        (false, true, true) => admin::NodeRole::Voter,
-        (false, true, false) => admin::NodeRole::Candidate,
     }
 }

@@ -12,9 +12,10 @@ mod proof;
 mod quorum;
 mod upgrade;
 
+pub use crate::about::About;
 pub use archive::ArchiveServices;
 pub use certificates::CertificateServices;
-pub use cluster::{About, AdminServices};
+pub use cluster::AdminServices;
 pub use lead::LeadServices;
 pub use members::MembersServices;
 pub use proof::ProofServices;

@@ -5,17 +5,18 @@ use super::error::WriteError;
 use super::peers::ArchivePeers;
 use super::retention::Policy;
 use super::series::{Series, Target};
+use super::settings::ArchiveSettings;
 use super::writer::{Input, Writer};
-use crate::config::Config;
 use crate::entropy::SharedEntropy;
+use crate::metrics;
 use crate::requests::Requests;
 use crate::storage::identity::NodeIdentity;
 use crate::storage::log::Log;
 use crate::storage::snapshot::Snapshots;
-use crate::telemetry::metrics;
 use plantao_client::archive::{FileName, Grant, Head, Period, Place, Signer, Survey};
 use plantao_domain::rows;
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -83,6 +84,19 @@ pub struct Parts {
 #[derive(Clone)]
 pub struct Archiver(Arc<Inner>);
 
+/// The settings that the archiver needs.
+#[derive(Clone, Debug)]
+pub struct ArchiverOptions {
+    /// The section `[archive]`.
+    pub settings: ArchiveSettings,
+    /// `node.data_dir`.
+    pub data_dir: PathBuf,
+    /// The revocation lists, which the archive keeps too.
+    pub revoked_file: PathBuf,
+    /// The archive pauses when the disk has less free space.
+    pub free_bytes_min: u64,
+}
+
 struct Inner {
     requests: Requests,
     identity: Arc<NodeIdentity>,
@@ -107,25 +121,19 @@ struct News {
 
 impl Archiver {
     /// From now on the log waits for [`Self::run`].
-    pub fn new(config: &Config, parts: Parts) -> Self {
+    pub fn new(options: impl Into<ArchiverOptions>, parts: Parts) -> Self {
+        let ArchiverOptions { settings, data_dir, revoked_file, free_bytes_min } = options.into();
         let Parts { requests, identity, log, snapshots, signer, peers, entropy } = parts;
-        let state = if config.archive.enabled { State::Starting } else { State::Disabled };
-        if config.archive.enabled {
+        let state = if settings.enabled { State::Starting } else { State::Disabled };
+        if settings.enabled {
             snapshots.hold().keep_after(0);
         }
         let status = Status { state, head: None, periods: Vec::new(), bytes: 0, is_over_limit: false, began: None };
-        // The archive pauses well before the clinic would have to.
-        let free_bytes_min = config.storage.reserve_bytes.saturating_mul(2);
         Self(Arc::new(Inner {
-            input: Input { log, state: Arc::clone(requests.state()), revoked_file: config.tls.revoked_file() },
-            target: Target {
-                directory: config.node.data_dir.clone(),
-                free_bytes_min,
-                signer: Arc::new(signer),
-                entropy,
-            },
-            policy: Policy { days: config.archive.days, bytes_max: config.archive.bytes_max },
-            interval: config.archive.interval,
+            input: Input { log, state: Arc::clone(requests.state()), revoked_file },
+            target: Target { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
+            policy: Policy { days: settings.days, bytes_max: settings.bytes_max },
+            interval: settings.interval,
             status: watch::Sender::new(status),
             news: Mutex::default(),
             wanted: Notify::new(),

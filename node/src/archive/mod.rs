@@ -19,7 +19,7 @@ mod settings;
 mod sources;
 mod writer;
 
-pub use archiver::{Archiver, Parts, State, Status};
+pub use archiver::{Archiver, ArchiverOptions, Parts, State, Status};
 pub use error::ReadError;
 pub use giver::{Giver, chunks_of_image};
 pub use peers::{ArchivePeers, PeerArchiveService};

@@ -118,15 +118,17 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
     // A job that joins in a pod of its own is never where the service leads.
     let in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
     let target = Target { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
-    let (why, may_come) = match call_back::ask(config, &tls, &target, token, &SystemEntropy).await {
-        Found::Us => return Ok(()),
-        Found::Unknown { why } => {
-            eprintln!("warning: the member at {peer} did not try whether it reaches this node at {at}: {why}");
-            return Ok(());
-        }
-        Found::NoName { why } => (why, in_pod || address::is_bare_name(at)),
-        Found::NotUs { why } => (why, in_pod),
-    };
+    let (why, may_come) =
+        match call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, token, &SystemEntropy).await
+        {
+            Found::Us => return Ok(()),
+            Found::Unknown { why } => {
+                eprintln!("warning: the member at {peer} did not try whether it reaches this node at {at}: {why}");
+                return Ok(());
+            }
+            Found::NoName { why } => (why, in_pod || address::is_bare_name(at)),
+            Found::NotUs { why } => (why, in_pod),
+        };
     if may_come {
         eprintln!("warning: the member at {peer} does not reach this node at {at} yet: {why}");
         return Ok(());
@@ -195,7 +197,7 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(platform.network.clone());
     let target = Target { address: peer.clone(), expected: ExpectedServer::AnyNode };
     let channel = channel(&tls, &target, &ChannelOptions::default()).context("the member's address cannot be used")?;
-    let request = convert::request(config, token);
+    let request = convert::request(&config.node, config.upgrade.level_max, token);
     let answer = tokio::time::timeout(CALL_TIME_MAX, JoinServiceClient::new(channel).join(request)).await;
     let joined = match answer {
         Ok(Ok(response)) => response.into_inner(),

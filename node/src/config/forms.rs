@@ -2,7 +2,6 @@
 
 use super::units;
 use super::values::Value;
-use crate::crypto::SlotSource;
 use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -23,7 +22,8 @@ pub(crate) struct Form<T> {
 }
 
 impl<T: 'static> Form<T> {
-    fn new(wanted: impl Into<String>, read: impl Fn(&Value) -> Option<T> + 'static) -> Self {
+    /// Values that `read` understands.
+    pub(crate) fn new(wanted: impl Into<String>, read: impl Fn(&Value) -> Option<T> + 'static) -> Self {
         Self { wanted: wanted.into(), read: Box::new(move |value| read(value).ok_or_else(Vec::new)) }
     }
 
@@ -119,19 +119,4 @@ fn with_unit<T: PartialOrd + Debug + 'static>(
 ) -> Form<T> {
     let wanted = format!("{wanted}, from {:?}{unit} to {:?}{unit}", range.start(), range.end());
     text(wanted, move |text| parse(text).filter(|value| range.contains(value)))
-}
-
-/// Where a secret is; never the secret itself.
-pub(crate) fn slot() -> Form<SlotSource> {
-    let wanted = "{ key_file = \"/path\" }, { passphrase_file = \"/path\" } or { credential = \"name\" }; \
-                  a secret itself is never written here";
-    Form::new(wanted, |value| match value {
-        Value::Choice(kind, text) => match kind.as_str() {
-            "key_file" if Path::new(text).is_absolute() => Some(SlotSource::KeyFile(text.into())),
-            "passphrase_file" if Path::new(text).is_absolute() => Some(SlotSource::PassphraseFile(text.into())),
-            "credential" if !text.is_empty() && !text.contains('/') => Some(SlotSource::Credential(text.clone())),
-            _ => None,
-        },
-        _ => None,
-    })
 }

@@ -1,9 +1,9 @@
 //! From the sources to [`Config`], or to everything that is wrong with them. What concerns more than one component is checked
 //! here.
 
-use super::forms::{address as socket, path, slot};
+use super::forms::{address as socket, path};
 use super::{Config, Fault, Values, address, keys};
-use crate::crypto::SlotSource;
+use crate::crypto::{SlotSource, slot_source};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -115,7 +115,7 @@ fn secrets_are_elsewhere(values: &mut Values) {
         let Some(directory) = directory else { continue };
         for slot_name in ["slots.storage", "slots.root"] {
             let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) =
-                values.look(slot_name, &slot())
+                values.look(slot_name, &slot_source())
             else {
                 continue;
             };

@@ -13,6 +13,7 @@ pub mod address;
 pub(crate) mod forms;
 mod load;
 mod node;
+mod options;
 mod setting;
 mod units;
 mod values;
@@ -20,8 +21,8 @@ mod values;
 pub use load::{LoadError, Sources, load};
 pub use node::{LimitSettings, ListenSettings, NodeSettings};
 pub(crate) use setting::{Key, settings};
-pub(crate) use values::Values;
 pub use values::{Fault, Origin};
+pub(crate) use values::{Value, Values};
 
 use crate::archive::ArchiveSettings;
 use crate::chunks::{ChunkSettings, LinkSettings};

@@ -49,7 +49,7 @@ impl fmt::Display for Fault {
 
 /// As TOML has it.
 #[derive(Clone, Debug)]
-pub(super) enum Value {
+pub(crate) enum Value {
     Text(String),
     Integer(u64),
     Boolean(bool),

@@ -74,7 +74,7 @@ pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: A
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::storage::state::tests::{ENGINES, Place, batch};
+    use crate::storage::state::testing::{ENGINES, Place, batch};
     use plantao_domain::{Changes, ClusterTime};
     use tokio::time::timeout;
 

@@ -27,7 +27,7 @@ use super::*;
 use crate::storage::identity::NodeIdentity;
 use crate::storage::level::{LEVEL_NEWEST, Levels};
 use crate::storage::state::EngineKind;
-use crate::storage::state::tests::{Place, batch};
+use crate::storage::state::testing::{Place, batch};
 use crate::storage::wal::testing;
 use crate::transport::{Lane, PeerChannels};
 

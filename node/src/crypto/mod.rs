@@ -30,6 +30,7 @@ pub use keys::{EpochKey, NewCluster, RootKey, StorageKey, UnwrapError};
 pub use recovery_phrase::{PhraseError, RecoveryPhrase};
 pub use seal::{Context, DataKey, Kind, OpenError, Owner, frame_key_id, open, seal};
 pub use settings::SlotSettings;
+pub(crate) use settings::slot_source;
 pub use slot_file::{SlotFile, SlotFileError};
 pub use slot_source::{SlotSecret, SlotSource, SourceError, SourceRules};
 pub use slots::{PassphraseCost, Slot, SlotError, SlotPurpose};

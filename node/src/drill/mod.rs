@@ -17,7 +17,7 @@ mod settings;
 
 pub(crate) use child::{Findings, Order, Served};
 pub use report::{module_name, signed_report};
-pub use runner::Drills;
+pub use runner::{DrillOptions, Drills};
 pub(crate) use samples::{Sample, Samples};
 pub use schedule::{DRILLS_READ_MAX, Record};
 pub use settings::DrillSettings;

@@ -7,11 +7,10 @@ use super::scene::Scene;
 use super::schedule::{DRILLS_READ_MAX, Record};
 use super::{DrillSettings, Setback};
 use crate::archive::{ArchivePeers, Giver, State};
-use crate::config::Config;
 use crate::disk_space::free_bytes;
 use crate::entropy::SystemEntropy;
-use crate::health::memory_available;
 use crate::images::Images;
+use crate::machine::memory_available;
 use crate::requests::{Error, Plaintext, Requests};
 use crate::storage::fs::{DataDir, create_dir_durably};
 use crate::work::blocking;
@@ -20,6 +19,7 @@ use plantao_domain::archive::{
     BeginDrill, DRILL_MS_MAX, DrillResult, EndDrill, FINDING_BYTES_MAX, Measure, Scenario, Verdict,
 };
 use plantao_domain::{Actor, Command, rows};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::process::Child;
@@ -38,6 +38,17 @@ const TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 / 4);
 #[derive(Clone)]
 pub struct Drills(Arc<Inner>);
 
+/// The settings that drills need.
+#[derive(Clone, Debug)]
+pub struct DrillOptions {
+    /// The section `[drills]`.
+    pub settings: DrillSettings,
+    /// `node.data_dir`.
+    pub data_dir: PathBuf,
+    /// A drill stops when the disk has less free space.
+    pub free_bytes_min: u64,
+}
+
 struct Inner {
     images: Images,
     giver: Giver,
@@ -45,7 +56,6 @@ struct Inner {
     node: Actor,
     settings: DrillSettings,
     data: DataDir,
-    /// Above the level at which the archive pauses.
     free_bytes_min: u64,
     /// Locked while a drill is proposed, so that the task does not take its row for an interrupted one.
     begun: Mutex<Option<Begun>>,
@@ -60,15 +70,22 @@ struct Begun {
 
 impl Drills {
     /// `node` is this node as an actor.
-    pub fn new(config: &Config, images: Images, giver: Giver, peers: ArchivePeers, node: Actor) -> Self {
+    pub fn new(
+        options: impl Into<DrillOptions>,
+        images: Images,
+        giver: Giver,
+        peers: ArchivePeers,
+        node: Actor,
+    ) -> Self {
+        let DrillOptions { settings, data_dir, free_bytes_min } = options.into();
         Self(Arc::new(Inner {
             images,
             giver,
             peers,
             node,
-            settings: config.drills.clone(),
-            data: DataDir::new(&config.node.data_dir),
-            free_bytes_min: config.storage.reserve_bytes.saturating_mul(3).max(config.chunks.reserve_bytes),
+            settings,
+            data: DataDir::new(&data_dir),
+            free_bytes_min,
             begun: Mutex::default(),
             wanted: Notify::new(),
         }))

@@ -66,3 +66,13 @@ fn kind(kind: Kind) -> v1::EventKind {
         Kind::CopiesBad => v1::EventKind::CopiesBad,
     }
 }
+
+/// The role of a member, as the wire has it.
+pub(crate) fn node_role(leads: bool, voter: bool, knows_leader: bool) -> v1::NodeRole {
+    match (leads, voter, knows_leader) {
+        (true, ..) => v1::NodeRole::Leader,
+        (false, false, _) => v1::NodeRole::Learner,
+        (false, true, true) => v1::NodeRole::Voter,
+        (false, true, false) => v1::NodeRole::Candidate,
+    }
+}

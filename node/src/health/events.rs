@@ -3,7 +3,7 @@
 
 use super::Timeline;
 use super::picture::{Event, Kind, Picture, Seen, changes};
-use crate::admin::About;
+use crate::about::About;
 use crate::consensus::Link;
 use crate::images::keeping::Keeper;
 use crate::requests::Requests;

@@ -2,7 +2,6 @@
 //! `machine`'s and `service`'s.
 
 use super::encryption::Encryption;
-use crate::config::Config;
 use crate::consensus::{Ahead, Suspension};
 use crate::crypto::SlotSource;
 use std::net::SocketAddr;
@@ -40,22 +39,8 @@ pub struct Setup {
 
 impl Setup {
     /// Of a configuration, with the address that is really listened on.
-    pub fn of(config: &Config, peer_listen: SocketAddr) -> Self {
-        let root = config.slots.root.iter().map(|source| ("root", source.clone()));
-        Self {
-            data_dir: config.node.data_dir.clone(),
-            chunk_dir: config.chunk_dir(),
-            chunk_reserve_bytes: config.chunks.reserve_bytes,
-            medium: config.node.medium.clone(),
-            simulated_media: config.chunks.simulated_media,
-            scrub_interval: config.chunks.scrub_interval,
-            snapshot_entries: config.raft.snapshot_entries,
-            clock_skew_max: config.raft.clock_skew_max,
-            peer_address: config.node.peer_address.clone(),
-            peer_listen,
-            tls_roots: config.tls.roots.clone(),
-            slots: std::iter::once(("storage", config.slots.storage.clone())).chain(root).collect(),
-        }
+    pub fn of(config: impl Into<Self>, peer_listen: SocketAddr) -> Self {
+        Self { peer_listen, ..config.into() }
     }
 }
 

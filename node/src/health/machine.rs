@@ -3,6 +3,7 @@
 
 use super::facts::{KeyFile, KeySource, Roots, Volume, VolumeKind};
 use crate::crypto::SlotSource;
+use crate::machine::read_proc;
 use rustix::fs::StatVfsMountFlags;
 use rustix::process::{DumpableBehavior, Resource, dumpable_behavior, getrlimit};
 use std::fs::{self, OpenOptions};
@@ -28,8 +29,6 @@ const SYNCS: usize = 5;
 const SYNC_BYTES: usize = 4_096;
 /// More roots than any network has.
 const ROOTS_BYTES_MAX: u64 = 1 << 20;
-/// Text of `/proc` that is read.
-const PROC_BYTES_MAX: usize = 64 << 10;
 
 /// The file system below `path`.
 pub(super) fn volume(path: &Path) -> Result<Volume, String> {
@@ -153,20 +152,6 @@ pub(super) fn roots(path: &Path) -> Result<Roots, String> {
     if roots.count == 0 { Err("no certificate".to_owned()) } else { Ok(roots) }
 }
 
-/// Percent of the memory that is available.
-pub(crate) fn memory_available() -> Option<u64> {
-    memory_in(&read_proc("/proc/meminfo")?)
-}
-
-fn memory_in(text: &str) -> Option<u64> {
-    let kilobytes = |name: &str| -> Option<u64> {
-        let line = text.lines().find_map(|line| line.strip_prefix(name))?;
-        line.trim_start_matches(':').trim().trim_end_matches("kB").trim().parse().ok()
-    };
-    let total = kilobytes("MemTotal").filter(|total| *total > 0)?;
-    Some(kilobytes("MemAvailable")?.saturating_mul(100) / total)
-}
-
 /// Swap that outlives the power: compressed memory does not. `None`: the system does not say, as where systemd hides `/proc`.
 pub(super) fn swap() -> Option<Vec<String>> {
     read_proc("/proc/swaps").map(|text| swap_in(&text))
@@ -186,12 +171,6 @@ pub(super) fn files_max() -> Option<u64> {
 pub(super) fn dumps_possible() -> bool {
     // A crash handler behind a pipe ignores the size, and honours the mark.
     !matches!(dumpable_behavior(), Ok(DumpableBehavior::NotDumpable))
-}
-
-fn read_proc(path: &str) -> Option<String> {
-    let mut text = fs::read(path).ok()?;
-    text.truncate(PROC_BYTES_MAX);
-    String::from_utf8(text).ok()
 }
 
 #[cfg(test)]
@@ -234,9 +213,6 @@ mod tests {
 
     #[test]
     fn texts_of_the_system_are_read_or_left() {
-        assert_eq!(memory_in("MemTotal:    2000 kB\nMemFree: 1 kB\nMemAvailable:     500 kB\n"), Some(25));
-        assert_eq!(memory_in("MemTotal: 0 kB\nMemAvailable: 5 kB"), None);
-        assert_eq!(memory_in("garbage"), None);
         let swaps = "Filename\tType\tSize\n/dev/sda2 partition 1 0 -2\n/dev/zram0 partition 1 0 100\n";
         assert_eq!(swap_in(swaps), ["/dev/sda2"]);
         assert_eq!(swap_in(""), Vec::<String>::new());

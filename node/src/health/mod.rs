@@ -19,8 +19,9 @@ mod service;
 mod timeline;
 
 pub use cases::{CASES, Case, Verdict};
+pub(crate) use convert::node_role;
 pub use events::{EventRing, Warnings, watch_events};
 pub use facts::Setup;
-pub(crate) use machine::{disk_fault, memory_available};
+pub(crate) use machine::disk_fault;
 pub use service::{HealthServices, Parts};
 pub use timeline::Timeline;

@@ -2,11 +2,11 @@
 
 use super::checks;
 use super::convert;
+use super::convert::node_role;
 use super::events::EventRing;
 use super::facts::{ClockSeen, Facts, LinkSeen, Setup};
 use super::{encryption, machine, media};
-use crate::admin::About;
-use crate::admin::convert::role;
+use crate::about::About;
 use crate::consensus::profile::snapshot_distance;
 use crate::consensus::{Link, Role, Status as RaftStatus};
 use crate::images::keeping::Keeper;
@@ -154,7 +154,7 @@ impl HealthServices {
             snapshot_index: status.snapshot_index,
             purged_index: status.purged_index,
             snapshot_distance: snapshot_distance(setup.snapshot_entries, requests.state().count(), status.node),
-            memory_available: machine::memory_available(),
+            memory_available: crate::machine::memory_available(),
             files_max: machine::files_max(),
             swap: machine::swap(),
             dumps_possible: machine::dumps_possible(),
@@ -226,7 +226,7 @@ impl v1::health_service_server::HealthService for HealthServices {
             node_name: self.parts.about.node.name.clone(),
             healthy: faults.is_empty(),
             faults,
-            role: role(status.role == Role::Leader, voter, status.leader.is_some()).into(),
+            role: node_role(status.role == Role::Leader, voter, status.leader.is_some()).into(),
             term: status.term,
             leader_id: status.leader.unwrap_or(0),
             applied_index: status.applied_index,

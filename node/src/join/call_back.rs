@@ -7,7 +7,7 @@
 //! Asking needs a token or an invitation, because the member connects to wherever the question says. Older members do not know the
 //! question, and then the node joins as before.
 
-use crate::config::{Config, address};
+use crate::config::address;
 use crate::entropy::{Entropy, random};
 use plantao_client::transport::{ChannelOptions, ClientTls, Network, Target, channel};
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
@@ -49,18 +49,19 @@ pub(crate) enum Found {
     },
 }
 
-/// Asks the member at `peer` to call this node.
+/// Listens on `listen`, and asks the member at `target` to call this node at `peer_address`.
 pub(crate) async fn ask(
-    config: &Config,
+    listen: SocketAddr,
+    peer_address: &str,
     tls: &ClientTls,
     target: &Target,
     token: &str,
     entropy: &dyn Entropy,
 ) -> Found {
     let unknown = |why: String| Found::Unknown { why };
-    let listener = match Network::System.listen(config.listen.peer).await {
+    let listener = match Network::System.listen(listen).await {
         Ok(listener) => listener,
-        Err(error) => return unknown(format!("listen.peer {} cannot be opened now: {error}", config.listen.peer)),
+        Err(error) => return unknown(format!("listen.peer {listen} cannot be opened now: {error}")),
     };
     let peer = &target.address;
     let Ok(channel) = channel(tls, target, &ChannelOptions::default()) else {
@@ -79,11 +80,8 @@ pub(crate) async fn ask(
             }
         }
     };
-    let request = CallBackRequest {
-        peer_address: config.node.peer_address.clone(),
-        word: word.to_vec().into(),
-        token: token.to_owned(),
-    };
+    let request =
+        CallBackRequest { peer_address: peer_address.to_owned(), word: word.to_vec().into(), token: token.to_owned() };
     let asking = async move { JoinServiceClient::new(channel).call_back(request).await };
     let answer = tokio::select! {
         answer = timeout(ASK_TIME_MAX, asking) => answer,

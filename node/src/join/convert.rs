@@ -1,7 +1,7 @@
 //! Between the wire and the rules, for nodes that join, on both sides.
 
 use crate::api::convert::told;
-use crate::config::{Config, address};
+use crate::config::{NodeSettings, address};
 use crate::consensus::Status as Seen;
 use crate::members::peer_address;
 use crate::requests::Written;
@@ -23,15 +23,15 @@ pub(crate) fn token_digest(token: &str) -> Tag {
 }
 
 /// What a node says of itself when it spends its token.
-pub(crate) fn request(config: &Config, token: &str) -> v1::JoinRequest {
+pub(crate) fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequest {
     v1::JoinRequest {
         token: token.to_owned(),
-        name: config.node.name.clone(),
-        site: config.node.site.clone(),
-        country: config.node.country.clone(),
-        medium: config.node.medium.clone(),
-        peer_address: config.node.peer_address.clone(),
-        format_max: config.upgrade.level_max.min(LEVEL_NEWEST),
+        name: node.name.clone(),
+        site: node.site.clone(),
+        country: node.country.clone(),
+        medium: node.medium.clone(),
+        peer_address: node.peer_address.clone(),
+        format_max: level_max.min(LEVEL_NEWEST),
     }
 }
 

@@ -12,23 +12,18 @@ mod keep;
 mod plan;
 mod settings;
 
+pub use crate::consensus::is_removed;
 pub use check::{Forecast, Refusal};
 pub use keep::Members;
 pub use plan::{Pending, Plan, Step, Wait};
 pub use settings::MemberSettings;
 
 use crate::consensus::Status;
+use plantao_domain::NodeId;
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::{NodeId, View, layout};
 
 /// Where a node is called: the membership follows a node that moves, its row keeps what it said when it joined.
 pub fn peer_address(status: &Status, node: NodeId, joined: &NodeDescription) -> String {
     let member = status.member(node.0).map(|member| &member.member.peer_address);
     member.unwrap_or(&joined.peer_address).clone()
-}
-
-/// Whether the rows say that this node was removed. Rows that cannot be read say nothing: the applier stops the node for
-/// them.
-pub fn is_removed(rows: &dyn View, node: u64) -> bool {
-    layout::is_removed(rows, NodeId(node)).unwrap_or(false)
 }

@@ -7,8 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use plantao_proto::peer::v1::PeerHeader;
 use tonic::{Request, Status};
 
-use crate::consensus::{Affiliation, Connection, Consensus, HeaderError, incarnations};
-use crate::members;
+use crate::consensus::{self, Affiliation, Connection, Consensus, HeaderError, incarnations};
 use crate::storage::state::StateStore;
 use crate::transport::peer_identity;
 
@@ -43,7 +42,7 @@ impl Gate {
 
     /// Rows that cannot be read say nothing; the applier stops the node for them.
     fn is_removed(&self, from: u64) -> bool {
-        self.rows.as_ref().is_some_and(|rows| members::is_removed(&**rows, from))
+        self.rows.as_ref().is_some_and(|rows| consensus::is_removed(&**rows, from))
     }
 
     /// Lets a call in, and says which node it is from. `header` must be the header in `request`.

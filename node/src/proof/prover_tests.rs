@@ -8,7 +8,7 @@ use crate::chunks::{PARTITIONS, SetDigest, partition_of};
 use crate::crypto::chunk_id;
 use crate::images::keeping::testing::upload_row;
 use crate::images::peer_wire::{HeldPartition, ListedChunk};
-use crate::storage::state::tests::Place as StatePlace;
+use crate::storage::state::testing::Place as StatePlace;
 use crate::storage::state::{Batch, EngineKind, EntryId};
 use bytes::Bytes;
 use plantao_domain::images::ChunkEntry;

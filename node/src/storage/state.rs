@@ -19,6 +19,8 @@ pub(crate) mod meta;
 mod past;
 pub(crate) mod rows;
 pub(crate) mod sealed;
+#[doc(hidden)]
+pub mod testing;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::print_stdout)]
 pub(crate) mod tests;

@@ -42,8 +42,8 @@ mod salvage;
 mod spans;
 mod survey;
 mod tail;
-#[cfg(test)]
-pub(crate) mod testing;
+#[doc(hidden)]
+pub mod testing;
 #[cfg(test)]
 mod tests;
 mod writer;

@@ -1,42 +1,7 @@
-//! What follows when a task fails, and the switch with which tests make one fail.
+//! What follows when a task fails.
 
 use super::*;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tokio::sync::Notify;
-
-/// Makes tasks panic, and counts how often each began.
-#[derive(Default)]
-pub(super) struct Switch(Mutex<BTreeMap<Task, (u64, Arc<Notify>)>>);
-
-impl Switch {
-    /// `run`, until a test says otherwise.
-    pub(super) fn may_panic(&self, task: Task, run: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
-        let mut begun = self.0.lock().unwrap();
-        let (times, panic) = begun.entry(task).or_default();
-        *times += 1;
-        let panic = Arc::clone(panic);
-        Box::pin(async move {
-            tokio::select! {
-                () = run => {}
-                () = panic.notified() => panic!("a test wants {} to fail", task.name()),
-            }
-        })
-    }
-}
-
-impl TaskReport {
-    /// Makes a task panic that runs.
-    pub(crate) fn kill(&self, task: Task) {
-        let begun = self.0.tests.0.lock().unwrap();
-        let (_, panic) = begun.get(&task).unwrap_or_else(|| panic!("{} does not run", task.name()));
-        panic.notify_one();
-    }
-
-    /// How often a task began.
-    pub(crate) fn begun(&self, task: Task) -> u64 {
-        self.0.tests.0.lock().unwrap().get(&task).map_or(0, |(times, _)| *times)
-    }
-}
 
 fn supervisor() -> (Supervisor, TaskReport, CancellationToken) {
     let (report, stopping) = (TaskReport::default(), CancellationToken::new());

@@ -52,7 +52,7 @@ pub(in crate::cmd) async fn join(
     let phrase = offer.needs_paper.then(|| paper(recovery_file, console)).transpose()?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
     if let Found::NoName { why } | Found::NotUs { why } =
-        call_back::ask(&config, &tls, &target, "", &SystemEntropy).await
+        call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, "", &SystemEntropy).await
     {
         return Err(anyhow!(why).context(format!(
             "the network cannot call this machine at {}: correct the address or the firewall, and repeat this command",
@@ -67,7 +67,7 @@ pub(in crate::cmd) async fn join(
         confirmation_code([key.request_pem(), page_key.request_pem()], &config.node.peer_address, &hosts),
     ));
     let application = ApplyRequest {
-        node: Some(convert::request(&config, "")),
+        node: Some(convert::request(&config.node, config.upgrade.level_max, "")),
         hosts,
         page_request_pem: page_key.request_pem().to_owned(),
         request_pem: key.request_pem().to_owned(),

@@ -1,6 +1,7 @@
 use super::*;
 use crate::storage::state::engine::{EngineError, RawBatch, Visit};
-use crate::storage::state::tests::{Random, TestSeal};
+use crate::storage::state::testing::TestSeal;
+use crate::storage::state::tests::Random;
 use std::collections::BTreeSet;
 
 /// Rows as an engine has them.

@@ -141,7 +141,8 @@ impl Waiting {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::super::engine::{EngineError, Visit};
-    use super::super::tests::{Random, TestSeal};
+    use super::super::testing::TestSeal;
+    use super::super::tests::Random;
     use super::*;
     use plantao_domain::view::MemView;
     use plantao_domain::{Changes, View};

@@ -1,4 +1,4 @@
-//! A log for tests: a seal with a real check, and a fixed identity.
+//! A log for the tests of this crate and of the crates above it: a seal with a real check, and a fixed identity.
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::storage::seal::{OpenError, PayloadSeal};
 use crate::storage::watermark::LogIdentity;
 
 /// Hides nothing, but notices every change: keyed BLAKE3 over index and plaintext, in front.
-pub(crate) struct TagSeal(pub(crate) [u8; 32]);
+pub struct TagSeal(pub [u8; 32]);
 
 impl TagSeal {
     fn tag(&self, index: u64, plaintext: &[u8]) -> [u8; 16] {
@@ -34,15 +34,15 @@ impl PayloadSeal for TagSeal {
     }
 }
 
-pub(crate) fn seal() -> Arc<dyn PayloadSeal> {
+pub fn seal() -> Arc<dyn PayloadSeal> {
     Arc::new(TagSeal([9; 32]))
 }
 
-pub(crate) fn identity() -> LogIdentity {
+pub fn identity() -> LogIdentity {
     LogIdentity { cluster: ClusterId::from_bytes([5; 16]), node: NodeId(2) }
 }
 
 /// A new log under `directory`.
-pub(crate) fn create(directory: &Path) -> Wal {
+pub fn create(directory: &Path) -> Wal {
     Wal::create(&DataDir::new(directory), identity(), seal(), WalOptions::default()).unwrap()
 }

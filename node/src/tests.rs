@@ -1,21 +1,23 @@
 //! A whole node in this process, whose background tasks fail.
 
-use super::*;
+use crate::app::{App, Platform};
 use crate::cmd::init::begin;
-use crate::config::{self, Sources};
+use crate::config::{self, Config, Sources};
+use crate::entropy::random;
 use crate::requests::propose_as_node;
-use crate::tasks::Policy;
-use crate::tasks::Task;
+use crate::storage::fs::DataDir;
+use crate::tasks::{PanicSwitch, Policy, Task, TaskReport};
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_domain::command::Tag;
 use plantao_domain::upgrade::LEVEL_NEWEST;
-use plantao_domain::{ClusterTime, Command, Outcome};
+use plantao_domain::{ClusterTime, Command, NodeId, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
+use tokio::time::timeout;
 
 fn write_private(path: &Path, bytes: &[u8]) {
     use std::io::Write;
@@ -63,8 +65,8 @@ async fn until(what: &str, is_so: impl Fn() -> bool) {
 }
 
 /// A node that leads a network of its own.
-async fn alone(config: &Config) -> App {
-    let app = App::start(config, &Platform::default()).await.unwrap();
+async fn alone(config: &Config, report: TaskReport) -> App {
+    let app = App::start_with_report(config, &Platform::default(), report).await.unwrap();
     until("the node does not lead", || app.consensus().leads()).await;
     app
 }
@@ -75,19 +77,20 @@ async fn the_two_hundred_and_first_node_is_known_like_the_first() {
     let directory = tempfile::tempdir().unwrap();
     let config = config(directory.path());
     begin(&config, "sozinho", &directory.path().join("recovery.txt"), &Platform::default()).await.unwrap();
-    let app = alone(&config).await;
-    let operator = app.requests.operator(&"spiffe://sozinho/unit/rede/operator/plantao".parse().unwrap()).unwrap();
-    let node = app.requests.nodes().unwrap().remove(0).1.description;
+    let app = alone(&config, TaskReport::default()).await;
+    let identity = Identity::Node { cluster: "sozinho".parse().unwrap(), id: 1 };
+    let operator = app.requests().operator(&"spiffe://sozinho/unit/rede/operator/plantao".parse().unwrap()).unwrap();
+    let node = app.requests().nodes().unwrap().remove(0).1.description;
     for n in 2..=201_u64 {
         let token = Tag(*blake3::hash(&n.to_be_bytes()).as_bytes());
         let not_after = ClusterTime::saturating_from_millis(app.consensus().time().millis() + 60_000);
         let invited = Command::CreateJoinToken { token, not_after, keyed: true, voter: false };
-        app.requests.propose_once(operator, invited).await.unwrap();
+        app.requests().propose_once(operator, invited).await.unwrap();
         let joins = Command::RedeemJoinToken { token, node: node.clone(), level: Some(LEVEL_NEWEST) };
-        let joined = propose_as_node(&app.requests, &app.core.tls.identity(), joins).await.unwrap();
+        let joined = propose_as_node(app.requests(), &identity, joins).await.unwrap();
         assert!(matches!(joined.outcome, Outcome::Confirmed { node: Some(NodeId(id)), .. } if id == n), "{joined:?}");
     }
-    let nodes = app.requests.nodes().unwrap();
+    let nodes = app.requests().nodes().unwrap();
     assert_eq!(nodes.last().map(|(id, row)| (id.0, row.description.keyed)), Some((201, true)));
     app.stop().await;
 }
@@ -102,29 +105,30 @@ async fn each_task_that_panics_is_told_and_starts_again_or_stops_the_node() {
     for copy in ["root.slot", "root.slot2"] {
         std::fs::remove_file(DataDir::new(&config.node.data_dir).slots().join(copy)).unwrap();
     }
-    let app = alone(&config).await;
-    let report = app.report.clone();
+    let switch = PanicSwitch::default();
+    let report = switch.report();
+    let app = alone(&config, report.clone()).await;
 
     for task in Task::ALL {
-        until(task.name(), || report.begun(*task) == 1).await;
+        until(task.name(), || switch.starts(*task) == 1).await;
     }
 
     let tasks = |policy| Task::ALL.iter().copied().filter(move |task| task.policy() == policy);
     for task in tasks(Policy::Restart).chain(tasks(Policy::Report)) {
-        report.kill(task);
+        switch.kill(task);
     }
     let failed = || report.failed_lately().into_iter().map(|(task, _)| task).collect::<BTreeSet<Task>>();
     let expected: BTreeSet<Task> = tasks(Policy::Restart).chain(tasks(Policy::Report)).collect();
     until("a failure was not noticed", || failed() == expected).await;
     for task in tasks(Policy::Restart) {
-        until(task.name(), || report.begun(task) == 2).await;
+        until(task.name(), || switch.starts(task) == 2).await;
     }
     assert!(timeout(Duration::from_millis(200), app.fatal()).await.is_err(), "the node can go on");
-    let done = app.requests.up_to_date().await;
+    let done = app.requests().up_to_date().await;
     assert!(done.is_ok(), "{done:?}");
 
     for task in tasks(Policy::StopNode) {
-        report.kill(task);
+        switch.kill(task);
         let stopped = timeout(Duration::from_secs(60), app.fatal()).await.unwrap();
         assert!(stopped.reason.contains("failed"), "{stopped}");
         until(task.name(), || failed().contains(&task)).await;
