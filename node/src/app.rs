@@ -18,7 +18,7 @@ mod starting;
 mod storage;
 
 use crate::api::Serving;
-use crate::archive::{ArchivePeers, Archiver, Giver, Parts as ArchiveParts};
+use crate::archive::{ArchivePeers, ArchiveSender, Archiver, Parts as ArchiveParts};
 use crate::chunks::scrub::ScrubOptions;
 use crate::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, Witness};
 use crate::config::Config;
@@ -29,7 +29,7 @@ use crate::entropy::random;
 use crate::images::keeping::{Keeper, KeepingOptions};
 use crate::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts};
 use crate::journal::{Journal, Options as JournalOptions};
-use crate::lead::Forced;
+use crate::lead::ForcedElection;
 use crate::members::Members;
 use crate::proof::OwnEvidence;
 use crate::requests::{Parts as RequestParts, Requests, node_actor};
@@ -81,7 +81,7 @@ pub struct App {
     evidence: OwnEvidence,
     keeper: Keeper,
     members: Members,
-    giver: Giver,
+    giver: ArchiveSender,
     archive_peers: ArchivePeers,
     drills: Drills,
     addresses: Addresses,
@@ -92,7 +92,7 @@ pub struct App {
     serving: Serving,
     /// Requests of programs, and of operators.
     request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
-    forced: Forced,
+    forced: ForcedElection,
     /// What an operator has this node do once it has stopped.
     orders: mpsc::Receiver<Order>,
 }
@@ -206,7 +206,7 @@ impl App {
             peers: archive_peers.clone(),
             entropy: core.entropy.clone(),
         };
-        let giver = Giver::new(Archiver::new(config, archive), images.clone());
+        let giver = ArchiveSender::new(Archiver::new(config, archive), images.clone());
         let drills =
             Drills::new(config, images.clone(), giver.clone(), archive_peers.clone(), node_actor(&core.tls.identity()));
         let mut app = Self {
@@ -226,7 +226,7 @@ impl App {
             stopping,
             serving: Serving::new(health.clone()),
             request_counts,
-            forced: Forced::default(),
+            forced: ForcedElection::default(),
             orders,
         };
         app.serve(config, health, survivors, started)?;

@@ -19,16 +19,16 @@ tokio::task_local! {
 
 /// How long one caller waits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Patience(Duration);
+pub(crate) struct CallerTimeout(Duration);
 
-impl Patience {
+impl CallerTimeout {
     /// Of a caller who sent these headers to a port that answers within `limit`. `None`: without end.
     pub(crate) fn of(headers: &http::HeaderMap, limit: Option<Duration>) -> Option<Self> {
         let told = headers.get("grpc-timeout").and_then(|value| parse(value.to_str().ok()?));
         told.into_iter().chain(limit).min().map(Self)
     }
 
-    /// Runs `request`, which finds in [`left`] how long it has. `None`: it took longer.
+    /// Runs `request`, which finds in [`bounded`] how long it has. `None`: it took longer.
     pub(crate) async fn wait<T>(self, request: impl Future<Output = T>) -> Option<T> {
         let (now, way_back) = (Instant::now(), WAY_BACK.min(self.0 / 5));
         let by = now + (self.0 - way_back);
@@ -37,13 +37,13 @@ impl Patience {
 }
 
 /// The instant until which something may be waited for: `at_most` from now, and not longer than the caller waits.
-pub(crate) fn left(at_most: Duration) -> Instant {
+pub(crate) fn bounded(at_most: Duration) -> Instant {
     let most = Instant::now() + at_most;
     ANSWER_BY.try_with(|by| most.min(*by)).unwrap_or(most)
 }
 
 /// Tells another node, to which the request that runs here is passed on, how long it has: its answer is to leave here in time.
-pub(crate) fn pass_on(headers: &mut http::HeaderMap) {
+pub(crate) fn propagate(headers: &mut http::HeaderMap) {
     let Ok(by) = ANSWER_BY.try_with(|by| *by) else { return };
     let left = by.saturating_duration_since(Instant::now()).as_millis().clamp(1, 99_999_999);
     if let Ok(value) = http::HeaderValue::try_from(format!("{left}m")) {
@@ -88,30 +88,30 @@ mod tests {
     fn the_shorter_time_counts() {
         let second = Duration::from_secs(1);
         let mut headers = http::HeaderMap::new();
-        assert_eq!(Patience::of(&headers, None), None);
-        assert_eq!(Patience::of(&headers, Some(second * 30)), Some(Patience(second * 30)));
+        assert_eq!(CallerTimeout::of(&headers, None), None);
+        assert_eq!(CallerTimeout::of(&headers, Some(second * 30)), Some(CallerTimeout(second * 30)));
         headers.insert("grpc-timeout", http::HeaderValue::from_static("5S"));
-        assert_eq!(Patience::of(&headers, Some(second * 30)), Some(Patience(second * 5)));
-        assert_eq!(Patience::of(&headers, Some(second)), Some(Patience(second)));
+        assert_eq!(CallerTimeout::of(&headers, Some(second * 30)), Some(CallerTimeout(second * 5)));
+        assert_eq!(CallerTimeout::of(&headers, Some(second)), Some(CallerTimeout(second)));
     }
 
     #[tokio::test(start_paused = true)]
     async fn an_answer_is_ready_before_its_caller_gives_up() {
         let ten = Duration::from_secs(10);
-        assert_eq!(left(ten), Instant::now() + ten, "nobody waits");
+        assert_eq!(bounded(ten), Instant::now() + ten, "nobody waits");
         for (patience, ready) in [(5_000, 4_800), (500, 400), (30_000, 10_000)] {
             let start = Instant::now();
-            let work = async { tokio::time::sleep_until(left(ten)).await };
-            assert_eq!(Patience(Duration::from_millis(patience)).wait(work).await, Some(()));
+            let work = async { tokio::time::sleep_until(bounded(ten)).await };
+            assert_eq!(CallerTimeout(Duration::from_millis(patience)).wait(work).await, Some(()));
             assert_eq!(start.elapsed().as_millis(), ready);
         }
         let mut headers = http::HeaderMap::new();
-        pass_on(&mut headers);
+        propagate(&mut headers);
         assert!(headers.is_empty(), "nobody waits");
-        assert_eq!(Patience(Duration::from_secs(5)).wait(async { pass_on(&mut headers) }).await, Some(()));
+        assert_eq!(CallerTimeout(Duration::from_secs(5)).wait(async { propagate(&mut headers) }).await, Some(()));
         assert_eq!(headers["grpc-timeout"], "4800m");
         let start = Instant::now();
-        assert_eq!(Patience(Duration::from_secs(5)).wait(std::future::pending::<()>()).await, None);
+        assert_eq!(CallerTimeout(Duration::from_secs(5)).wait(std::future::pending::<()>()).await, None);
         assert_eq!(start.elapsed().as_millis(), 4_900);
     }
 }

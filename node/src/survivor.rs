@@ -50,7 +50,7 @@ pub struct Wanted {
 
 /// One voter, as it was found.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Voice {
+pub struct VoterProgress {
     /// Its number.
     pub node: u64,
     /// Its name.
@@ -58,6 +58,10 @@ pub struct Voice {
     /// How far it has applied; `None`: it did not answer once.
     pub applied: Option<u64>,
 }
+
+/// The released name of [`VoterProgress`].
+#[doc(hidden)]
+pub use self::VoterProgress as Voice;
 
 /// What is kept, and so what may be lost.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -69,7 +73,7 @@ pub struct Outlook {
     /// When the last write that it has applied was stamped.
     pub last_write_ms: i64,
     /// All voters.
-    pub voters: Vec<Voice>,
+    pub voters: Vec<VoterProgress>,
 }
 
 /// Why this node does not go on alone.
@@ -205,7 +209,7 @@ impl Survivors {
     fn outlook(&self, status: &Status, found: &BTreeMap<u64, u64>) -> Result<Outlook, Refusal> {
         let cluster = rows::cluster(&**self.requests.state()).map_err(RequestError::from)?;
         let incarnation = cluster.map_or(self.us.incarnation, |row| row.incarnation().max(self.us.incarnation));
-        let voters = status.members.iter().filter(|member| member.voter).map(|member| Voice {
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| VoterProgress {
             node: member.id,
             name: member.member.name.clone(),
             applied: if member.id == self.us.node {

@@ -2,7 +2,7 @@
 //! node does without being in this list.
 //!
 //! ```text
-//! Task::ALL ─► Supervisor::keep(task, make)   fails ─► error line, metric, warning ─► starts again after 1 s, 2 s … 1 min
+//! Task::ALL ─► Supervisor::supervise(task, make) fails ─► error line, metric, warning ─► starts again after 1 s, 2 s … 1 min
 //!              Supervisor::once(task, future) fails ─► error line, metric, warning ─► the node stops, or goes on without it
 //! ```
 //! A task fails when it panics, and when it ends although it should run on.
@@ -182,7 +182,7 @@ impl Supervisor {
     }
 
     /// Runs what `make` gives, and what it gives then when that fails. The first is made before this returns.
-    pub(crate) fn keep<F>(&mut self, task: Task, mut make: impl FnMut() -> F + Send + 'static)
+    pub(crate) fn supervise<F>(&mut self, task: Task, mut make: impl FnMut() -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,
     {

@@ -32,7 +32,7 @@ pub struct NodeProgram {
 
 /// The level and all programs.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Picture {
+pub struct UpgradeStatus {
     /// What log and rows are written in.
     pub level: u32,
     /// Who raised it to there.
@@ -40,6 +40,10 @@ pub struct Picture {
     /// Every node that was not removed, by number.
     pub nodes: Vec<NodeProgram>,
 }
+
+/// The released name of [`UpgradeStatus`].
+#[doc(hidden)]
+pub use self::UpgradeStatus as Picture;
 
 /// Why the level does not rise.
 #[derive(Debug, thiserror::Error)]
@@ -116,7 +120,7 @@ impl Upgrades {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub async fn look(&self) -> Result<Picture, Error> {
+    pub async fn look(&self) -> Result<UpgradeStatus, Error> {
         let rows_now = &**self.requests.state();
         let newest = self.requests.consensus().levels().newest();
         let standings = layout::standings(rows_now)?;
@@ -143,7 +147,7 @@ impl Upgrades {
             voter: standings.get(&node) == Some(&Standing::Voter),
             program: found.remove(&node.0),
         });
-        Ok(Picture {
+        Ok(UpgradeStatus {
             level: raised.as_ref().map_or(upgrade::LEVEL_FIRST, |row| row.level),
             raised,
             nodes: nodes.collect(),

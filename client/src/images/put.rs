@@ -226,7 +226,7 @@ impl Cluster {
         policy.attempt_timeout = policy.attempt_timeout.max(ANSWER_MAX);
         policy.read_deadline = policy.read_deadline.max(options.patience);
         policy.write_lifetime = policy.write_lifetime.max(options.patience);
-        let putting = Putting {
+        let putting = Uploader {
             cluster: self.with_policy(policy).apart(),
             parent: self,
             new: image,
@@ -256,7 +256,7 @@ enum Step {
     End(Error),
 }
 
-struct Putting<'a, F> {
+struct Uploader<'a, F> {
     cluster: Cluster,
     parent: &'a Cluster,
     new: &'a NewImage,
@@ -278,7 +278,7 @@ struct Putting<'a, F> {
     doubtful: Option<Box<Answer>>,
 }
 
-impl<F: FnMut(Progress)> Putting<'_, F> {
+impl<F: FnMut(Progress)> Uploader<'_, F> {
     async fn run(mut self) -> Result<v1::ImageCommitted, PutError> {
         if self.options.is_there {
             self.next = self.source.chunk_count();

@@ -148,14 +148,14 @@ impl Cluster {
             .await?;
         let path = directory.join(name(&header));
         let (last, into) = (path.clone(), directory.to_owned());
-        let keeping = crate::work::blocking(move || keep(&file, &temporary, &last, &into, replace));
+        let keeping = crate::work::blocking(move || persist(&file, &temporary, &last, &into, replace));
         keeping.await.map_err(|error| ReadError::Sink(io::Error::other(error)))?.map_err(ReadError::Sink)?;
         Ok((path, header))
     }
 }
 
 /// Gives a file that is whole its name.
-fn keep(file: &File, temporary: &Temporary, path: &Path, directory: &Path, replace: Replace) -> io::Result<()> {
+fn persist(file: &File, temporary: &Temporary, path: &Path, directory: &Path, replace: Replace) -> io::Result<()> {
     file.sync_all()?;
     match replace {
         Replace::Always => fs::rename(&temporary.0, path)?,

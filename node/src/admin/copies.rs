@@ -14,7 +14,7 @@ fn warning(code: u32, message: String, help: String) -> Warning {
 }
 
 /// The way back of an old copy. `keep` has what it lacks.
-fn way_back(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
+fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     if is_led {
         format!("it comes back as a new member: plantao member reinit {old} --reason \"old copy\" --confirm {old}")
     } else {
@@ -40,7 +40,7 @@ pub(super) fn warnings(consensus: &Consensus, us: &NodeIdentity, status: &Status
     let recognition = consensus.recognition();
     let is_led = status.leader.is_some() || recognition.is_led_elsewhere();
     let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
-    let back = |old: &str, keep: &str| way_back(old, keep, &us.cluster_name, is_led);
+    let back = |old: &str, keep: &str| rejoin_help(old, keep, &us.cluster_name, is_led);
     let own = recognition.suspension().map(|suspension| match suspension {
         Suspension::OldCopy(old_copy) => {
             warning(OLD_COPY, lacking(old_copy.lacks), back(&us.name, &name(old_copy.told_by)))

@@ -2,7 +2,7 @@
 
 use crate::api::convert::{status as status_of, told};
 use crate::requests::Requests;
-use crate::survivor::{Outlook, Refusal, Survivors, Voice, Wanted};
+use crate::survivor::{Outlook, Refusal, Survivors, VoterProgress, Wanted};
 use crate::transport::peer_identity;
 use plantao_proto::admin::v1;
 use tonic::{Code, Request, Response, Status};
@@ -29,7 +29,7 @@ fn refused(refusal: &Refusal) -> Status {
     }
 }
 
-fn voice(of: Voice) -> v1::recover_quorum_response::Voice {
+fn voice(of: VoterProgress) -> v1::recover_quorum_response::Voice {
     v1::recover_quorum_response::Voice {
         node_id: of.node,
         name: of.name,

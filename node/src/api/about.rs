@@ -79,10 +79,10 @@ impl Serving {
 
     /// The node does not serve yet: programs are to go elsewhere until [`Self::follow`] says otherwise.
     pub async fn not_yet(&self) {
-        self.tell(Condition { leaves: true, sealed: false }).await;
+        self.publish(Condition { leaves: true, sealed: false }).await;
     }
 
-    async fn tell(&self, condition: Condition) {
+    async fn publish(&self, condition: Condition) {
         for (service, works_sealed) in SERVICES {
             self.reporter.set_service_status(service, condition.status(works_sealed)).await;
         }
@@ -97,7 +97,7 @@ impl Serving {
             let leaves = drained || self.stops.load(Ordering::Relaxed);
             let now = Condition { leaves, sealed: requests.keyring().is_sealed() };
             if told != Some(now) {
-                self.tell(now).await;
+                self.publish(now).await;
                 if told.is_some() {
                     info!(leaves = now.leaves, sealed = now.sealed, "health follows");
                 }
@@ -110,7 +110,7 @@ impl Serving {
     /// The node stops: nothing is served from now on, as far as health checks hear.
     pub async fn stop(&self) {
         self.stops.store(true, Ordering::Relaxed);
-        self.tell(Condition { leaves: true, sealed: false }).await;
+        self.publish(Condition { leaves: true, sealed: false }).await;
     }
 
     /// Ends the streams of those who follow: an open one would hold up the stop of the server.
@@ -142,7 +142,7 @@ mod tests {
         let check = async |service: &str| health.check(about(service)).await.map(|answer| answer.get_ref().status);
         let (open, closed) = (ServingStatus::Serving as i32, ServingStatus::NotServing as i32);
         let told = async |condition| {
-            serving.tell(condition).await;
+            serving.publish(condition).await;
             let names = [ALL, "plantao.public.v1.PatientService", "plantao.public.v1.AuditService"];
             [check(names[0]).await.ok(), check(names[1]).await.ok(), check(names[2]).await.ok()]
         };

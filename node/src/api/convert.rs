@@ -225,7 +225,7 @@ pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Opti
         Outcome::Rejected(rejected) => {
             let mut wired = rejection(&rejected);
             if let Some(late) = written.late {
-                late::tell(&rejected, late, &mut wired);
+                late::explain_clock(&rejected, late, &mut wired);
             }
             Wire::Rejection(wired)
         }

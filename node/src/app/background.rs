@@ -10,7 +10,7 @@ use crate::disk_space::watch_disk_space;
 use crate::images::keeping::{self, FINDINGS_MAX};
 use crate::images::register_store;
 use crate::join::{Unseal, fetch_root_key, seeds};
-use crate::lead::{Steward, note_tenures};
+use crate::lead::{LeadPolicyDriver, note_tenures};
 use crate::requests::submit_reads;
 use crate::storage::fs::DataDir;
 use crate::tasks::{Supervisor, Task};
@@ -27,17 +27,17 @@ use tracing::warn;
 pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config) {
     let about = Whereabouts { address: config.node.peer_address.clone(), seeds: seeds::read(&core.data) };
     let parts = (core.consensus.clone(), core.affiliation(), core.channels.clone(), about);
-    tasks.keep(Task::Links, move || {
+    tasks.supervise(Task::Links, move || {
         let (consensus, us, channels, about) = parts.clone();
         watch_links(consensus, us, channels, about)
     });
     let recognition = core.consensus.recognition().clone();
-    tasks.keep(Task::Peers, move || recognition.clone().keep_peers());
+    tasks.supervise(Task::Peers, move || recognition.clone().keep_peers());
     let (directory, reserve, space) =
         (config.node.data_dir.clone(), config.storage.reserve_bytes, core.consensus.disk_space().clone());
-    tasks.keep(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
+    tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
     let (tls, interval) = (Arc::clone(&core.tls), config.tls.reload_interval);
-    tasks.keep(Task::Tls, move || Arc::clone(&tls).run(interval));
+    tasks.supervise(Task::Tls, move || Arc::clone(&tls).run(interval));
 }
 
 impl App {
@@ -68,76 +68,78 @@ impl App {
     fn lead(&mut self, identity: &Identity) {
         let (requests, identity, forced) = (self.requests.clone(), identity.clone(), self.forced.clone());
         let parts = (requests.clone(), identity.clone(), forced, self.core.consensus.clone());
-        self.tasks.keep(Task::LeadHistory, move || {
+        self.tasks.supervise(Task::LeadHistory, move || {
             let (requests, identity, forced, consensus) = parts.clone();
             note_tenures(requests, identity, forced, Tenures::watch(consensus))
         });
         let (serving, about) = (self.serving.clone(), requests.clone());
-        self.tasks.keep(Task::Health, move || serving.clone().follow(about.clone()));
+        self.tasks.supervise(Task::Health, move || serving.clone().follow(about.clone()));
         let consensus = self.core.consensus.clone();
-        self.tasks.keep(Task::Leader, move || {
-            let steward = Steward::new(requests.clone(), identity.clone());
+        self.tasks.supervise(Task::Leader, move || {
+            let steward = LeadPolicyDriver::new(requests.clone(), identity.clone());
             let (leader, clock) = LeaderTasks::new(consensus.clone(), steward);
             async move {
                 tokio::join!(leader.run(), tell_clock(clock));
             }
         });
         let members = self.members.clone();
-        self.tasks.keep(Task::Members, move || members.clone().run());
+        self.tasks.supervise(Task::Members, move || members.clone().run());
     }
 
     /// Log, rows, snapshots, the archive, and the notes of who read what.
     fn keep_rows(&mut self, config: &Config) {
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
         let has_begun = Arc::new(AtomicBool::new(false));
-        self.tasks
-            .keep(Task::SubmitReads, move || submit_reads(requests.clone(), identity.clone(), Arc::clone(&has_begun)));
+        self.tasks.supervise(Task::SubmitReads, move || {
+            submit_reads(requests.clone(), identity.clone(), Arc::clone(&has_begun))
+        });
         let (state, consensus) = (Arc::clone(&self.core.state), self.core.consensus.clone());
-        self.tasks.keep(Task::Checkpoints, move || checkpoints(Arc::clone(&state), consensus.watch_progress()));
+        self.tasks.supervise(Task::Checkpoints, move || checkpoints(Arc::clone(&state), consensus.watch_progress()));
         let parts = (self.core.consensus.clone(), Arc::clone(&self.core.state), Arc::clone(&self.core.snapshots));
         let entries = config.raft.snapshot_entries;
-        self.tasks.keep(Task::Snapshots, move || {
+        self.tasks.supervise(Task::Snapshots, move || {
             let (consensus, state, kept) = parts.clone();
             snapshots(consensus, state, kept, entries)
         });
         let (archiver, drills) = (self.giver.archiver().clone(), self.drills.clone());
-        self.tasks.keep(Task::Archive, move || archiver.clone().run());
-        self.tasks.keep(Task::Drills, move || drills.clone().run());
+        self.tasks.supervise(Task::Archive, move || archiver.clone().run());
+        self.tasks.supervise(Task::Drills, move || drills.clone().run());
     }
 
     /// Copies are repaired, read again and cleaned up after for as long as the node runs.
     fn keep_images(&mut self, identity: &Identity, config: &Config) {
         let (requests, identity) = (self.requests.clone(), identity.clone());
         let (chunks, medium) = (self.images.chunks().clone(), config.node.medium.clone());
-        self.tasks.keep(Task::RegisterStore, move || {
+        self.tasks.supervise(Task::RegisterStore, move || {
             register_store(requests.clone(), identity.clone(), chunks.clone(), medium.clone())
         });
         let images = self.images.clone();
-        self.tasks.keep(Task::Uploads, move || images.clone().tend());
+        self.tasks.supervise(Task::Uploads, move || images.clone().tend());
         let (findings, found) = mpsc::channel(FINDINGS_MAX);
         // The lock is the receiver's way from a repair that failed to the next one; nobody else ever waits for it.
         let (keeper, found) = (self.keeper.clone(), Arc::new(Mutex::new(found)));
-        self.tasks.keep(Task::Repair, move || {
+        self.tasks.supervise(Task::Repair, move || {
             let (keeper, found) = (keeper.clone(), Arc::clone(&found));
             async move { keeping::repair(keeper, &mut *found.lock().await).await }
         });
         let (keeper, stopping) = (self.keeper.clone(), self.stopping.clone());
-        self.tasks.keep(Task::Scrub, move || keeping::scrub(keeper.clone(), findings.clone(), stopping.clone()));
+        self.tasks.supervise(Task::Scrub, move || keeping::scrub(keeper.clone(), findings.clone(), stopping.clone()));
         let keeper = self.keeper.clone();
-        self.tasks.keep(Task::Collect, move || keeping::collect(keeper.clone()));
+        self.tasks.supervise(Task::Collect, move || keeping::collect(keeper.clone()));
         let keeper = self.keeper.clone();
-        self.tasks.keep(Task::PlaceAnew, move || keeping::place_anew(keeper.clone()));
+        self.tasks.supervise(Task::PlaceAnew, move || keeping::place_anew(keeper.clone()));
         let keeper = self.keeper.clone();
-        self.tasks.keep(Task::EndUploads, move || keeping::end_uploads(keeper.clone()));
+        self.tasks.supervise(Task::EndUploads, move || keeping::end_uploads(keeper.clone()));
     }
 
     fn watch_itself(&mut self, config: &Config, started: Instant) {
         let (requests, certificate) = (self.requests.clone(), self.core.tls.status());
-        self.tasks.keep(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
+        self.tasks
+            .supervise(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
         let disks = [("data", config.node.data_dir.clone()), ("chunks", config.chunk_dir())];
-        self.tasks.keep(Task::DiskMetrics, move || metrics::watch_disks(disks.clone()));
+        self.tasks.supervise(Task::DiskMetrics, move || metrics::watch_disks(disks.clone()));
         let keeper = self.keeper.clone();
-        self.tasks.keep(Task::CopyMetrics, move || metrics::watch_copies(keeper.clone()));
+        self.tasks.supervise(Task::CopyMetrics, move || metrics::watch_copies(keeper.clone()));
     }
 }
 

@@ -19,7 +19,7 @@ use crate::notices::Notices;
 use crate::outages::Outages;
 use crate::peer::{Gate, PeerChunkService, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use crate::proof::evidence::convert::PeerEvidenceService;
-use crate::proof::{EvidencePeers, Prover, Witnesses};
+use crate::proof::{ClusterCopySource, EvidencePeers, Prover};
 use crate::protection::Protection;
 use crate::survivor::Survivors;
 use crate::tasks::Task;
@@ -72,7 +72,7 @@ impl App {
     ) -> anyhow::Result<()> {
         let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
         leases.load(None).context("the leases of certificates cannot be read from the state")?;
-        self.tasks.keep(Task::Leases, move || leases.clone().run());
+        self.tasks.supervise(Task::Leases, move || leases.clone().run());
         let join = JoinServer::new(
             self.gate(),
             self.requests.clone(),
@@ -83,8 +83,8 @@ impl App {
         let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
         let notices = self.serve_admin(survivors, join.clone(), outages.clone(), config, started)?;
         let public = self.serve_public(health, &notices)?;
-        self.tasks.keep(Task::Outages, move || outages.clone().run());
-        self.tasks.keep(Task::Notices, move || notices.clone().run());
+        self.tasks.supervise(Task::Outages, move || outages.clone().run());
+        self.tasks.supervise(Task::Notices, move || notices.clone().run());
         self.serve_peer(public, join);
         Ok(())
     }
@@ -203,7 +203,7 @@ impl App {
         let (requests, keeper, services) = (self.requests.clone(), self.keeper.clone(), services.clone());
         let warnings = Arc::new(move || services.current_warnings());
         let parts = (requests.clone(), about.clone(), keeper.clone(), warnings, timeline, ring.clone());
-        self.tasks.keep(Task::Events, move || {
+        self.tasks.supervise(Task::Events, move || {
             let (requests, about, keeper, warnings, timeline, ring) = parts.clone();
             watch_events(requests, about, keeper, warnings, timeline, ring)
         });
@@ -252,7 +252,7 @@ impl App {
         let (us, consensus, channels) =
             (self.core.affiliation(), self.core.consensus.clone(), self.core.channels.clone());
         let (chunks, peers) = (self.images.chunks().clone(), self.images.peers().clone());
-        let witnesses = Witnesses::new(chunks, peers, self.core.clock.clone());
+        let witnesses = ClusterCopySource::new(chunks, peers, self.core.clock.clone());
         let evidence = EvidencePeers::new(self.evidence.clone(), us, consensus, channels);
         Prover::new(Arc::clone(&self.core.state), Arc::new(witnesses), evidence)
     }

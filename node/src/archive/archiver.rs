@@ -107,13 +107,13 @@ struct Inner {
     policy: Policy,
     interval: Duration,
     status: watch::Sender<Status>,
-    news: Mutex<News>,
+    news: Mutex<PendingInput>,
     wanted: Notify,
 }
 
 /// What others found out for the next run.
 #[derive(Default)]
-struct News {
+struct PendingInput {
     /// This node has applied everything that was committed up to this time.
     complete_ms: Option<i64>,
     damaged: BTreeSet<FileName>,
@@ -191,7 +191,7 @@ impl Archiver {
         }
     }
 
-    fn news(&self) -> std::sync::MutexGuard<'_, News> {
+    fn news(&self) -> std::sync::MutexGuard<'_, PendingInput> {
         self.0.news.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

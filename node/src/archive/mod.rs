@@ -9,11 +9,11 @@
 mod archiver;
 mod content;
 mod error;
-mod giver;
 mod patient_keys;
 mod peers;
 mod replay;
 mod retention;
+mod sender;
 mod series;
 mod settings;
 mod sources;
@@ -21,8 +21,12 @@ mod writer;
 
 pub use archiver::{Archiver, ArchiverOptions, Parts, State, Status};
 pub use error::ReadError;
-pub use giver::{Giver, chunks_of_image};
 pub use peers::{ArchivePeers, PeerArchiveService};
 pub use replay::{Replayed, replay, scratch_state};
+pub use sender::{ArchiveSender, chunks_of_image};
 pub use settings::ArchiveSettings;
 pub use sources::{Loss, Secret, Sources};
+
+/// The released name of [`ArchiveSender`].
+#[doc(hidden)]
+pub use sender::ArchiveSender as Giver;

@@ -1,6 +1,6 @@
 //! `plantao.peer.v1.ArchiveService`, both ends: grants for nodes without the root key, and files for another node's drill.
 
-use super::giver::Giver;
+use super::sender::ArchiveSender;
 use crate::consensus::Affiliation;
 use crate::peer::{Caller, Gate};
 use crate::requests::Requests;
@@ -120,12 +120,12 @@ impl Files for PeerArchive {
 pub struct PeerArchiveService {
     gate: Gate,
     peers: ArchivePeers,
-    giver: Giver,
+    giver: ArchiveSender,
 }
 
 impl PeerArchiveService {
     /// Wires it.
-    pub fn new(gate: Gate, peers: ArchivePeers, giver: Giver) -> Self {
+    pub fn new(gate: Gate, peers: ArchivePeers, giver: ArchiveSender) -> Self {
         Self { gate, peers, giver }
     }
 }

@@ -16,7 +16,7 @@
 //! network explains it, moves network time to that clock. That harms no other request: one that is still valid by the right
 //! time carries the same limit in all its copies, and its outcome is kept until then.
 //!
-//! **Ahead.** Network time stands still until the clocks have caught up; `requests/ahead.rs` keeps writes going.
+//! **Ahead.** Network time stands still until the clocks have caught up; `requests/clock_ahead.rs` keeps writes going.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;

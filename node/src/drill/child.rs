@@ -5,7 +5,7 @@
 //! stdout: Findings or a sentence, as JSON
 //! ```
 
-use super::Setback;
+use super::DrillError;
 use super::samples::Samples;
 use crate::crypto::Keyring;
 use crate::storage::scan::Counts;
@@ -54,7 +54,7 @@ pub(crate) struct Findings {
 }
 
 /// Runs the sandbox. It stays in `slot`, so that a caller who drops this future can wait for its end.
-pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Child>) -> Result<Findings, Setback> {
+pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Child>) -> Result<Findings, DrillError> {
     // This very program, even if a package has replaced its file.
     let mut command = Command::new("/proc/self/exe");
     command.arg0("plantaod").arg("drill-sandbox").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
@@ -65,7 +65,7 @@ pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Chil
     let mut answer = Vec::new();
     stdout.read_to_end(&mut answer).await?;
     match serde_json::from_slice::<Result<Findings, String>>(&answer) {
-        Ok(answer) => answer.map_err(Setback::Failed),
-        Err(_) => Err(Setback::Stopped("the sandbox was killed")),
+        Ok(answer) => answer.map_err(DrillError::Failed),
+        Err(_) => Err(DrillError::Stopped("the sandbox was killed")),
     }
 }

@@ -1,6 +1,6 @@
 //! Compares what the sandbox restored with the network, and works out RPO and RTO.
 
-use super::Setback;
+use super::DrillError;
 use super::child::Findings;
 use crate::storage::scan::Counts;
 use plantao_domain::archive::Measure;
@@ -20,11 +20,11 @@ pub(super) struct Stopwatch {
 }
 
 /// Reads a row of each item of `live`. Blocks.
-pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> Result<Vec<Measure>, Setback> {
+pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> Result<Vec<Measure>, DrillError> {
     let (sequence, restored_digest) = found.trail;
     let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
     if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
-        return Err(Setback::Failed("the restored audit trail differs from that of the network".to_owned()));
+        return Err(DrillError::Failed("the restored audit trail differs from that of the network".to_owned()));
     }
     // In this order: whatever the counts include is in the trail.
     let (counts, missed) = (Counts::of(live)?, first_changes(live, found.last_index)?);
@@ -41,7 +41,7 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     for (module, restored, live, served) in modules {
         let missed = missed.get(&module);
         if restored > live || restored < live && missed.is_none() {
-            return Err(Setback::Failed(format!("{restored} items came back where the network has {live}")));
+            return Err(DrillError::Failed(format!("{restored} items came back where the network has {live}")));
         }
         measures.push(Measure {
             module,

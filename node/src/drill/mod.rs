@@ -7,11 +7,11 @@
 //! The log lets one drill run at a time. The clinic comes first: a drill stops when disk or memory run short.
 
 mod child;
+mod disaster;
 mod judge;
 mod report;
 mod runner;
 mod samples;
-mod scene;
 mod schedule;
 mod settings;
 
@@ -24,14 +24,14 @@ pub use settings::DrillSettings;
 
 /// Why a drill has no measurements, for the operator.
 #[derive(Debug)]
-enum Setback {
+enum DrillError {
     /// The data would not have come back.
     Failed(String),
     /// The drill shows nothing about the archive.
     Stopped(&'static str),
 }
 
-impl<E: std::error::Error> From<E> for Setback {
+impl<E: std::error::Error> From<E> for DrillError {
     fn from(error: E) -> Self {
         Self::Failed(crate::transport::error_chain(&error))
     }

@@ -1,12 +1,12 @@
 //! The task that runs this node's drills, one after the other, and its handle.
 
 use super::child::{self, Order};
+use super::disaster::Disaster;
 use super::judge::{self, Stopwatch};
 use super::samples::Samples;
-use super::scene::Scene;
 use super::schedule::{DRILLS_READ_MAX, Record};
-use super::{DrillSettings, Setback};
-use crate::archive::{ArchivePeers, Giver, State};
+use super::{DrillError, DrillSettings};
+use crate::archive::{ArchivePeers, ArchiveSender, State};
 use crate::disk_space::free_bytes;
 use crate::entropy::SystemEntropy;
 use crate::images::Images;
@@ -51,7 +51,7 @@ pub struct DrillOptions {
 
 struct Inner {
     images: Images,
-    giver: Giver,
+    giver: ArchiveSender,
     peers: ArchivePeers,
     node: Actor,
     settings: DrillSettings,
@@ -73,7 +73,7 @@ impl Drills {
     pub fn new(
         options: impl Into<DrillOptions>,
         images: Images,
-        giver: Giver,
+        giver: ArchiveSender,
         peers: ArchivePeers,
         node: Actor,
     ) -> Self {
@@ -133,7 +133,7 @@ impl Drills {
             if let Some(begun) = begun {
                 self.record(begun.number, self.guarded(begun).await).await;
             } else if let Some(open) = last.filter(|last| last.end.is_none() && last.node == self.requests().node()) {
-                self.record(open.number, Err(Setback::Stopped("the node stopped during the drill"))).await;
+                self.record(open.number, Err(DrillError::Stopped("the node stopped during the drill"))).await;
             } else {
                 self.start_due().await;
             }
@@ -174,12 +174,12 @@ impl Drills {
     }
 
     /// Runs a drill until it ends or the clinic needs the computer, and leaves nothing behind.
-    async fn guarded(&self, begun: Begun) -> Result<Vec<Measure>, Setback> {
+    async fn guarded(&self, begun: Begun) -> Result<Vec<Measure>, DrillError> {
         let mut child = None;
         let measures = tokio::select! {
             measures = self.rehearse(begun, &mut child) => measures,
-            why = self.shortage() => Err(Setback::Stopped(why)),
-            () = sleep(TIME_MAX) => Err(Setback::Failed("the restore did not end within three hours".to_owned())),
+            why = self.shortage() => Err(DrillError::Stopped(why)),
+            () = sleep(TIME_MAX) => Err(DrillError::Failed("the restore did not end within three hours".to_owned())),
         };
         if let Some(mut child) = child {
             // An error means that it has ended.
@@ -189,7 +189,7 @@ impl Drills {
         measures
     }
 
-    async fn rehearse(&self, begun: Begun, child: &mut Option<Child>) -> Result<Vec<Measure>, Setback> {
+    async fn rehearse(&self, begun: Begun, child: &mut Option<Child>) -> Result<Vec<Measure>, DrillError> {
         let (requests, scenario, directory) = (self.requests().clone(), begun.scenario, self.0.data.drill());
         let started_at = requests.consensus().time();
         let (images, stage) = (self.0.images.clone(), directory.join("stage"));
@@ -200,14 +200,14 @@ impl Drills {
             };
             let plain = Plaintext::new(requests.keyring(), requests.state())?;
             create_dir_durably(&stage)?;
-            Ok::<_, Setback>((
+            Ok::<_, DrillError>((
                 Samples::draw(&plain, started_at, is_reachable, &SystemEntropy)?,
                 Place::private(&stage)?,
             ))
         });
         let ((samples, chunks), stage) = preparing.await??;
 
-        let (scene, began) = (Scene { giver: &self.0.giver, peers: &self.0.peers, stage }, Instant::now());
+        let (scene, began) = (Disaster { giver: &self.0.giver, peers: &self.0.peers, stage }, Instant::now());
         let places = scene.rows(scenario, begun.copy).await?;
         let rows_ms = millis(began.elapsed());
         scene.images(scenario, &chunks).await?;
@@ -216,10 +216,10 @@ impl Drills {
         let order = Order { directory, places, samples, has_all_images, undoes_a_day };
         let found = child::run(&order, requests.keyring(), child).await?;
         if scenario == Scenario::Corruption && found.damaged_files == 0 {
-            return Err(Setback::Failed("the restore did not notice the damaged file".to_owned()));
+            return Err(DrillError::Failed("the restore did not notice the damaged file".to_owned()));
         }
         // Another node's archive may be ahead of this node.
-        requests.up_to_date().await.map_err(|_| Setback::Stopped("no leader answered for the comparison"))?;
+        requests.up_to_date().await.map_err(|_| DrillError::Stopped("no leader answered for the comparison"))?;
         blocking(move || judge::measures(requests.state(), &found, &watch)).await?
     }
 
@@ -249,14 +249,14 @@ impl Drills {
     }
 
     /// Tries until the log has it.
-    async fn record(&self, number: u32, measures: Result<Vec<Measure>, Setback>) {
+    async fn record(&self, number: u32, measures: Result<Vec<Measure>, DrillError>) {
         let (rpo_goal_ms, rto_goal_ms) = (millis(self.0.settings.rpo_goal), millis(self.0.settings.rto_goal));
         let meets_goals = |one: &Measure| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;
         let (verdict, mut finding, measures) = match measures {
             Ok(measures) if measures.iter().all(meets_goals) => (Verdict::Passed, String::new(), measures),
             Ok(measures) => (Verdict::GoalMissed, String::new(), measures),
-            Err(Setback::Failed(why)) => (Verdict::Failed, why, Vec::new()),
-            Err(Setback::Stopped(why)) => (Verdict::Stopped, why.to_owned(), Vec::new()),
+            Err(DrillError::Failed(why)) => (Verdict::Failed, why, Vec::new()),
+            Err(DrillError::Stopped(why)) => (Verdict::Stopped, why.to_owned(), Vec::new()),
         };
         finding.truncate(finding.floor_char_boundary(FINDING_BYTES_MAX));
         info!(number, ?verdict, finding, "a drill ended");

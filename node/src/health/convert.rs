@@ -3,7 +3,7 @@
 use super::cases::Verdict;
 use super::checks::Finding;
 use super::events::Stored;
-use super::picture::Kind;
+use super::observation::Kind;
 use plantao_proto::admin::v1;
 
 pub(super) fn check(finding: &Finding) -> v1::Check {

@@ -2,7 +2,7 @@
 //! says so by the moment of its start.
 
 use super::Timeline;
-use super::picture::{Event, Kind, Picture, Seen, changes};
+use super::observation::{Event, Kind, Observation, ObservedMember, changes};
 use crate::about::About;
 use crate::consensus::Link;
 use crate::images::keeping::Keeper;
@@ -41,7 +41,7 @@ struct Ring {
     last: watch::Sender<u64>,
     started_ms: i64,
     /// What was seen last: a watch that starts again misses nothing.
-    seen: Mutex<Option<Picture>>,
+    seen: Mutex<Option<Observation>>,
 }
 
 /// The last events of this node. Cheap to clone.
@@ -54,7 +54,7 @@ impl EventRing {
         Self(Arc::new(Ring { kept: Mutex::default(), last: watch::Sender::new(0), started_ms, seen: Mutex::default() }))
     }
 
-    fn seen(&self) -> MutexGuard<'_, Option<Picture>> {
+    fn seen(&self) -> MutexGuard<'_, Option<Observation>> {
         self.0.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -142,21 +142,21 @@ fn picture(
     warnings: &[v1::Warning],
     timeline: &Timeline,
     leader_last: Option<u64>,
-) -> Picture {
+) -> Observation {
     let (status, now) = (requests.consensus().status(), Instant::now());
     timeline.note(now, status.last_index);
     let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let links = requests.consensus().reachability().links(&voters, now);
     let silent = |link: &&Link| link.from == status.node && !link.reachable && link.lasting >= SILENT_AFTER;
     let seen = |member: &crate::consensus::MemberStatus| {
-        (member.id, Seen { name: member.member.name.clone(), voter: member.voter })
+        (member.id, ObservedMember { name: member.member.name.clone(), voter: member.voter })
     };
     let emergencies = requests
         .unreviewed_emergencies()
         .unwrap_or_default()
         .into_iter()
         .map(|at| ((EMERGENCY, at.millis().to_string()), "an emergency access waits for its review".to_owned()));
-    Picture {
+    Observation {
         us: status.node,
         term: status.term,
         leader: status.leader,
@@ -169,7 +169,7 @@ fn picture(
         bad: keeper.own_directory().map_or(0, |directory| directory.bad),
         warnings: warnings
             .iter()
-            .map(|warning| (Picture::warning_key(warning.code, &warning.message), warning.message.clone()))
+            .map(|warning| (Observation::warning_key(warning.code, &warning.message), warning.message.clone()))
             .chain(emergencies)
             .collect(),
     }

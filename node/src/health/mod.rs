@@ -14,7 +14,7 @@ mod events;
 mod facts;
 mod machine;
 mod media;
-mod picture;
+mod observation;
 mod service;
 mod timeline;
 

@@ -172,7 +172,7 @@ impl HealthServices {
         }
     }
 
-    async fn tell(
+    async fn stream_events(
         self,
         request: v1::WatchEventsRequest,
         answers: mpsc::Sender<Result<v1::WatchEventsResponse, Status>>,
@@ -266,7 +266,7 @@ impl v1::health_service_server::HealthService for HealthServices {
             Status::resource_exhausted("too many follow the events of this node; end one, or ask another node")
         })?;
         let (sender, answers) = mpsc::channel(PAGE);
-        work::spawn(self.clone().tell(request.into_inner(), sender, permit));
+        work::spawn(self.clone().stream_events(request.into_inner(), sender, permit));
         Ok(Response::new(ReceiverStream::new(answers)))
     }
 }

@@ -2,7 +2,7 @@
 //! may be acknowledged. No network, no disk and no clock is here.
 //!
 //! ```text
-//! add(place, entry, bytes) ─► next(node) ─► sent ─► kept(node, place, receipt) ─► ready? parts and receipts
+//! add(place, entry, bytes) ─► next(node) ─► sent ─► record_receipt(node, place, receipt) ─► ready? parts and receipts
 //!                                 ▲            └► failed(node): others go on ─► no second site? the off-site node too
 //! ```
 //! A chunk's bytes stay in memory until every node that is fed now has it; whoever comes later gets it from a disk.
@@ -95,7 +95,7 @@ impl Copies {
     }
 
     /// A node says that it may have a chunk.
-    pub(super) fn suppose(&mut self, node: NodeId, place: u32) {
+    pub(super) fn mark_unverified(&mut self, node: NodeId, place: u32) {
         if let Some(target) = self.targets.get_mut(&node) {
             target.maybe.insert(place);
         }
@@ -137,12 +137,12 @@ impl Copies {
             target.maybe.remove(&place);
         }
         if let Some(receipt) = receipt {
-            self.kept(node, place, receipt);
+            self.record_receipt(node, place, receipt);
         }
     }
 
     /// A node gave a receipt.
-    pub(super) fn kept(&mut self, node: NodeId, place: u32, receipt: ChunkReceipt) {
+    pub(super) fn record_receipt(&mut self, node: NodeId, place: u32, receipt: ChunkReceipt) {
         let Some(target) = self.targets.get_mut(&node) else { return };
         target.under_way.remove(&place);
         target.failing = false;
@@ -285,7 +285,7 @@ impl Copies {
     }
 
     /// As [`Self::receipts`], without those that the log has.
-    pub(super) fn untold_receipts(&self) -> Vec<Receipt> {
+    pub(super) fn unlogged_receipts(&self) -> Vec<Receipt> {
         let told = |receipt: &Receipt| {
             self.targets.get(&receipt.node).is_some_and(|target| target.told.contains(&receipt.part))
         };
@@ -293,7 +293,7 @@ impl Copies {
     }
 
     /// The log has these.
-    pub(super) fn told(&mut self, receipts: &[Receipt]) {
+    pub(super) fn mark_logged(&mut self, receipts: &[Receipt]) {
         for receipt in receipts {
             if let Some(target) = self.targets.get_mut(&receipt.node)
                 && target.incarnation == Some(receipt.incarnation)
@@ -304,7 +304,7 @@ impl Copies {
     }
 
     /// The network did not count receipts: every copy is verified again where it lies.
-    pub(super) fn doubt_all(&mut self) {
+    pub(super) fn invalidate_receipts(&mut self) {
         for target in self.targets.values_mut() {
             let held = std::mem::take(&mut target.held);
             target.maybe.extend(held.into_keys());
@@ -368,7 +368,7 @@ mod tests {
     fn send(copies: &mut Copies, node: NodeId, gc_epoch: u64) -> u32 {
         let mut sent = 0;
         while let Some(job) = copies.next(node) {
-            copies.kept(node, job.place, receipt(u8::try_from(node.0).unwrap(), gc_epoch));
+            copies.record_receipt(node, job.place, receipt(u8::try_from(node.0).unwrap(), gc_epoch));
             sent += 1;
         }
         sent
@@ -389,10 +389,10 @@ mod tests {
         assert!(copies.memory.is_empty(), "whoever comes later reads a disk");
         let receipts = copies.receipts();
         assert_eq!(receipts.iter().map(|r| (r.node, r.gc_epoch)).collect::<Vec<_>>(), [(UNIT, 4), (OTHER, 2)]);
-        copies.told(&receipts);
+        copies.mark_logged(&receipts);
         copies.feed_all();
         assert_eq!((send(&mut copies, VAULT, 2), copies.is_complete()), (3, true));
-        assert_eq!(copies.untold_receipts().len(), 1);
+        assert_eq!(copies.unlogged_receipts().len(), 1);
     }
 
     #[test]
@@ -419,15 +419,15 @@ mod tests {
         let mut copies = copies();
         copies.add(0, entry(0), None);
         copies.add(1, entry(1), None);
-        copies.kept(OTHER, 0, receipt(7, 3));
+        copies.record_receipt(OTHER, 0, receipt(7, 3));
         assert!(copies.receipts().is_empty(), "half of a part");
-        copies.kept(OTHER, 1, receipt(7, 9));
+        copies.record_receipt(OTHER, 1, receipt(7, 9));
         assert_eq!(copies.receipts()[0].gc_epoch, 3);
-        copies.kept(OTHER, 1, receipt(8, 9));
+        copies.record_receipt(OTHER, 1, receipt(8, 9));
         assert!(copies.receipts().is_empty(), "the directory that held the first is lost");
-        copies.kept(OTHER, 0, receipt(8, 9));
+        copies.record_receipt(OTHER, 0, receipt(8, 9));
         assert_eq!(copies.receipts()[0].incarnation, StoreIncarnation::from_bytes([8; 16]));
-        copies.doubt_all();
+        copies.invalidate_receipts();
         assert!(copies.receipts().is_empty() && copies.next(OTHER).is_none());
         assert_eq!(copies.to_verify(OTHER, 16).len(), 2);
         copies.verified(OTHER, 0, Some(receipt(8, 10)));

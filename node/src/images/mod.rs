@@ -11,7 +11,6 @@
 //! was applied with receipts of two sites for every part. Never here: what counts as an image (`domain::images`), files
 //! (`chunks`), the wire of programs (`api`).
 
-mod ahead;
 pub mod bandwidth;
 mod copies;
 mod error;
@@ -25,12 +24,12 @@ mod read;
 mod registration;
 mod resume;
 mod session;
+mod single_call_upload;
 mod sites;
 mod thumbnails;
 mod upload;
 mod verify;
 
-pub use ahead::Announced;
 pub use bandwidth::{Bandwidth, BulkPass};
 pub use error::{Class, Error};
 pub use local::{ChunkReceipt, KeepError, LocalChunks};
@@ -38,6 +37,7 @@ pub use notes::{Note, Notes};
 pub use peers::{ChunkPeers, PeerError};
 pub use read::{Reader, Variant};
 pub use registration::register_store;
+pub use single_call_upload::Announced;
 pub use upload::{Begin, CALL_TIME_MAX, Finished, Taking, UploadView};
 pub use verify::{CopyReport, Verified};
 
@@ -145,7 +145,7 @@ impl Images {
 
     /// Keeps a session, or gives the one that was first. Where there are too many, one that only brings further copies
     /// makes room, because repair brings those too.
-    fn keep_session(&self, session: Arc<Session>) -> Result<(Arc<Session>, bool), Error> {
+    fn insert_session(&self, session: Arc<Session>) -> Result<(Arc<Session>, bool), Error> {
         let mut sessions = self.sessions();
         if let Some(first) = sessions.get(&session.upload).filter(|first| !first.stop.is_cancelled()) {
             return Ok((Arc::clone(first), false));

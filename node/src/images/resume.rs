@@ -46,7 +46,7 @@ impl Images {
             return Ok(session);
         }
         let session = self.new_session(upload, row, is_fresh).await?;
-        let (session, is_new) = self.keep_session(session)?;
+        let (session, is_new) = self.insert_session(session)?;
         if is_new {
             self.feed(&session);
         }
@@ -71,7 +71,7 @@ impl Images {
 
     /// Begins to bring what comes to the nodes that are to hold it, for as long as the session lives.
     pub(super) fn feed(&self, session: &Arc<Session>) {
-        for node in session.look(Copies::nodes) {
+        for node in session.with_copies(Copies::nodes) {
             if node != self.node() && !self.peers().is_reachable(node) {
                 session.change(|copies| copies.mark(node, true));
             }
@@ -126,7 +126,7 @@ impl Images {
             let Ok(Some((sealed, plaintext))) = work::blocking(opening).await else { break };
             session.change(|copies| {
                 for node in &nodes {
-                    copies.suppose(*node, sequence);
+                    copies.mark_unverified(*node, sequence);
                 }
             });
             if session.take_up(intake, sealed, plaintext).await.is_err() {
@@ -141,7 +141,7 @@ impl Images {
     /// What this node and the others that are to hold an upload were given of it.
     async fn notes_of(&self, session: &Session) -> Vec<(NodeId, Vec<super::Note>)> {
         let mut notes = vec![(self.node(), self.chunks().notes().of(session.upload))];
-        let others = session.look(Copies::nodes).into_iter().filter(|node| *node != self.node());
+        let others = session.with_copies(Copies::nodes).into_iter().filter(|node| *node != self.node());
         let asked = others.map(|node| async move { (node, self.peers().notes(node, session.upload).await) });
         for (node, answer) in futures_util::future::join_all(asked).await {
             if let Ok(answer) = answer {

@@ -126,7 +126,7 @@ impl Session {
     }
 
     /// Looks at the copies.
-    pub(super) fn look<T>(&self, look: impl FnOnce(&Copies) -> T) -> T {
+    pub(super) fn with_copies<T>(&self, look: impl FnOnce(&Copies) -> T) -> T {
         look(&self.copies.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -141,7 +141,7 @@ impl Session {
     pub(super) async fn wait_until(&self, deadline: Instant, is_so: impl Fn(&Copies) -> bool) -> bool {
         let mut ticks = self.ticks.subscribe();
         loop {
-            if self.look(&is_so) {
+            if self.with_copies(&is_so) {
                 return true;
             }
             let is_over = tokio::select! {
@@ -149,7 +149,7 @@ impl Session {
                 changed = timeout_at(deadline, ticks.changed()) => !matches!(changed, Ok(Ok(()))),
             };
             if is_over {
-                return self.look(&is_so);
+                return self.with_copies(&is_so);
             }
         }
     }
@@ -231,7 +231,7 @@ impl Session {
             let (cluster, patient, key) = (self.cluster, self.row.patient, Arc::clone(&self.key));
             let sealing = move || seal_chunk(cluster, patient, &key, &data).id;
             let id = work::blocking(sealing).await.map_err(|_| Error::Busy)?;
-            let known = self.look(|copies| copies.entry(sequence));
+            let known = self.with_copies(|copies| copies.entry(sequence));
             return if known.is_some_and(|entry| entry.chunk == id) {
                 Ok(true)
             } else {
@@ -342,7 +342,7 @@ async fn feed(session: Arc<Session>, images: Images, node: NodeId) {
     let mut under_way: JoinSet<Sent> = JoinSet::new();
     let (mut pause, mut not_before) = (PAUSE_MIN, Instant::now());
     loop {
-        let is_placed = session.look(|copies| copies.nodes().contains(&node));
+        let is_placed = session.with_copies(|copies| copies.nodes().contains(&node));
         if !is_placed {
             return;
         }
@@ -363,7 +363,7 @@ async fn feed(session: Arc<Session>, images: Images, node: NodeId) {
                         session.set_fault(None);
                     }
                     pause = PAUSE_MIN;
-                    session.change(|copies| copies.kept(node, place, receipt));
+                    session.change(|copies| copies.record_receipt(node, place, receipt));
                 }
                 Ok(Sent::Failed(place, fault)) => {
                     if is_local {
@@ -392,7 +392,7 @@ impl Session {
 /// Asks a node about chunks that it is said to have, a few at a time.
 async fn verify(session: &Arc<Session>, images: &Images, node: NodeId, is_local: bool) {
     loop {
-        let asked = session.look(|copies| copies.to_verify(node, VERIFY_MAX));
+        let asked = session.with_copies(|copies| copies.to_verify(node, VERIFY_MAX));
         if asked.is_empty() {
             return;
         }
@@ -416,7 +416,7 @@ async fn send(session: &Arc<Session>, images: &Images, node: NodeId, is_local: b
     let bytes = match bytes {
         Some(bytes) => bytes,
         None => {
-            let holders = session.look(|copies| copies.holders_of(place));
+            let holders = session.with_copies(|copies| copies.holders_of(place));
             let others: Vec<NodeId> = holders.into_iter().filter(|holder| *holder != node).collect();
             match images.fetch(id, &others).await {
                 Ok(bytes) => bytes,

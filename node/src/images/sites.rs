@@ -56,7 +56,7 @@ impl Images {
 
     /// Proposes other nodes for those that take nothing, if there are any.
     async fn place_again(&self, session: &Arc<Session>, every: Duration) {
-        let failing = session.look(Copies::failing);
+        let failing = session.with_copies(Copies::failing);
         if failing.is_empty() || !session.is_placing_due(every) {
             return;
         }
@@ -64,7 +64,7 @@ impl Images {
         let Ok(mut nodes) = placement::choose_nodes(view, session.row.image, |node| failing.contains(node)) else {
             return;
         };
-        let before: BTreeSet<NodeId> = session.look(Copies::nodes).into_iter().collect();
+        let before: BTreeSet<NodeId> = session.with_copies(Copies::nodes).into_iter().collect();
         if nodes.iter().all(|node| before.contains(node)) {
             return;
         }
@@ -85,7 +85,7 @@ impl Images {
     /// From now on these nodes are brought what comes, and no others.
     pub(super) fn bring_to(&self, session: &Arc<Session>, nodes: &[NodeId]) {
         let Ok(sites) = self.sites_of(nodes) else { return };
-        let before = session.look(Copies::nodes);
+        let before = session.with_copies(Copies::nodes);
         let fresh: Vec<NodeId> = sites.keys().filter(|node| !before.contains(node)).copied().collect();
         session.change(|copies| copies.place_again(sites));
         for node in fresh {
@@ -95,12 +95,12 @@ impl Images {
 }
 
 /// Brings the further copies of a committed image, and tells the log of each.
-pub(super) async fn trail(images: Images, session: Arc<Session>) {
+pub(super) async fn replicate_remaining(images: Images, session: Arc<Session>) {
     let deadline = Instant::now() + TRAIL_TIME_MAX;
     session.change(Copies::feed_all);
     loop {
         session.touch();
-        let news = |copies: &Copies| !copies.untold_receipts().is_empty() || copies.is_complete();
+        let news = |copies: &Copies| !copies.unlogged_receipts().is_empty() || copies.is_complete();
         let until = deadline.min(Instant::now() + TRAIL_PLACE_EVERY);
         let is_new = session.wait_until(until, news).await;
         if session.stop.is_cancelled() || Instant::now() >= deadline {
@@ -110,12 +110,12 @@ pub(super) async fn trail(images: Images, session: Arc<Session>) {
             images.place_again(&session, TRAIL_PLACE_EVERY).await;
             continue;
         }
-        let receipts = session.look(Copies::untold_receipts);
+        let receipts = session.with_copies(Copies::unlogged_receipts);
         if receipts.is_empty() {
             break;
         }
         match images.propose(Command::PutReceipts { receipts: receipts.clone() }).await {
-            Ok(_) => session.change(|copies| copies.told(&receipts)),
+            Ok(_) => session.change(|copies| copies.mark_logged(&receipts)),
             Err(error) => {
                 tracing::debug!(%error, "receipts of further copies wait");
                 tokio::time::sleep(PLACE_EVERY).await;

@@ -25,7 +25,7 @@ impl Images {
         let kind = content_type(session.row.media_type);
         let small = session.row.bytes <= SOURCE_BYTES_MAX as u64;
         let decodes = matches!(kind, ContentType::Jpeg | ContentType::Png);
-        let is_there = session.look(|copies| copies.entry(THUMBNAIL).is_some());
+        let is_there = session.with_copies(|copies| copies.entry(THUMBNAIL).is_some());
         if intake.whole.is_some() && intake.thumbnail.is_none() && small && decodes && !is_there {
             let (images, session) = (self.clone(), Arc::clone(session));
             intake.thumbnail = Some(work::spawn(async move {
@@ -59,7 +59,7 @@ async fn make_thumbnail(images: &Images, session: &Arc<Session>, kind: ContentTy
         if !session.wait_until(deadline, |copies| !copies.holders_of(place).is_empty()).await {
             return None;
         }
-        let (entry, holders) = session.look(|copies| (copies.entry(place), copies.holders_of(place)));
+        let (entry, holders) = session.with_copies(|copies| (copies.entry(place), copies.holders_of(place)));
         let id = entry?.chunk;
         let frame = images.fetch(id, &holders).await.ok()?;
         let key = Arc::clone(&session.key);

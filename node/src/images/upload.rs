@@ -11,7 +11,7 @@ use super::copies::Copies;
 use super::error::Error;
 use super::resume::Look;
 use super::session::{Intake, LocalFault, Session};
-use super::sites::trail;
+use super::sites::replicate_remaining;
 use super::thumbnails::settle_thumbnail;
 use super::{Images, placement};
 use crate::metrics;
@@ -187,7 +187,7 @@ fn decided(written: Result<Written, Error>) -> Result<Written, Error> {
 }
 
 fn view(session: &Session, next: u32) -> UploadView {
-    let (sites, waits_for_off_site) = session.look(|copies| (copies.sites(), copies.waits_for_off_site()));
+    let (sites, waits_for_off_site) = session.with_copies(|copies| (copies.sites(), copies.waits_for_off_site()));
     UploadView {
         upload: session.upload,
         image: session.row.image,
@@ -285,7 +285,7 @@ impl Images {
             // The caller's request has its answer, the refusal. Another one is harmless, because an upload is opened once.
             let (now, entropy) = (requests.consensus().time(), &*self.0.parts.entropy);
             let request = node_envelope(self.node(), actor, command.clone(), now, entropy);
-            if placement::is_refused(&requests.foresee(&request)?.outcome) {
+            if placement::is_refused(&requests.dry_run(&request)?.outcome) {
                 break;
             }
             written = decided(requests.propose(request).await.map_err(Error::from))?;
@@ -403,12 +403,12 @@ impl Images {
                 }
                 Outcome::Rejected(
                     Rejection::TooFewSites { .. } | Rejection::ReceiptRefused | Rejection::StoreRefused,
-                ) => session.change(Copies::doubt_all),
+                ) => session.change(Copies::invalidate_receipts),
                 Outcome::Rejected(rejection) => return Ok(Finished::Rejected(rejection.clone())),
                 _ => {
                     self.wait_applied(written.index).await?;
                     session.note_committed();
-                    work::spawn(trail(self.clone(), Arc::clone(&session)));
+                    work::spawn(replicate_remaining(self.clone(), Arc::clone(&session)));
                     metrics::image_committed();
                     return self.committed(session.row.image, written, None).await;
                 }
@@ -515,7 +515,7 @@ impl Images {
         found: plantao_domain::command::Sealed,
     ) -> Result<Written, Error> {
         let upload = session.upload;
-        let (parts, receipts) = session.look(|copies| (copies.parts(), copies.receipts()));
+        let (parts, receipts) = session.with_copies(|copies| (copies.parts(), copies.receipts()));
         let chunks: usize = parts.iter().map(|part| part.chunks.len()).sum();
         let parts = if chunks <= PART_CHUNKS_MAX {
             parts
@@ -531,7 +531,7 @@ impl Images {
         let command = Command::CommitUpload { upload, found: Some(found), parts, receipts: receipts.clone() };
         let written = self.requests().propose_once(actor, command).await?;
         if matches!(written.outcome, Outcome::Confirmed { .. }) {
-            session.change(|copies| copies.told(&receipts));
+            session.change(|copies| copies.mark_logged(&receipts));
         }
         Ok(written)
     }

@@ -104,7 +104,7 @@ fn no(reason: impl Into<String>) -> CallBackResponse {
 }
 
 /// Why this member cannot reach a node at `place` that called from `caller`.
-fn misled(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
+fn unreachable_reason(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
     let (place, caller) = (place.to_canonical(), caller.to_canonical());
     if place.is_loopback() && !caller.is_loopback() {
         return Some("for every other computer that address is the computer itself");
@@ -112,12 +112,12 @@ fn misled(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
     address::whole(place)
 }
 
-async fn hear(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackResponse> {
+async fn read_word(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackResponse> {
     let places: Vec<SocketAddr> = lookup_host(address).await.map(Iterator::collect).unwrap_or_default();
     if places.is_empty() {
         return Err(CallBackResponse { unknown_name: true, ..no("it finds no address for the name") });
     }
-    if let Some(why) = places.iter().find_map(|place| misled(place.ip(), caller)) {
+    if let Some(why) = places.iter().find_map(|place| unreachable_reason(place.ip(), caller)) {
         return Err(no(why));
     }
     let failed = |error: io::Error| no(error.kind().to_string());
@@ -129,7 +129,7 @@ async fn hear(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackResponse
 
 /// Calls a node that wants to join and asked from `caller`, and says what was there.
 pub(super) async fn call(address: &str, word: &[u8], caller: IpAddr) -> CallBackResponse {
-    match timeout(CALL_TIME_MAX, hear(address, caller)).await {
+    match timeout(CALL_TIME_MAX, read_word(address, caller)).await {
         Ok(Ok(heard)) if heard == word => CallBackResponse { reached: true, ..CallBackResponse::default() },
         Ok(Ok(_)) => no("something else answers there"),
         Ok(Err(refused)) => refused,
@@ -182,7 +182,7 @@ mod tests {
             ("169.254.7.7", "10.0.0.2", false),
             ("0.0.0.0", "127.0.0.1", false),
         ] {
-            assert_eq!(misled(at(place), at(caller)).is_none(), is_called, "{place} for {caller}");
+            assert_eq!(unreachable_reason(at(place), at(caller)).is_none(), is_called, "{place} for {caller}");
         }
     }
 }

@@ -49,7 +49,7 @@ pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerC
             let answer = timeout(CALL_TIME_MAX, JoinServiceClient::new(channel).fetch_root_key(request)).await;
             match answer {
                 Ok(Ok(response)) => {
-                    match keep.keep(requests.keyring(), &response.into_inner().root_key) {
+                    match keep.store_root_key(requests.keyring(), &response.into_inner().root_key) {
                         Ok(()) => info!("this node is unsealed; its root slot is written"),
                         Err(error) => error!(%error, "the root key cannot be kept; use the paper passphrase"),
                     }
@@ -66,7 +66,11 @@ pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerC
 }
 
 impl Unseal {
-    fn keep(&self, keyring: &Arc<Keyring>, bytes: &[u8]) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    fn store_root_key(
+        &self,
+        keyring: &Arc<Keyring>,
+        bytes: &[u8],
+    ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
         let root = RootKey::from_bytes(bytes.try_into()?);
         let slot = Slot::seal_root(&root, self.place, &self.secret, self.cost, &*self.entropy)?;
         self.slot.store(&slot)?;

@@ -28,7 +28,7 @@ pub struct Handover {
 
 /// What was done.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Handed {
+pub struct HandoverOutcome {
     /// Who led.
     pub from: u64,
     /// Who leads; the same where it led already.
@@ -40,7 +40,7 @@ pub struct Handed {
 }
 
 /// Where the lead belongs: on the preferred node, else on any with keys, which may be this one.
-async fn home(requests: &Requests, deadline: Instant) -> Result<u64, Error> {
+async fn failback_target(requests: &Requests, deadline: Instant) -> Result<u64, Error> {
     let consensus = requests.consensus();
     let status = consensus.status();
     let keyed = |id: u64| status.member(id).is_some_and(|member| member.member.keyed);
@@ -60,7 +60,7 @@ pub async fn hand_over(
     actor: Actor,
     wanted: &Handover,
     deadline: Instant,
-) -> Result<Handed, Error> {
+) -> Result<HandoverOutcome, Error> {
     let consensus = requests.consensus();
     let status = consensus.status();
     if let Some(expected) = wanted.expect_leader.filter(|expected| status.leader != Some(expected.0)) {
@@ -68,12 +68,12 @@ pub async fn hand_over(
     }
     let to = match wanted.to {
         Some(to) => to.0,
-        None if wanted.cause == LeadCause::Failback => home(requests, deadline).await?,
+        None if wanted.cause == LeadCause::Failback => failback_target(requests, deadline).await?,
         None => consensus.successor(deadline).await?,
     };
     consensus.check_transfer(to)?;
     if to == status.node {
-        return Ok(Handed { from: to, to, gap: Duration::ZERO, term: status.term });
+        return Ok(HandoverOutcome { from: to, to, gap: Duration::ZERO, term: status.term });
     }
     let command = Command::BeginHandover {
         to: NodeId(to),
@@ -96,5 +96,5 @@ pub async fn hand_over(
     }
     let gap = begun.elapsed();
     tracing::info!(from = status.node, to, cause = ?wanted.cause, "the lead was handed over");
-    Ok(Handed { from: status.node, to, gap, term: consensus.status().term })
+    Ok(HandoverOutcome { from: status.node, to, gap, term: consensus.status().term })
 }

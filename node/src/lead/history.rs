@@ -18,9 +18,9 @@ const TRIES_MAX: u32 = 200;
 
 /// What an operator had this node stand for election for, until it leads. Cheap to clone; all clones are the same.
 #[derive(Clone, Default)]
-pub struct Forced(Arc<Mutex<Option<(Actor, String)>>>);
+pub struct ForcedElection(Arc<Mutex<Option<(Actor, String)>>>);
 
-impl Forced {
+impl ForcedElection {
     /// The next term in which this node leads is this operator's doing.
     pub(super) fn set(&self, actor: Actor, reason: &str) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
@@ -37,7 +37,7 @@ impl Forced {
 }
 
 /// For as long as the node runs. `tenures` must have been watched from the start of Raft on.
-pub async fn note_tenures(requests: Requests, identity: Identity, forced: Forced, mut tenures: Tenures) {
+pub async fn note_tenures(requests: Requests, identity: Identity, forced: ForcedElection, mut tenures: Tenures) {
     while let Some(tenure) = tenures.next().await {
         let mut told = leadership(NodeId(requests.consensus().node()), &tenure);
         if let Some((actor, reason)) = forced.take().filter(|_| !tenure.handed_over) {

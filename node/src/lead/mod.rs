@@ -1,16 +1,32 @@
 //! The lead from the node's side: what is noted of its changes, how an operator moves it, and why it may not be moved. Who
 //! leads is decided by Raft (`consensus`) alone; the rules of what is kept are `domain::lead`'s.
 
+mod election;
 mod error;
 mod handover;
 mod history;
 mod policy;
-mod stand;
-mod tend;
+mod policy_driver;
 
+pub use election::{ElectionOutcome, stand};
 pub use error::Error;
-pub use handover::{Handed, Handover, hand_over};
-pub use history::{Forced, note_tenures};
+pub use handover::{Handover, HandoverOutcome, hand_over};
+pub use history::{ForcedElection, note_tenures};
 pub use policy::change_policy;
-pub use stand::{Stood, stand};
-pub use tend::Steward;
+pub use policy_driver::LeadPolicyDriver;
+
+/// The released name of [`ElectionOutcome`].
+#[doc(hidden)]
+pub use election::ElectionOutcome as Stood;
+
+/// The released name of [`HandoverOutcome`].
+#[doc(hidden)]
+pub use handover::HandoverOutcome as Handed;
+
+/// The released name of [`ForcedElection`].
+#[doc(hidden)]
+pub use history::ForcedElection as Forced;
+
+/// The released name of [`LeadPolicyDriver`].
+#[doc(hidden)]
+pub use policy_driver::LeadPolicyDriver as Steward;

@@ -8,14 +8,14 @@
 //! `GetMembers` says for what. Nothing here decides what members should be, but for a voter that is silent for too long.
 
 mod check;
-mod keep;
 mod plan;
+mod reconcile;
 mod settings;
 
 pub use crate::consensus::is_removed;
 pub use check::{Forecast, Refusal};
-pub use keep::Members;
 pub use plan::{Pending, Plan, Step, Wait};
+pub use reconcile::Members;
 pub use settings::MemberSettings;
 
 use crate::consensus::Status;

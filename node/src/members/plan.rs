@@ -23,25 +23,25 @@ const ANSWERS: Duration = Duration::from_secs(2);
 
 /// What one node is to be.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Want {
+pub(super) struct DesiredMember {
     pub(super) standing: Standing,
     pub(super) replaces: Option<u64>,
     pub(super) member: Member,
 }
 
 /// What every node that ever joined is to be.
-pub(super) type Wanted = BTreeMap<u64, Want>;
+pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
 
 /// Reads it from the rows.
-pub(super) fn wanted(view: &dyn View) -> Result<Wanted, ViewFault> {
+pub(super) fn wanted(view: &dyn View) -> Result<DesiredMembership, ViewFault> {
     let standings = layout::standings(view)?;
-    let mut wanted = Wanted::new();
+    let mut wanted = DesiredMembership::new();
     for (id, row) in rows::every_node(view)? {
         let Some(standing) = standings.get(&id) else { continue };
         let replaces = rows::standing(view, id)?.and_then(|row| row.replaces).map(|node| node.0);
         let about = row.description;
         let member = Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed };
-        wanted.insert(id.0, Want { standing: *standing, replaces, member });
+        wanted.insert(id.0, DesiredMember { standing: *standing, replaces, member });
     }
     Ok(wanted)
 }
@@ -146,14 +146,14 @@ impl Plan {
 
 /// When a silent voter gets a stand-in.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct StandIn {
+pub(super) struct SilentVoterPolicy {
     /// After so long; `None`: never.
     pub(super) after: Option<Duration>,
     /// How long this node leads: what it never heard was silent for at least so long.
     pub(super) leading_for: Duration,
 }
 
-impl StandIn {
+impl SilentVoterPolicy {
     /// While automation is paused, or nodes are worked on, silence means nothing.
     pub(super) fn under(policy: &LeadPolicy, now: ClusterTime, after: Option<Duration>, leading_for: Duration) -> Self {
         Self { after: after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now)), leading_for }
@@ -182,7 +182,7 @@ pub(super) fn has_quorum(status: &Status, voters: &BTreeSet<u64>) -> bool {
 }
 
 /// What a leader with this status has to do.
-pub(super) fn plan(wanted: &Wanted, status: &Status, stand_in: StandIn) -> Plan {
+pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoterPolicy) -> Plan {
     let mut plan = Plan::default();
     for (id, want) in wanted {
         if want.standing != Standing::Removed && status.member(*id).is_none() {
@@ -210,7 +210,7 @@ pub(super) fn plan(wanted: &Wanted, status: &Status, stand_in: StandIn) -> Plan 
 }
 
 /// Nodes that joined in the place of others.
-fn succession(wanted: &Wanted, status: &Status, plan: &mut Plan) {
+fn succession(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for (new, want) in wanted {
         let Some(old) = want.replaces.filter(|_| want.standing == Standing::Learner) else { continue };
         let Some(of_old) = wanted.get(&old).filter(|old| old.standing != Standing::Removed) else { continue };
@@ -221,7 +221,7 @@ fn succession(wanted: &Wanted, status: &Status, plan: &mut Plan) {
     }
 }
 
-fn votes(wanted: &Wanted, status: &Status, plan: &mut Plan) {
+fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     // Who is in no row yet stays what it is: this node's rows may be a moment behind.
     let to_vote = |member: &&MemberStatus| wanted.get(&member.id).map(|want| want.standing == Standing::Voter);
     let voters: BTreeSet<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
@@ -271,7 +271,7 @@ fn votes(wanted: &Wanted, status: &Status, plan: &mut Plan) {
 }
 
 /// A voter that is silent for too long, and the learner that can take its vote.
-fn silent_voter(wanted: &Wanted, status: &Status, stand_in: StandIn) -> Option<(u64, u64)> {
+fn silent_voter(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoterPolicy) -> Option<(u64, u64)> {
     let after = stand_in.after?;
     let silent = |member: &&MemberStatus| {
         member.voter && member.id != status.node && member.silent_for.unwrap_or(stand_in.leading_for) >= after

@@ -5,7 +5,7 @@ use super::*;
 use crate::consensus::Role;
 use Standing::{Learner as L, Removed as R, Voter as V};
 
-const NEVER: StandIn = StandIn { after: None, leading_for: Duration::from_secs(3600) };
+const NEVER: SilentVoterPolicy = SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600) };
 const SECOND: Duration = Duration::from_secs(1);
 
 fn member(id: u64) -> Member {
@@ -43,9 +43,10 @@ fn seen_by(leader: u64, nodes: &[(u64, bool, u64, u64)]) -> Status {
     }
 }
 
-fn wants(standings: &[Standing]) -> Wanted {
-    let want =
-        |(id, standing): (u64, &Standing)| (id, Want { standing: *standing, replaces: None, member: member(id) });
+fn wants(standings: &[Standing]) -> DesiredMembership {
+    let want = |(id, standing): (u64, &Standing)| {
+        (id, DesiredMember { standing: *standing, replaces: None, member: member(id) })
+    };
     (1..).zip(standings).map(want).collect()
 }
 
@@ -126,7 +127,7 @@ fn a_replacement_is_told_to_the_log_once_it_has_caught_up() {
 
 #[test]
 fn a_voter_that_is_silent_for_too_long_gets_a_stand_in_if_there_is_one() {
-    let after = |seconds| StandIn { after: Some(SECOND * seconds), leading_for: SECOND * 100 };
+    let after = |seconds| SilentVoterPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100 };
     let mut nodes = FIVE;
     nodes[2].2 = 50;
     let next = |nodes: &[_], stand_in| plan(&wants(&[V, V, V, L, L]), &seen(nodes), stand_in).next;
@@ -163,12 +164,16 @@ fn nobody_stands_in_while_automation_is_paused_or_nodes_are_worked_on() {
     };
     let paused = LeadPolicy { pause: Some(pause.clone()), ..LeadPolicy::default() };
     let maintained = LeadPolicy { maintenance: Some(pause), ..LeadPolicy::default() };
-    let after = |policy: &LeadPolicy, now| StandIn::under(policy, time(now), Some(SECOND), SECOND).after;
+    let after = |policy: &LeadPolicy, now| SilentVoterPolicy::under(policy, time(now), Some(SECOND), SECOND).after;
     for policy in [&paused, &maintained] {
         assert_eq!((after(policy, 999), after(policy, 1_000)), (None, Some(SECOND)));
     }
     assert_eq!(after(&LeadPolicy::default(), 5), Some(SECOND));
-    assert_eq!(StandIn::under(&LeadPolicy::default(), time(5), None, SECOND).after, None, "off unless it is set");
+    assert_eq!(
+        SilentVoterPolicy::under(&LeadPolicy::default(), time(5), None, SECOND).after,
+        None,
+        "off unless it is set"
+    );
 }
 
 /// Numbers that look random and are the same for each seed.
@@ -190,7 +195,7 @@ impl Numbers {
 
 /// Fifty nodes, and Raft's membership as the steps make it.
 struct Simulated {
-    wanted: Wanted,
+    wanted: DesiredMembership,
     /// Whether they vote.
     members: BTreeMap<u64, bool>,
     silent: BTreeSet<u64>,
@@ -212,14 +217,14 @@ impl Simulated {
         let vote = numbers.take(&mut free, count);
         let replacing = numbers.take(&mut free, 3);
         let mut replaced: Vec<u64> = vote.iter().chain(&free).copied().collect();
-        let mut wanted: Wanted = (1..=Self::NODES)
+        let mut wanted: DesiredMembership = (1..=Self::NODES)
             .map(|id| {
                 let standing = match id {
                     id if removed.contains(&id) => R,
                     id if vote.contains(&id) => V,
                     _ => L,
                 };
-                (id, Want { standing, replaces: None, member: member(id) })
+                (id, DesiredMember { standing, replaces: None, member: member(id) })
             })
             .collect();
         for id in replacing {
@@ -285,7 +290,7 @@ fn of_fifty_nodes_every_membership_on_the_way_is_safe() {
         let numbers = &mut Numbers(seed);
         let is_healthy = seed % 2 == 0;
         let mut network = Simulated::new(numbers, is_healthy);
-        let stand_in = StandIn { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND };
+        let stand_in = SilentVoterPolicy { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND };
         let mut steps = 0;
         loop {
             if numbers.below(4) == 0 {

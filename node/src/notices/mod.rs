@@ -6,10 +6,10 @@
 //! ```
 //! A crash between sending and `NoteSent` repeats one message, with the same Message-ID.
 
-mod alone;
 mod settings;
 pub(crate) mod smtp;
 mod troubles;
+mod without_majority;
 
 pub use settings::NoticeSettings;
 pub(crate) use troubles::Warnings;
@@ -48,12 +48,12 @@ pub(crate) struct Notices {
 }
 
 /// For each topic, whether it is in trouble and since when this node has seen that.
-type Seen = BTreeMap<String, (bool, Instant)>;
+type TopicStates = BTreeMap<String, (bool, Instant)>;
 
 impl Notices {
     pub(crate) async fn run(self) {
         let watch = async {
-            let (mut seen, mut alone) = (Seen::new(), alone::Alone::load(&self.file));
+            let (mut seen, mut alone) = (TopicStates::new(), without_majority::MinorityNotifier::load(&self.file));
             loop {
                 sleep(LOOK_EVERY).await;
                 if let Err(error) = self.look(&mut seen, &mut alone).await {
@@ -83,7 +83,7 @@ impl Notices {
         smtp::send(&mail, self.identity.cluster().as_str(), &notice).await
     }
 
-    async fn look(&self, seen: &mut Seen, alone: &mut alone::Alone) -> Result<(), Error> {
+    async fn look(&self, seen: &mut TopicStates, alone: &mut without_majority::MinorityNotifier) -> Result<(), Error> {
         let view = &**self.requests.state();
         if rows::mail(view)?.server.is_empty() {
             return Ok(());
@@ -108,7 +108,7 @@ impl Notices {
             let since = earlier(self.now(), lasting.max(known));
             let last = rows::incident(view, &topic)?;
             if let Some((incident, notice)) =
-                self.turn(&topic, last.as_ref(), trouble.map(|(trouble, _)| trouble), since)
+                self.next_incident(&topic, last.as_ref(), trouble.map(|(trouble, _)| trouble), since)
             {
                 self.queue(last, incident, Some(notice)).await?;
             }
@@ -117,7 +117,7 @@ impl Notices {
     }
 
     /// The next row of a topic and its message, if one is due.
-    fn turn(
+    fn next_incident(
         &self,
         topic: &str,
         last: Option<&Incident>,
@@ -196,7 +196,7 @@ impl Notices {
     fn is_sender(&self) -> bool {
         let status = self.requests.consensus().status();
         let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
-        match overdue(&self.requests).and_then(|_| stand_in(&members, self.now())) {
+        match overdue(&self.requests).and_then(|_| fallback_sender(&members, self.now())) {
             Some(node) => node == status.node,
             None => self.requests.consensus().leads(),
         }
@@ -231,7 +231,7 @@ pub(crate) fn overdue(requests: &Requests) -> Option<usize> {
 }
 
 /// The leader's line may block SMTP, so every second minute belongs to another member while notices are overdue.
-fn stand_in(members: &[u64], now: ClusterTime) -> Option<u64> {
+fn fallback_sender(members: &[u64], now: ClusterTime) -> Option<u64> {
     let minute = usize::try_from(now.millis() / 60_000).ok().filter(|minute| minute % 2 == 1)?;
     members.get((minute / 2).checked_rem(members.len())?).copied()
 }
@@ -242,8 +242,8 @@ mod tests {
 
     #[test]
     fn each_member_gets_a_minute_and_the_leader_those_between() {
-        let senders =
-            [0, 1, 2, 3, 5, 7].map(|minute| stand_in(&[1, 3, 8], ClusterTime::saturating_from_millis(minute * 60_000)));
+        let senders = [0, 1, 2, 3, 5, 7]
+            .map(|minute| fallback_sender(&[1, 3, 8], ClusterTime::saturating_from_millis(minute * 60_000)));
         assert_eq!(senders, [None, Some(1), None, Some(3), Some(8), Some(1)]);
     }
 }

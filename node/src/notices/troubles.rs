@@ -15,23 +15,23 @@ const OF_NODE: [u32; 6] = [2001, 2301, 2332, 3101, 3102, 3103];
 /// This node's warnings, as `plantao status` shows them.
 pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
 
-pub(super) struct Sight {
+pub(super) struct TroubleScan {
     /// By topic, with how long each is known to have lasted.
     pub(super) troubles: BTreeMap<String, (Trouble, Duration)>,
     /// Beginnings of the topics that this node judges now.
     watched: Vec<String>,
 }
 
-impl Sight {
+impl TroubleScan {
     pub(super) fn covers(&self, topic: &str) -> bool {
         self.watched.iter().any(|start| topic.starts_with(start))
     }
 }
 
-pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<Sight, Error> {
+pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<TroubleScan, Error> {
     let (consensus, status) = (requests.consensus(), requests.consensus().status());
     let own = format!("node-{}-", status.node);
-    let mut sight = Sight { troubles: BTreeMap::new(), watched: vec![own.clone()] };
+    let mut sight = TroubleScan { troubles: BTreeMap::new(), watched: vec![own.clone()] };
     let watches_network = status.leads() && !requests.lead_policy()?.is_maintained(consensus.time());
     for Warning { code, message, help } in warnings() {
         let (topic, node) = match code {

@@ -1,7 +1,7 @@
 //! Who can prove what he says. All holders of a chunk are asked for the same proof; where they agree, and there are two
 //! of them, that is it. Where they do not, or one is alone, the bytes decide.
 
-use super::witness::Witness;
+use super::copy_source::CopySource;
 use crate::chunks::challenge::{CHALLENGE_CHUNKS_MAX, Possession, proof};
 use crate::images::PeerError;
 use crate::images::peer_wire::Refusal;
@@ -35,7 +35,7 @@ type Answers = BTreeMap<ChunkId, BTreeMap<NodeId, Possession>>;
 
 /// Asks each node for its chunks. `told` hears how many answers came so far.
 pub(super) async fn challenge(
-    witness: &Arc<dyn Witness>,
+    witness: &Arc<dyn CopySource>,
     nonce: [u8; 32],
     of: BTreeMap<NodeId, Vec<ChunkId>>,
     told: &(dyn Fn(u64) + Send + Sync),
@@ -73,7 +73,7 @@ pub(super) async fn challenge(
 
 /// What is true of a chunk.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Truth {
+enum ReferenceProof {
     /// This proof.
     Proof([u8; 32]),
     /// Nobody who claims to have it could give its bytes.
@@ -83,13 +83,17 @@ enum Truth {
 }
 
 /// The true proof of each chunk.
-async fn truths(witness: &Arc<dyn Witness>, nonce: [u8; 32], answers: &Answers) -> BTreeMap<ChunkId, Truth> {
+async fn truths(
+    witness: &Arc<dyn CopySource>,
+    nonce: [u8; 32],
+    answers: &Answers,
+) -> BTreeMap<ChunkId, ReferenceProof> {
     let mut truths = BTreeMap::new();
     let places = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
     let mut fetching = JoinSet::new();
     for (id, of) in answers {
         if let Some(agreed) = agreed(of) {
-            truths.insert(*id, Truth::Proof(agreed));
+            truths.insert(*id, ReferenceProof::Proof(agreed));
             continue;
         }
         let claims = of.iter().filter(|(_, possession)| matches!(possession, Possession::Proof(_)));
@@ -117,32 +121,34 @@ fn agreed(of: &BTreeMap<NodeId, Possession>) -> Option<[u8; 32]> {
 }
 
 /// The proof that the bytes make, from whoever has them.
-async fn fetched(witness: &dyn Witness, nonce: &[u8; 32], id: ChunkId, claims: &[NodeId]) -> Truth {
-    let mut truth = Truth::NoBytes;
+async fn fetched(witness: &dyn CopySource, nonce: &[u8; 32], id: ChunkId, claims: &[NodeId]) -> ReferenceProof {
+    let mut truth = ReferenceProof::NoBytes;
     for node in claims {
         match witness.get(*node, id).await {
-            Ok(bytes) => return Truth::Proof(proof(nonce, &id, &bytes)),
+            Ok(bytes) => return ReferenceProof::Proof(proof(nonce, &id, &bytes)),
             Err(
                 PeerError::Unreachable { .. } | PeerError::Refused { refusal: Refusal::Busy | Refusal::Unsure, .. },
-            ) => truth = Truth::Unknown,
+            ) => truth = ReferenceProof::Unknown,
             Err(_) => {}
         }
     }
     truth
 }
 
-fn judge(answers: &Answers, truths: &BTreeMap<ChunkId, Truth>) -> BTreeMap<NodeId, Challenged> {
+fn judge(answers: &Answers, truths: &BTreeMap<ChunkId, ReferenceProof>) -> BTreeMap<NodeId, Challenged> {
     let mut judged: BTreeMap<NodeId, Challenged> = BTreeMap::new();
     for (id, of) in answers {
-        let truth = truths.get(id).copied().unwrap_or(Truth::Unknown);
+        let truth = truths.get(id).copied().unwrap_or(ReferenceProof::Unknown);
         for (node, possession) in of {
             let one = judged.entry(*node).or_default();
             one.asked += 1;
             match (possession, truth) {
-                (Possession::Proof(proof), Truth::Proof(truth)) if *proof == truth => one.proved += 1,
-                (Possession::Proof(_), Truth::Proof(_) | Truth::NoBytes) => drop(one.refuted.insert(*id)),
+                (Possession::Proof(proof), ReferenceProof::Proof(truth)) if *proof == truth => one.proved += 1,
+                (Possession::Proof(_), ReferenceProof::Proof(_) | ReferenceProof::NoBytes) => {
+                    drop(one.refuted.insert(*id))
+                }
                 (Possession::None, _) => drop(one.missing.insert(*id)),
-                (Possession::Unsure, _) | (Possession::Proof(_), Truth::Unknown) => one.unanswered += 1,
+                (Possession::Unsure, _) | (Possession::Proof(_), ReferenceProof::Unknown) => one.unanswered += 1,
             }
         }
     }

@@ -1,10 +1,10 @@
 //! The copies of single objects, as their holders tell of them now. Nobody is challenged here: that is the proof's.
 
+use super::copy_source::CopySource;
 use super::evidence::States;
 use super::prover::{Facts, ProveError, Prover, state_places};
 use super::report::Answer;
 use super::safety::{Place, Safety, Verdict};
-use super::witness::Witness;
 use crate::chunks::partition_of;
 use crate::images::PeerError;
 use crate::images::peer_wire::{HAVE_MAX, HeldReport, Refusal};
@@ -118,14 +118,19 @@ fn find(view: &dyn View, of: CopiesOf) -> Result<Found, ViewFault> {
 }
 
 /// What a node says of some chunks.
-struct Told {
+struct HeldChunks {
     answer: Answer,
     held: Option<HeldReport>,
     here: BTreeSet<ChunkId>,
 }
 
-async fn ask(witness: &dyn Witness, registered: Option<StoreIncarnation>, node: NodeId, ids: Vec<ChunkId>) -> Told {
-    let nothing = |answer| Told { answer, held: None, here: BTreeSet::new() };
+async fn ask(
+    witness: &dyn CopySource,
+    registered: Option<StoreIncarnation>,
+    node: NodeId,
+    ids: Vec<ChunkId>,
+) -> HeldChunks {
+    let nothing = |answer| HeldChunks { answer, held: None, here: BTreeSet::new() };
     let held = match witness.held(node).await {
         Ok(held) => held,
         Err(PeerError::Refused { refusal: Refusal::NoStore, .. }) => return nothing(Answer::NoStore),
@@ -139,7 +144,7 @@ async fn ask(witness: &dyn Witness, registered: Option<StoreIncarnation>, node: 
         let Ok(answers) = witness.have(node, batch).await else { return nothing(Answer::Silent) };
         here.extend(batch.iter().zip(answers).filter(|(_, bytes)| bytes.is_some()).map(|(id, _)| *id));
     }
-    Told { answer: Answer::Answered, held: Some(held), here }
+    HeldChunks { answer: Answer::Answered, held: Some(held), here }
 }
 
 /// Asks the holders of the objects.
@@ -177,7 +182,7 @@ pub(super) async fn read(prover: &Prover, of: CopiesOf) -> Result<CopiesPage, Pr
     Ok(CopiesPage { applied_index, objects, next })
 }
 
-fn of_image(facts: &Facts, states: &States, told: &BTreeMap<NodeId, Told>, image: &Wanted) -> ObjectCopies {
+fn of_image(facts: &Facts, states: &States, told: &BTreeMap<NodeId, HeldChunks>, image: &Wanted) -> ObjectCopies {
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let copies = image.placement.iter().filter_map(|node| {
         let (told, known) = (told.get(node)?, facts.nodes.get(node)?);

@@ -97,9 +97,9 @@ type Digests = ([u8; 32], [u8; 32], u64);
 
 /// At which index which node said what.
 #[derive(Default)]
-struct Heard(BTreeMap<u64, BTreeMap<NodeId, Digests>>);
+struct DigestsByIndex(BTreeMap<u64, BTreeMap<NodeId, Digests>>);
 
-impl Heard {
+impl DigestsByIndex {
     fn note(&mut self, node: NodeId, told: &StateEvidence) {
         self.0.entry(told.applied_index).or_default().insert(node, (told.content, told.chain, told.rows));
     }
@@ -137,7 +137,7 @@ impl EvidencePeers {
     pub(super) async fn compare(&self, nodes: &BTreeSet<NodeId>) -> States {
         let us = NodeId(self.us.node);
         let deadline = Instant::now() + COMPARE_TIME_MAX;
-        let (mut heard, mut states) = (Heard::default(), States::default());
+        let (mut heard, mut states) = (DigestsByIndex::default(), States::default());
         loop {
             let answers = join_all(nodes.iter().map(|node| async move { (*node, self.ask(*node).await) })).await;
             states.last.clear();
@@ -175,7 +175,7 @@ mod tests {
             check_age: Duration::ZERO,
         };
         let (a, b) = (NodeId(1), NodeId(2));
-        let mut heard = Heard::default();
+        let mut heard = DigestsByIndex::default();
         heard.note(a, &told(7, 1));
         heard.note(b, &told(8, 1));
         assert_eq!(heard.compare(a, b), None);

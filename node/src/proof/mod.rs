@@ -14,16 +14,24 @@
 
 mod challenge;
 mod copies;
+mod copy_source;
 pub mod evidence;
 mod expected;
 mod prover;
 mod report;
 mod safety;
-mod witness;
 
 pub use copies::{CopiesOf, CopiesPage, CopyOf, ObjectCopies};
+pub use copy_source::{ClusterCopySource, CopySource};
 pub use evidence::{EvidencePeers, OwnEvidence, StateEvidence};
 pub use prover::{Facts, Options, Progress, ProveError, Prover, Step};
 pub use report::{Answer, Finding, FindingKind, HolderReport, ObjectsReport, Report};
 pub use safety::{Place, Safety, Verdict};
-pub use witness::{Witness, Witnesses};
+
+/// The released name of [`CopySource`].
+#[doc(hidden)]
+pub use copy_source::CopySource as Witness;
+
+/// The released name of [`ClusterCopySource`].
+#[doc(hidden)]
+pub use copy_source::ClusterCopySource as Witnesses;

@@ -2,11 +2,11 @@
 
 use super::challenge::{Challenged, challenge};
 use super::copies::{CopiesOf, CopiesPage};
+use super::copy_source::CopySource;
 use super::evidence::{EvidencePeers, StateEvidence, States};
 use super::expected::{self, Expected};
 use super::report::{Answer, FindingKind, Findings, HolderReport, ObjectsReport, Report};
 use super::safety::Place;
-use super::witness::Witness;
 use crate::images::PeerError;
 use crate::images::peer_wire::{HeldReport, Refusal};
 use crate::storage::state::StateStore;
@@ -62,7 +62,7 @@ pub enum ProveError {
 
 /// A node that counts, as the rows have it.
 #[derive(Clone)]
-pub(super) struct Known {
+pub(super) struct KnownNode {
     pub(super) description: NodeDescription,
     pub(super) store: Option<StoreRow>,
 }
@@ -70,7 +70,7 @@ pub(super) struct Known {
 /// What is known before anybody is asked.
 #[derive(Clone, Default)]
 pub struct Facts {
-    pub(super) nodes: BTreeMap<NodeId, Known>,
+    pub(super) nodes: BTreeMap<NodeId, KnownNode>,
 }
 
 impl Facts {
@@ -80,7 +80,7 @@ impl Facts {
         for (node, row) in rows::every_node(state)? {
             let store = rows::live_store(state, node)?;
             if members.contains(&node) || store.is_some() {
-                nodes.insert(node, Known { description: row.description, store });
+                nodes.insert(node, KnownNode { description: row.description, store });
             }
         }
         Ok(Self { nodes })
@@ -107,20 +107,20 @@ impl Facts {
 /// Makes proofs on one node. Cheap to clone.
 #[derive(Clone)]
 pub struct Prover {
-    pub(super) examiner: Examiner,
+    pub(super) examiner: ImageProver,
     pub(super) evidence: EvidencePeers,
 }
 
 /// The half that looks at images.
 #[derive(Clone)]
-pub(super) struct Examiner {
+pub(super) struct ImageProver {
     pub(super) state: Arc<dyn StateStore>,
-    pub(super) witness: Arc<dyn Witness>,
+    pub(super) witness: Arc<dyn CopySource>,
 }
 
 /// What a node said of its chunks, and what of that is not as it should be.
 #[derive(Default)]
-struct Heard {
+struct HolderInventory {
     held: Option<HeldReport>,
     answer: Option<Answer>,
     /// Chunks that it should have and does not list.
@@ -132,8 +132,8 @@ struct Heard {
 
 impl Prover {
     /// On the state of this node.
-    pub fn new(state: Arc<dyn StateStore>, witness: Arc<dyn Witness>, evidence: EvidencePeers) -> Self {
-        Self { examiner: Examiner { state, witness }, evidence }
+    pub fn new(state: Arc<dyn StateStore>, witness: Arc<dyn CopySource>, evidence: EvidencePeers) -> Self {
+        Self { examiner: ImageProver { state, witness }, evidence }
     }
 
     /// Looks at everything. `seed` is fresh; `told` hears how far it is.
@@ -161,7 +161,7 @@ impl Prover {
     }
 }
 
-impl Examiner {
+impl ImageProver {
     async fn examine(
         &self,
         options: Options,
@@ -172,7 +172,7 @@ impl Examiner {
     ) -> Result<Report, ProveError> {
         // Before the nodes are asked: what is expected here was to be held by then.
         let (facts, expected, applied_index) = self.expected(options, seed, members.clone(), told.clone()).await?;
-        let mut heard = self.hear(&facts, &expected, &told).await?;
+        let mut heard = self.inventories(&facts, &expected, &told).await?;
         self.challenge(expected_samples(&expected, &heard), &mut heard, seed, &told).await;
 
         let mut findings = Findings::default();
@@ -213,12 +213,12 @@ impl Examiner {
     }
 
     /// What each node with something to hold says, and what it does not list.
-    async fn hear(
+    async fn inventories(
         &self,
         facts: &Facts,
         expected: &Expected,
         told: &impl Fn(Progress),
-    ) -> Result<BTreeMap<NodeId, Heard>, ProveError> {
+    ) -> Result<BTreeMap<NodeId, HolderInventory>, ProveError> {
         let nodes: BTreeSet<NodeId> = facts
             .nodes
             .iter()
@@ -241,9 +241,9 @@ impl Examiner {
                     self.compare(node, held, expected).await?
                 }
                 (Ok(_), _) | (Err(PeerError::Refused { refusal: Refusal::NoStore, .. }), _) => {
-                    Heard { answer: Some(Answer::NoStore), ..Heard::default() }
+                    HolderInventory { answer: Some(Answer::NoStore), ..HolderInventory::default() }
                 }
-                (Err(_), _) => Heard { answer: Some(Answer::Silent), ..Heard::default() },
+                (Err(_), _) => HolderInventory { answer: Some(Answer::Silent), ..HolderInventory::default() },
             };
             heard.insert(node, one);
             told(Progress { step: Step::Held, done: heard.len() as u64, total });
@@ -252,8 +252,13 @@ impl Examiner {
     }
 
     /// Lists the partitions in which a node holds something else than it should. More than that is no fault.
-    async fn compare(&self, node: NodeId, held: HeldReport, expected: &Expected) -> Result<Heard, ProveError> {
-        let mut heard = Heard { answer: Some(Answer::Answered), ..Heard::default() };
+    async fn compare(
+        &self,
+        node: NodeId,
+        held: HeldReport,
+        expected: &Expected,
+    ) -> Result<HolderInventory, ProveError> {
+        let mut heard = HolderInventory { answer: Some(Answer::Answered), ..HolderInventory::default() };
         if let Some(of) = expected.nodes.get(&node) {
             for (partition, (should, has)) in (0..=u8::MAX).zip(of.digests.iter().zip(&held.partitions)) {
                 if *should == has.digest {
@@ -265,7 +270,7 @@ impl Examiner {
                 let mut after = None;
                 while !missing.is_empty() {
                     let Ok(page) = self.witness.list(node, partition, after).await else {
-                        return Ok(Heard { answer: Some(Answer::Silent), ..Heard::default() });
+                        return Ok(HolderInventory { answer: Some(Answer::Silent), ..HolderInventory::default() });
                     };
                     for chunk in &page {
                         missing.remove(&chunk.id);
@@ -286,7 +291,7 @@ impl Examiner {
     async fn challenge(
         &self,
         of: BTreeMap<NodeId, Vec<ChunkId>>,
-        heard: &mut BTreeMap<NodeId, Heard>,
+        heard: &mut BTreeMap<NodeId, HolderInventory>,
         nonce: [u8; 32],
         told: &(impl Fn(Progress) + Send + Sync),
     ) {
@@ -305,10 +310,10 @@ impl Examiner {
     /// What is missing where, by image; and the findings of it.
     async fn gaps(
         &self,
-        heard: &mut BTreeMap<NodeId, Heard>,
+        heard: &mut BTreeMap<NodeId, HolderInventory>,
         findings: &mut Findings,
-    ) -> Result<BTreeMap<ImageId, Short>, ProveError> {
-        let mut short: BTreeMap<ImageId, Short> = BTreeMap::new();
+    ) -> Result<BTreeMap<ImageId, IncompleteImage>, ProveError> {
+        let mut short: BTreeMap<ImageId, IncompleteImage> = BTreeMap::new();
         for (node, one) in heard {
             let (node, missing, state) = (*node, one.missing.clone(), Arc::clone(&self.state));
             let read = move || {
@@ -320,8 +325,11 @@ impl Examiner {
                 *(if gap.lost { &mut one.lost } else { &mut one.awaited }) += 1;
                 findings.add(kind, node, gap.images.first().map(|(image, ..)| *image), Some(id));
                 for (image, placement, bytes) in gap.images {
-                    let entry =
-                        short.entry(image).or_insert_with(|| Short { placement, bytes, without: BTreeSet::new() });
+                    let entry = short.entry(image).or_insert_with(|| IncompleteImage {
+                        placement,
+                        bytes,
+                        without: BTreeSet::new(),
+                    });
                     entry.without.insert(node);
                 }
             }
@@ -334,14 +342,14 @@ impl Examiner {
 }
 
 /// An image that some node has not all of.
-struct Short {
+struct IncompleteImage {
     placement: Vec<NodeId>,
     bytes: u64,
     without: BTreeSet<NodeId>,
 }
 
 /// The sample of each node that answered, less what it does not list.
-fn expected_samples(expected: &Expected, heard: &BTreeMap<NodeId, Heard>) -> BTreeMap<NodeId, Vec<ChunkId>> {
+fn expected_samples(expected: &Expected, heard: &BTreeMap<NodeId, HolderInventory>) -> BTreeMap<NodeId, Vec<ChunkId>> {
     let asked = heard.iter().filter(|(_, heard)| heard.answer == Some(Answer::Answered));
     asked
         .filter_map(|(node, heard)| {
@@ -354,14 +362,14 @@ fn expected_samples(expected: &Expected, heard: &BTreeMap<NodeId, Heard>) -> BTr
 fn holders(
     facts: &Facts,
     expected: &Expected,
-    heard: &BTreeMap<NodeId, Heard>,
+    heard: &BTreeMap<NodeId, HolderInventory>,
     states: &States,
     options: Options,
     findings: &mut Findings,
 ) -> Vec<HolderReport> {
     let mut holders = Vec::new();
     for (node, known) in &facts.nodes {
-        let none = Heard { answer: Some(Answer::NoStore), ..Heard::default() };
+        let none = HolderInventory { answer: Some(Answer::NoStore), ..HolderInventory::default() };
         let one = heard.get(node).unwrap_or(&none);
         let answer = one.answer.unwrap_or(Answer::Silent);
         let state = states.last.get(node);
@@ -409,7 +417,11 @@ fn holders(
 }
 
 /// Images by placement, and those with gaps one by one.
-fn images(expected: &Expected, short: &BTreeMap<ImageId, Short>, places: &BTreeMap<NodeId, Place>) -> ObjectsReport {
+fn images(
+    expected: &Expected,
+    short: &BTreeMap<ImageId, IncompleteImage>,
+    places: &BTreeMap<NodeId, Place>,
+) -> ObjectsReport {
     let mut whole = expected.placements.clone();
     let mut report = ObjectsReport::new("images");
     for image in short.values() {

@@ -85,7 +85,7 @@ fn rows_of_images() -> Changes {
 
 /// What a node has, and whether it is honest about it.
 #[derive(Clone)]
-struct Told {
+struct FakeNode {
     here: BTreeMap<ChunkId, Vec<u8>>,
     disk: u8,
     age: Duration,
@@ -100,17 +100,17 @@ struct Told {
     incarnation: StoreIncarnation,
 }
 
-struct Testimony(Mutex<BTreeMap<NodeId, Told>>);
+struct Testimony(Mutex<BTreeMap<NodeId, FakeNode>>);
 
 impl Testimony {
-    fn of(&self, node: NodeId) -> Result<Told, PeerError> {
+    fn of(&self, node: NodeId) -> Result<FakeNode, PeerError> {
         let told = self.0.lock().unwrap()[&node].clone();
         if told.silent { Err(PeerError::Unreachable { node }) } else { Ok(told) }
     }
 }
 
 #[tonic::async_trait]
-impl Witness for Testimony {
+impl CopySource for Testimony {
     async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError> {
         let told = self.of(node)?;
         let empty =
@@ -161,7 +161,7 @@ impl Witness for Testimony {
 
 struct World {
     _home: tempfile::TempDir,
-    examiner: Examiner,
+    examiner: ImageProver,
     testimony: Arc<Testimony>,
     simulated: bool,
     /// Nodes whose state is another one.
@@ -180,7 +180,7 @@ impl World {
         let here: BTreeMap<ChunkId, Vec<u8>> =
             (1..=IMAGES).map(|image| (chunk_id(&bytes_of(image)), bytes_of(image))).collect();
         let told = NODES.map(|(node, ..)| {
-            let told = Told {
+            let told = FakeNode {
                 here: here.clone(),
                 disk: u8::try_from(node).unwrap(),
                 age: Duration::from_secs(60),
@@ -193,11 +193,11 @@ impl World {
             (NodeId(node), told)
         });
         let testimony = Arc::new(Testimony(Mutex::new(told.into_iter().collect())));
-        let examiner = Examiner { state, witness: testimony.clone() };
+        let examiner = ImageProver { state, witness: testimony.clone() };
         Self { _home: home, examiner, testimony, simulated: false, strays: BTreeSet::new() }
     }
 
-    fn told(&self, node: u64, change: impl FnOnce(&mut Told)) {
+    fn told(&self, node: u64, change: impl FnOnce(&mut FakeNode)) {
         change(self.testimony.0.lock().unwrap().get_mut(&NodeId(node)).unwrap());
     }
 

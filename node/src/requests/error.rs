@@ -56,7 +56,7 @@ pub enum Error {
         voters: usize,
     },
     /// A time to restore that lies ahead.
-    #[error("this time is still to come: the network's clocks say {}", told(*now))]
+    #[error("this time is still to come: the network's clocks say {}", format_time(*now))]
     StillToCome {
         /// The network's time.
         now: ClusterTime,
@@ -155,6 +155,6 @@ impl Error {
     }
 }
 
-fn told(time: ClusterTime) -> String {
+fn format_time(time: ClusterTime) -> String {
     format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string())
 }

@@ -95,7 +95,7 @@ impl Requests {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn foresee(&self, request: &Envelope) -> Result<Applied, ViewFault> {
+    pub(crate) fn dry_run(&self, request: &Envelope) -> Result<Applied, ViewFault> {
         let request = Envelope { proposed_at: self.consensus().time(), ..request.clone() };
         let last = self.state().meta().applied.unwrap_or_default();
         apply(&**self.state(), LogId { term: last.term, index: last.index + 1 }, &request)

@@ -37,9 +37,9 @@ impl Requests {
             // What is too far ahead now was so before.
             Outcome::Rejected(Rejection::LifetimeTooLong) => Some(late),
             Outcome::Rejected(Rejection::Expired) if not_after < late.now => {
-                self.consensus().wait_applied(index, deadline::left(APPLIED_TIME_MAX)).await.ok()?;
+                self.consensus().wait_applied(index, deadline::bounded(APPLIED_TIME_MAX)).await.ok()?;
                 let requests = self.clone();
-                let asked = crate::work::blocking(move || was_undone(&**requests.state(), request, not_after));
+                let asked = crate::work::blocking(move || was_never_decided(&**requests.state(), request, not_after));
                 asked.await.ok()?.ok()?.then_some(late)
             }
             _ => None,
@@ -49,7 +49,11 @@ impl Requests {
 
 /// Whether no entry of the trail says that the rules decided the request. One that was done before is not older than the limit
 /// of this copy allows.
-pub(super) fn was_undone(view: &dyn View, request: RequestId, not_after: ClusterTime) -> Result<bool, ViewFault> {
+pub(super) fn was_never_decided(
+    view: &dyn View,
+    request: RequestId,
+    not_after: ClusterTime,
+) -> Result<bool, ViewFault> {
     let oldest = not_after.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE {
@@ -61,7 +65,7 @@ pub(super) fn was_undone(view: &dyn View, request: RequestId, not_after: Cluster
             if entry.at.millis() < oldest {
                 return Ok(true);
             }
-            if decided == request && super::ahead::is_decision(entry.refusal) {
+            if decided == request && super::clock_ahead::is_decision(entry.refusal) {
                 return Ok(false);
             }
         }

@@ -7,21 +7,21 @@
 //! Content is opened only here. No service writes a row, and none reads sealed bytes.
 
 pub(crate) mod accesses;
-mod ahead;
 pub(crate) mod caller;
+mod clock_ahead;
 mod content;
 pub(crate) mod days;
 mod directory;
 mod draft;
 mod error;
 mod images;
-mod kept;
 mod keys;
 mod late;
 mod patient_labels;
 pub(crate) mod people;
 mod plaintext;
 mod read;
+mod same_content;
 mod seal;
 mod search;
 pub(crate) mod sessions;
@@ -97,7 +97,7 @@ struct Inner {
     parts: Parts,
     permits: Semaphore,
     index: search::Index,
-    earlier: ahead::Memory,
+    earlier: clock_ahead::DecidedRequestsCache,
     sessions: sessions::Local,
 }
 
@@ -110,7 +110,7 @@ impl Requests {
             permits,
             index: search::Index::default(),
             sessions: sessions::Local::default(),
-            earlier: ahead::Memory::default(),
+            earlier: clock_ahead::DecidedRequestsCache::default(),
         }))
     }
 

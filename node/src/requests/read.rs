@@ -78,7 +78,7 @@ pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 impl Requests {
     /// Waits until this node has applied what any node had committed when the call began.
     pub(super) async fn catch_up(&self) -> Result<u64, Error> {
-        let deadline = deadline::left(REQUEST_TIME_MAX);
+        let deadline = deadline::bounded(REQUEST_TIME_MAX);
         let index = self
             .0
             .parts

@@ -112,7 +112,7 @@ impl Requests {
             return Err(Error::Invalid { field: "password", why: "is too easy to guess" });
         }
         let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
-        let secrets = self.slowly(move || Secrets::new(&password, salt, authenticator)).await?;
+        let secrets = self.run_password_hash(move || Secrets::new(&password, salt, authenticator)).await?;
         let step = secrets.step_of(&code, self.consensus().clock_time().millis()).or(is_without.then_some(0));
         let step =
             step.ok_or(Error::Invalid { field: "code", why: "is not the one that the authenticator shows now" })?;
@@ -146,7 +146,7 @@ impl Requests {
                 (Some(step.map_or(Factor::Recovery(self.recovery_digest(code)?), Factor::Code)), *session)
             }
         };
-        let fits = self.slowly(move || secrets.fits(&password)).await?;
+        let fits = self.run_password_hash(move || secrets.fits(&password)).await?;
         let checked = Tag(digest::of_bytes(&sealed.0));
         let step = factor.filter(|_| fits).map_or(Step::Fail, |factor| Step::SignIn { checked, factor, session });
         let is_read_only = self.consensus().status().leader.is_none() || self.consensus().disks_stop_writes().is_some();
@@ -196,9 +196,12 @@ impl Requests {
     }
 
     /// The permit goes with the work, which continues if the caller hangs up.
-    async fn slowly<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Error> {
+    async fn run_password_hash<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Error> {
         let waiting = tokio::time::timeout_at(
-            crate::deadline::left(super::REQUEST_TIME_MAX),
+            crate::deadline::bounded(super::REQUEST_TIME_MAX),
             Arc::clone(&self.0.sessions.checks).acquire_owned(),
         );
         let permit = waiting.await.map_err(|_| Error::Busy)?;

@@ -58,7 +58,7 @@ impl Requests {
 /// is asked only once what it lost, before anything is sent.
 pub async fn submit_reads(requests: Requests, identity: Identity, has_begun: Arc<AtomicBool>) {
     while !has_begun.load(Ordering::Relaxed) {
-        match go_on(&requests).await {
+        match resume_numbering(&requests).await {
             Ok(()) => has_begun.store(true, Ordering::Relaxed),
             Err(_) => sleep(RETRY).await,
         }
@@ -86,7 +86,7 @@ pub async fn submit_reads(requests: Requests, identity: Identity, has_begun: Arc
 }
 
 /// The trail drops numbers that it has seen. This node's own rows may lack the last of them at a start, so the leader is asked.
-async fn go_on(requests: &Requests) -> Result<(), Error> {
+async fn resume_numbering(requests: &Requests) -> Result<(), Error> {
     requests.up_to_date().await?;
     let known = rows::journal_last(&**requests.state(), requests.node(), requests.journal().id())?;
     off_thread(requests.journal(), move |journal| journal.continue_after(known)).await

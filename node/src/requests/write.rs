@@ -116,7 +116,7 @@ impl Requests {
             if bytes.len() > codec::ENTRY_BYTES_MAX {
                 return Err(Error::Invalid { field: "document", why: "too large for one log entry" });
             }
-            let deadline = deadline::left(REQUEST_TIME_MAX);
+            let deadline = deadline::bounded(REQUEST_TIME_MAX);
             let applied =
                 self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
                     ForwardError::NoLeader => Error::Unavailable { why: "no leader takes writes at the moment" },

@@ -32,7 +32,7 @@ async fn what_fails_at_once_each_time_starts_ever_more_seldom_and_at_least_once_
         let (mut tasks, report, _stopping) = supervisor();
         let start = Instant::now();
         let (made, make) = counted(Duration::ZERO, panics);
-        tasks.keep(Task::Tls, make);
+        tasks.supervise(Task::Tls, make);
         for (seconds, expected) in [(0, 1), (1, 2), (3, 3), (7, 4), (15, 5), (31, 6), (63, 7), (123, 8), (183, 9)] {
             tokio::time::sleep_until(start + Duration::from_millis(seconds * 1_000 + 500)).await;
             assert_eq!(made.load(Ordering::Relaxed), expected, "after {seconds} s");
@@ -47,7 +47,7 @@ async fn what_fails_at_once_each_time_starts_ever_more_seldom_and_at_least_once_
 async fn what_ran_well_for_long_starts_again_soon_and_is_forgotten_after_a_day() {
     let (mut tasks, report, _stopping) = supervisor();
     let (made, make) = counted(CALM_AFTER, true);
-    tasks.keep(Task::Tls, make);
+    tasks.supervise(Task::Tls, make);
     for _ in 0..5 {
         sleep(CALM_AFTER + PAUSE_MIN).await;
     }
@@ -88,7 +88,7 @@ async fn at_the_stop_of_the_node_tasks_end_and_none_has_failed() {
     let token = stopping.clone();
     tasks.once(Task::PublicPort, token.cancelled_owned());
     let token = stopping.clone();
-    tasks.keep(Task::Scrub, move || token.clone().cancelled_owned());
+    tasks.supervise(Task::Scrub, move || token.clone().cancelled_owned());
     stopping.cancel();
     tasks.ended().await;
     assert!(report.failed_lately().is_empty());

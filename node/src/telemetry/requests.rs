@@ -2,7 +2,7 @@
 //! counted too.
 
 use super::metrics;
-use crate::deadline::Patience;
+use crate::deadline::CallerTimeout;
 use crate::transport::{Plane, ServerLimits};
 use std::future::Future;
 use std::pin::Pin;
@@ -109,7 +109,7 @@ where
     fn call(&mut self, request: http::Request<Sent>) -> Self::Future {
         let RequestMeter { plane, counts, answers_within } = self.meter.clone();
         // Nodes' calls to each other have their callers' deadlines alone: a snapshot takes as long as it takes.
-        let patience = answers_within.and_then(|limit| Patience::of(request.headers(), Some(limit)));
+        let patience = answers_within.and_then(|limit| CallerTimeout::of(request.headers(), Some(limit)));
         let answer = self.inner.call(request);
         let open = Open { plane, counts, started: Instant::now(), result: "cancelled" };
         Box::pin(async move {

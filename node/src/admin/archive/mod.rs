@@ -7,7 +7,7 @@ pub(super) use warnings::warnings;
 
 use crate::admin::About;
 use crate::api::convert::status as status_of;
-use crate::archive::Giver;
+use crate::archive::ArchiveSender;
 use crate::drill::{Drills, signed_report};
 use crate::images::keeping::Keeper;
 use crate::requests::{Error, Requests};
@@ -32,14 +32,14 @@ fn answer<T>(result: Result<T, Error>) -> Answer<T> {
 pub struct ArchiveServices {
     requests: Requests,
     about: About,
-    giver: Giver,
+    giver: ArchiveSender,
     drills: Drills,
     keeper: Keeper,
 }
 
 impl ArchiveServices {
     /// Wires it.
-    pub fn new(requests: Requests, about: About, giver: Giver, drills: Drills, keeper: Keeper) -> Self {
+    pub fn new(requests: Requests, about: About, giver: ArchiveSender, drills: Drills, keeper: Keeper) -> Self {
         Self { requests, about, giver, drills, keeper }
     }
 

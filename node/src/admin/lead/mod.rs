@@ -4,7 +4,7 @@ mod convert;
 
 use crate::api::convert::{status as status_of, told};
 use crate::consensus::TransferError;
-use crate::lead::{self, Forced};
+use crate::lead::{self, ForcedElection};
 use crate::requests::Requests;
 use crate::transport::peer_identity;
 use crate::work;
@@ -23,12 +23,12 @@ const ELECTIONS_MAX: u32 = 5;
 #[derive(Clone)]
 pub struct LeadServices {
     requests: Requests,
-    forced: Forced,
+    forced: ForcedElection,
 }
 
 impl LeadServices {
     /// On the request layer; `forced` is read by whoever notes changes of leader.
-    pub fn new(requests: Requests, forced: Forced) -> Self {
+    pub fn new(requests: Requests, forced: ForcedElection) -> Self {
         Self { requests, forced }
     }
 }

@@ -1,7 +1,7 @@
 //! Between the wire and the rules, for format levels.
 
 use crate::api::convert::{status, told};
-use crate::upgrade::{NodeProgram, Picture, Refusal};
+use crate::upgrade::{NodeProgram, Refusal, UpgradeStatus};
 use plantao_proto::admin::v1;
 use tonic::{Code, Status};
 
@@ -14,7 +14,7 @@ pub(super) fn refused(refusal: &Refusal) -> Status {
 }
 
 /// Level and programs; who answers is left to the caller.
-pub(super) fn picture(of: Picture) -> v1::GetUpgradeResponse {
+pub(super) fn picture(of: UpgradeStatus) -> v1::GetUpgradeResponse {
     // A network that began at its level was never raised, and nobody gave a reason.
     let raised = of.raised.filter(|row| !row.reason.is_empty());
     v1::GetUpgradeResponse {

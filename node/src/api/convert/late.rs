@@ -6,7 +6,7 @@ use plantao_domain::Rejection;
 use plantao_proto::public::v1;
 
 /// Names both times, and gives the network's clock: nothing was done, so the request may be sent again with another limit.
-pub(super) fn tell(rejection: &Rejection, late: Late, wired: &mut v1::Rejection) {
+pub(super) fn explain_clock(rejection: &Rejection, late: Late, wired: &mut v1::Rejection) {
     let [limit, now] = [late.not_after, late.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
     wired.message = format!("{rejection}: its time limit is {limit}, and the clocks of this network say {now}");

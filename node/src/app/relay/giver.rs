@@ -103,7 +103,7 @@ impl Relay {
             return self.nobody();
         };
         set_peer(request.headers_mut(), &self.us.header(id));
-        deadline::pass_on(request.headers_mut());
+        deadline::propagate(request.headers_mut());
         let caller = request.extensions_mut().remove::<PeerIdentity>();
         if !caller.is_some_and(|caller| set_caller(request.headers_mut(), caller.shown())) {
             return self.nobody();

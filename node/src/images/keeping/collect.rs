@@ -91,17 +91,17 @@ pub async fn collect(keeper: Keeper) {
         }
         if now >= pass_at {
             pass_at = now + pass_every;
-            quietly(unlink_due(&keeper, &epochs).await);
+            log_failure(unlink_due(&keeper, &epochs).await);
         }
         if now >= orphans_at {
             orphans_at = now + orphans_every;
-            quietly(tell_orphans(&keeper).await);
+            log_failure(tombstone_orphans(&keeper).await);
         }
         sleep(NOTE_EVERY).await;
     }
 }
 
-fn quietly(done: Result<(), Error>) {
+fn log_failure(done: Result<(), Error>) {
     match done {
         // Cut off, or an election: nothing is deleted then.
         Ok(()) | Err(Error::Unavailable { .. } | Error::Busy | Error::Unknown) => {}
@@ -231,7 +231,7 @@ fn orphans(
     }
 }
 
-async fn tell_orphans(keeper: &Keeper) -> Result<(), Error> {
+async fn tombstone_orphans(keeper: &Keeper) -> Result<(), Error> {
     let Some((us, store)) = here(keeper).await? else { return Ok(()) };
     let now = keeper.requests.clock().now().millis();
     let age = i64::try_from(keeper.options.orphan_after.as_millis()).unwrap_or(i64::MAX);

@@ -13,8 +13,8 @@
 //! image is placed on, what a chunk file is (`chunks`), what counts as a receipt or allows an unlink (`domain::images`).
 
 pub mod backlog;
-mod bring;
 mod collect;
+mod fetch;
 mod place_anew;
 mod repair;
 mod report;

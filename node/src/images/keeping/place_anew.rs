@@ -51,7 +51,7 @@ async fn step(keeper: &Keeper, settled: Option<&BTreeSet<NodeId>>) -> Result<Opt
         return Ok(Some(live));
     }
     // Every image is looked at: not on a thread that answers requests.
-    let walk = crate::work::blocking(move || poor(&*state, PLACED_MAX));
+    let walk = crate::work::blocking(move || under_replicated(&*state, PLACED_MAX));
     let found = walk.await.map_err(|_| Error::Unknown)??;
     let mut placed = 0;
     for (upload, placement) in &found {
@@ -68,7 +68,7 @@ async fn step(keeper: &Keeper, settled: Option<&BTreeSet<NodeId>>) -> Result<Opt
 }
 
 /// Images with fewer places than there could be, with the places that they should have; at most `limit`.
-fn poor(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
+fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
     let holders = Holders::read(view)?.0;
     let most = usize::try_from(COPIES_WANTED).unwrap_or(usize::MAX).min(holders.len());
     let has_off_site = holders.values().any(|holder| holder.off_site);
@@ -108,15 +108,15 @@ mod tests {
         rows.holder(2, "jardins", true, incarnation(2));
         rows.committed(1, &[NodeId(1), NodeId(2)]);
         rows.committed(2, &[NodeId(1), NodeId(2)]);
-        assert_eq!(poor(&rows.0, 9).unwrap(), []);
+        assert_eq!(under_replicated(&rows.0, 9).unwrap(), []);
         rows.holder(3, "cofre", false, incarnation(3));
-        let found = poor(&rows.0, 9).unwrap();
+        let found = under_replicated(&rows.0, 9).unwrap();
         assert_eq!(found.len(), 2);
         let all = vec![NodeId(1), NodeId(2), NodeId(3)];
         assert!(found.iter().all(|(_, placement)| *placement == all), "{found:?}");
-        assert_eq!(poor(&rows.0, 1).unwrap().len(), 1);
+        assert_eq!(under_replicated(&rows.0, 1).unwrap().len(), 1);
         rows.committed(1, &all);
         rows.committed(2, &all);
-        assert_eq!(poor(&rows.0, 9).unwrap(), []);
+        assert_eq!(under_replicated(&rows.0, 9).unwrap(), []);
     }
 }

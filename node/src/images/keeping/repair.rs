@@ -8,7 +8,7 @@
 //! Nothing is remembered across a start: what is missing shows in the rows and in the directory. A receipt carries the
 //! smallest deletion epoch that was read before any of its chunks was verified, and one incarnation.
 
-use super::bring::{BringError, Failing, Source, pause};
+use super::fetch::{FetchError, PeerBackoff, Source, pause};
 use super::wanted::{self, CompareError, WantedPart};
 use super::{Keeper, named};
 use crate::chunks::Fault;
@@ -62,7 +62,7 @@ struct PartWork {
 }
 
 enum Done {
-    Brought(Waiting, Result<ChunkReceipt, BringError>, bool),
+    Brought(Waiting, Result<ChunkReceipt, FetchError>, bool),
     Proposed(Vec<Receipt>, Result<Outcome, Error>),
     Listed(Result<Vec<WantedPart>, ViewFault>),
     Compared(Result<Vec<(ChunkId, u32)>, CompareError>),
@@ -78,7 +78,7 @@ struct Repair {
     under_way: BTreeSet<ChunkId>,
     thin_under_way: bool,
     later: BTreeMap<PartOf, (u32, Instant)>,
-    failing: Failing,
+    failing: PeerBackoff,
     receipts: Vec<Receipt>,
     receipts_since: Instant,
     proposing: bool,
@@ -117,7 +117,7 @@ impl Repair {
             under_way: BTreeSet::new(),
             thin_under_way: false,
             later: BTreeMap::new(),
-            failing: Failing::default(),
+            failing: PeerBackoff::default(),
             receipts: Vec::new(),
             receipts_since: Instant::now(),
             proposing: false,
@@ -258,11 +258,11 @@ impl Repair {
         let (state, node) = (self.keeper.chunks.state(), self.keeper.chunks.node());
         // What nobody names, or an open upload brings again by itself, is not fetched.
         if wanted::is_expected(&**state, node, id).unwrap_or(false) && !self.under_way.contains(&id) {
-            self.hurry(id, 1 << 20);
+            self.enqueue_urgent(id, 1 << 20);
         }
     }
 
-    fn hurry(&mut self, id: ChunkId, bytes: u32) {
+    fn enqueue_urgent(&mut self, id: ChunkId, bytes: u32) {
         if !self.under_way.contains(&id) {
             self.push(Waiting { id, bytes, lane: Lane::Fresh, taken_at: ClusterTime::MAX });
         }
@@ -325,7 +325,7 @@ impl Repair {
                         self.without_source.retain(|id| lost.iter().any(|(lost, _)| lost == id));
                         self.note_without_source();
                         for (id, bytes) in lost {
-                            self.hurry(id, bytes);
+                            self.enqueue_urgent(id, bytes);
                         }
                     }
                     Err(error) => {
@@ -341,7 +341,7 @@ impl Repair {
         self.keeper.figures.without_source.store(self.without_source.len() as u64, Ordering::Relaxed);
     }
 
-    fn brought(&mut self, chunk: Waiting, brought: Result<ChunkReceipt, BringError>) {
+    fn brought(&mut self, chunk: Waiting, brought: Result<ChunkReceipt, FetchError>) {
         let id = chunk.id;
         let waiting = self.parts_of.remove(&id).unwrap_or_default();
         match brought {
@@ -358,16 +358,16 @@ impl Repair {
                     self.put_off(of);
                 }
                 match error {
-                    BringError::NotWanted => return,
-                    BringError::NoCopy if self.without_source.len() < WAITING_MAX => {
+                    FetchError::NotWanted => return,
+                    FetchError::NoCopy if self.without_source.len() < WAITING_MAX => {
                         if self.without_source.insert(id) {
                             warn!(chunk = named(&id), "no node has a good copy of a chunk that should be here");
                         }
                     }
-                    BringError::Keep(error) => {
+                    FetchError::Keep(error) => {
                         warn!(error = format!("{:#}", anyhow::Error::new(error)), "a repaired chunk was not kept");
                     }
-                    BringError::NoCopy | BringError::NoAnswer | BringError::State(_) => {}
+                    FetchError::NoCopy | FetchError::NoAnswer | FetchError::State(_) => {}
                 }
                 if is_lost {
                     self.compare_at = self.compare_at.min(Instant::now() + COMPARE_AGAIN);

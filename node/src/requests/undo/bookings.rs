@@ -1,6 +1,6 @@
 //! Bookings of a plan: how each was, and in which entries of the log they go back. Reads rows and decides nothing of the rules.
 
-use super::circles::{self, Move};
+use super::cycles::{self, Move};
 use super::plan::{Found, Item, Obstacle, Place, Plan, Step, Subject, Target, Written, target};
 use super::scope::Scope;
 use plantao_domain::agenda::{RETURNED_MAX, holders};
@@ -92,7 +92,7 @@ pub(super) fn sort(view: &dyn View, plan: &mut Plan) -> Result<(), ViewFault> {
         moves.push(Move { id, patient: item.patient, takes, holders });
         places.push(at);
     }
-    let sorted = circles::entries(&moves, RETURNED_MAX);
+    let sorted = cycles::entries(&moves, RETURNED_MAX);
     for (at, obstacle) in sorted.left {
         plan.items[places[at]].step = Step::Leave(obstacle);
     }

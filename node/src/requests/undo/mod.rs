@@ -10,8 +10,8 @@
 
 mod apply;
 mod bookings;
-mod circles;
 mod compare;
+mod cycles;
 mod history;
 mod plan;
 mod scope;

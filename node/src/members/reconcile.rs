@@ -2,7 +2,7 @@
 //! where one stopped, because both read the same rows.
 
 use super::check::{Forecast, Refusal, forecast};
-use super::plan::{Plan, StandIn, Step, plan, wanted};
+use super::plan::{Plan, SilentVoterPolicy, Step, plan, wanted};
 use crate::consensus::{ChangeError, Status, TransferError};
 use crate::requests::{Error, Requests, propose_as_node};
 use plantao_client::identity::Identity;
@@ -28,12 +28,12 @@ pub struct Members {
     identity: Identity,
     /// A voter that is silent for so long gets a stand-in.
     replace_silent_after: Option<Duration>,
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<LeaderObservations>>,
 }
 
 /// What this node saw while it led.
 #[derive(Default)]
-struct Seen {
+struct LeaderObservations {
     leads_since: Option<Instant>,
     /// The log's end at each look, the oldest first.
     ends: VecDeque<(Instant, u64)>,
@@ -69,7 +69,7 @@ impl Members {
     /// The state cannot be read.
     pub fn plan(&self) -> Result<(Status, Plan), Error> {
         let status = self.requests.consensus().status();
-        let plan = plan(&wanted(&**self.requests.state())?, &status, self.stand_in()?);
+        let plan = plan(&wanted(&**self.requests.state())?, &status, self.silent_voter_policy()?);
         Ok((status, plan))
     }
 
@@ -131,7 +131,7 @@ impl Members {
         let status = self.requests.consensus().status();
         let mut seen = self.seen();
         if !status.leads() {
-            *seen = Seen::default();
+            *seen = LeaderObservations::default();
             return false;
         }
         let now = Instant::now();
@@ -202,13 +202,13 @@ impl Members {
         Ok(())
     }
 
-    fn stand_in(&self) -> Result<StandIn, Error> {
+    fn silent_voter_policy(&self) -> Result<SilentVoterPolicy, Error> {
         let leading_for = self.seen().leads_since.map_or(Duration::ZERO, |since| since.elapsed());
         let policy = rows::lead_policy(&**self.requests.state())?;
-        Ok(StandIn::under(&policy, self.requests.clock().now(), self.replace_silent_after, leading_for))
+        Ok(SilentVoterPolicy::under(&policy, self.requests.clock().now(), self.replace_silent_after, leading_for))
     }
 
-    fn seen(&self) -> MutexGuard<'_, Seen> {
+    fn seen(&self) -> MutexGuard<'_, LeaderObservations> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -17,13 +17,13 @@ use tokio::time::Instant;
 const UNIT_WAITS: Duration = Duration::from_secs(15 * 60);
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
-pub(super) struct Alone {
+pub(super) struct MinorityNotifier {
     /// An incident that the rows lack, with its message until that is sent.
     unlogged: Option<(Incident, Option<Notice>)>,
     tried: Option<Instant>,
 }
 
-impl Alone {
+impl MinorityNotifier {
     pub(super) fn load(file: &Path) -> Self {
         let saved = read_bounded(file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
         Self { unlogged: saved.flatten(), tried: None }
@@ -47,7 +47,8 @@ impl Alone {
             incident.topic != topic || logged.as_ref().is_some_and(|row| row.since >= incident.since)
         });
         if condition.is_confirmed {
-            let ended = || notices.turn(&topic, logged.as_ref(), None, earlier(notices.now(), condition.lasting));
+            let ended =
+                || notices.next_incident(&topic, logged.as_ref(), None, earlier(notices.now(), condition.lasting));
             let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
             if let Some((incident, notice)) = next {
                 notices.queue(logged, incident, notice).await?;
@@ -60,7 +61,7 @@ impl Alone {
             && let Some(trouble) = trouble(notices, condition.lasting)?
         {
             self.unlogged = notices
-                .turn(&topic, logged.as_ref(), Some(&trouble), since)
+                .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
                 .map(|(incident, notice)| (incident, Some(notice)));
         }
         if let Some((_, unsent)) = self.unlogged.as_mut()

@@ -70,7 +70,7 @@ struct World {
     steady: Steady,
     log: Vec<Envelope>,
     nodes: [Rows; 2],
-    memories: [Memory; 2],
+    memories: [DecidedRequestsCache; 2],
     /// Copies on their way to the leader, and when they arrive.
     under_way: Vec<(i64, Envelope)>,
     /// The naive model: how often each request was decided by the rules.
@@ -106,7 +106,7 @@ impl World {
             steady: Steady::default(),
             log: Vec::new(),
             nodes: [Rows::default(), Rows::default()],
-            memories: [Memory::default(), Memory::default()],
+            memories: [DecidedRequestsCache::default(), DecidedRequestsCache::default()],
             under_way: Vec::new(),
             decided: BTreeMap::new(),
             fillers: 0,
@@ -184,7 +184,7 @@ impl World {
     fn restart(&mut self) {
         self.steady = Steady::default();
         self.under_way.clear();
-        self.memories = [Memory::default(), Memory::default()];
+        self.memories = [DecidedRequestsCache::default(), DecidedRequestsCache::default()];
     }
 
     fn send_now(&mut self, node: usize, number: u8, lifetime: i64) -> Outcome {
@@ -296,10 +296,10 @@ fn where_the_trail_is_too_long_to_read_a_request_counts_as_new_once_no_program_c
     let world = world_that_was_ahead();
     let rows = &world.nodes[0];
     let times = Times { network: time(rows.time), day: time(world.now) };
-    let whole = Earlier::read(&rows.view, times, world.instant(), EARLIER_MAX).unwrap();
-    let part = Earlier::read(&rows.view, times, world.instant(), 1).unwrap();
+    let whole = DecidedRequests::read(&rows.view, times, world.instant(), EARLIER_MAX).unwrap();
+    let part = DecidedRequests::read(&rows.view, times, world.instant(), 1).unwrap();
     let not_after = time(world.now + MINUTE);
-    let is_new = |earlier: &Earlier, seconds| {
+    let is_new = |earlier: &DecidedRequests, seconds| {
         earlier.is_new(times, request(7), not_after, earlier.read_at + Duration::from_secs(seconds))
     };
     assert!(whole.is_whole && is_new(&whole, 0));
@@ -338,7 +338,8 @@ fn a_late_copy_of_what_was_done_is_known() {
     assert!(matches!(world.send_now(0, 1, MINUTE), Outcome::Confirmed { changed: true, .. }));
     world.pass(2 * MINUTE);
     world.fill(50);
-    let was_undone =
-        |number| super::super::late::was_undone(&world.nodes[0].view, request(number), time(START + MINUTE)).unwrap();
-    assert!(!was_undone(1) && was_undone(2));
+    let was_never_decided = |number| {
+        super::super::late::was_never_decided(&world.nodes[0].view, request(number), time(START + MINUTE)).unwrap()
+    };
+    assert!(!was_never_decided(1) && was_never_decided(2));
 }

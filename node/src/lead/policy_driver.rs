@@ -23,7 +23,7 @@ use tokio::time::Instant;
 const HANDOVER_BEGINS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Steers the lead of one node as the policy says.
-pub struct Steward {
+pub struct LeadPolicyDriver {
     requests: Requests,
     identity: Identity,
     /// The pause that was seen last, and when first.
@@ -32,7 +32,7 @@ pub struct Steward {
     announced: Option<(u64, Instant)>,
 }
 
-impl Steward {
+impl LeadPolicyDriver {
     /// Nothing was seen yet.
     pub fn new(requests: Requests, identity: Identity) -> Self {
         Self { requests, identity, pause: None, announced: None }
@@ -93,7 +93,7 @@ fn wishes(policy: &LeadPolicy) -> Wishes {
     }
 }
 
-impl Steering for Steward {
+impl Steering for LeadPolicyDriver {
     fn orders(&mut self) -> Orders {
         // Rows that cannot be read stop the node elsewhere; until then nothing is to happen by itself.
         let Ok(policy) = rows::lead_policy(&**self.requests.state()) else {

@@ -48,21 +48,21 @@ pub(super) struct Event {
 
 /// A member.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Seen {
+pub(super) struct ObservedMember {
     pub(super) name: String,
     pub(super) voter: bool,
 }
 
 /// One moment.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct Picture {
+pub(super) struct Observation {
     /// This node.
     pub(super) us: u64,
     pub(super) term: u64,
     pub(super) leader: Option<u64>,
     /// The leader known last, this one included.
     pub(super) leader_last: Option<u64>,
-    pub(super) members: BTreeMap<u64, Seen>,
+    pub(super) members: BTreeMap<u64, ObservedMember>,
     /// Nodes that have not answered this one for some seconds.
     pub(super) silent: BTreeSet<u64>,
     /// From, to.
@@ -77,7 +77,7 @@ pub(super) struct Picture {
     pub(super) warnings: BTreeMap<(u32, String), String>,
 }
 
-impl Picture {
+impl Observation {
     fn named(&self, id: u64) -> (u64, String) {
         (id, self.members.get(&id).map_or_else(|| id.to_string(), |seen| seen.name.clone()))
     }
@@ -89,7 +89,7 @@ impl Picture {
 }
 
 /// Everything that happened from one picture to the next, in a fixed order.
-pub(super) fn changes(before: &Picture, now: &Picture) -> Vec<Event> {
+pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
     let mut events = Vec::new();
     let about = |kind, node| Event { kind, node, ..Event::default() };
     for (id, seen) in &now.members {
@@ -147,20 +147,20 @@ pub(super) fn changes(before: &Picture, now: &Picture) -> Vec<Event> {
 mod tests {
     use super::*;
 
-    fn picture() -> Picture {
-        let seen = |name: &str| Seen { name: name.to_owned(), voter: true };
-        Picture {
+    fn picture() -> Observation {
+        let seen = |name: &str| ObservedMember { name: name.to_owned(), voter: true };
+        Observation {
             us: 1,
             term: 4,
             leader: Some(1),
             leader_last: Some(1),
             members: BTreeMap::from([(1, seen("centro")), (2, seen("jardins")), (3, seen("cofre"))]),
             sealed: Some(false),
-            ..Picture::default()
+            ..Observation::default()
         }
     }
 
-    fn told(before: &Picture, now: &Picture) -> Vec<(Kind, String, String)> {
+    fn told(before: &Observation, now: &Observation) -> Vec<(Kind, String, String)> {
         changes(before, now).into_iter().map(|event| (event.kind, event.node.1, event.other.1)).collect()
     }
 
@@ -175,7 +175,7 @@ mod tests {
         now.members.get_mut(&3).into_iter().for_each(|seen| seen.voter = false);
         assert_eq!(told(&picture(), &now), one(Kind::MemberRole, "cofre", ""));
         let mut now = picture();
-        now.members.insert(4, Seen { name: "moema".to_owned(), voter: false });
+        now.members.insert(4, ObservedMember { name: "moema".to_owned(), voter: false });
         assert_eq!(told(&picture(), &now), one(Kind::MemberJoined, "moema", ""));
         assert_eq!(told(&now, &picture()), one(Kind::MemberLeft, "moema", ""));
         let mut now = picture();
@@ -186,33 +186,33 @@ mod tests {
         now.cut.insert((1, 2));
         assert_eq!(told(&picture(), &now), one(Kind::LinkCut, "centro", "jardins"));
         assert_eq!(told(&now, &picture()), one(Kind::LinkMended, "centro", "jardins"));
-        let now = Picture { sealed: Some(true), ..picture() };
+        let now = Observation { sealed: Some(true), ..picture() };
         assert_eq!(told(&picture(), &now), one(Kind::Sealed, "centro", ""));
         assert_eq!(told(&now, &picture()), one(Kind::Unsealed, "centro", ""));
-        let now = Picture { certificates: 1, ..picture() };
+        let now = Observation { certificates: 1, ..picture() };
         assert_eq!(told(&picture(), &now), one(Kind::CertificateReloaded, "centro", ""));
-        let now = Picture { bad: 3, ..picture() };
+        let now = Observation { bad: 3, ..picture() };
         assert_eq!(told(&picture(), &now), one(Kind::CopiesBad, "centro", ""));
         assert_eq!(told(&now, &picture()), [], "a count that fell is a new process");
     }
 
     #[test]
     fn a_lost_leader_is_named_with_the_one_that_follows() {
-        let lost = Picture { leader: None, term: 5, ..picture() };
+        let lost = Observation { leader: None, term: 5, ..picture() };
         assert_eq!(told(&picture(), &lost), one(Kind::LeaderLost, "", "centro"));
-        let next = Picture { leader: Some(2), leader_last: Some(2), term: 6, ..picture() };
+        let next = Observation { leader: Some(2), leader_last: Some(2), term: 6, ..picture() };
         assert_eq!(told(&lost, &next), one(Kind::LeaderChanged, "jardins", "centro"));
         assert_eq!(told(&picture(), &next), one(Kind::LeaderChanged, "jardins", "centro"));
         // The same one, elected again.
-        let again = Picture { term: 6, ..picture() };
+        let again = Observation { term: 6, ..picture() };
         assert_eq!(told(&picture(), &again), one(Kind::LeaderChanged, "centro", "centro"));
     }
 
     #[test]
     fn a_warning_whose_figures_move_is_one_warning() {
         let with = |message: &str| {
-            let key = Picture::warning_key(2304, message);
-            Picture { warnings: BTreeMap::from([(key, message.to_owned())]), ..picture() }
+            let key = Observation::warning_key(2304, message);
+            Observation { warnings: BTreeMap::from([(key, message.to_owned())]), ..picture() }
         };
         let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));
         assert_eq!(told(&picture(), &first), one(Kind::WarningRaised, "centro", ""));

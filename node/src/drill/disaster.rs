@@ -8,8 +8,8 @@
 //! | network-loss | this node's archive | this node |
 //! | storage-failure | another node's archive | other nodes |
 
-use super::Setback;
-use crate::archive::{ArchivePeers, Giver};
+use super::DrillError;
+use crate::archive::{ArchivePeers, ArchiveSender};
 use plantao_client::archive::{self, Catalog, FileKind, Files, Place, chunk_path};
 use plantao_domain::ChunkId;
 use plantao_domain::archive::Scenario;
@@ -18,22 +18,22 @@ use std::time::Duration;
 /// Long enough for a snapshot that is being written.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(600);
 
-pub(super) struct Scene<'a> {
-    pub(super) giver: &'a Giver,
+pub(super) struct Disaster<'a> {
+    pub(super) giver: &'a ArchiveSender,
     pub(super) peers: &'a ArchivePeers,
     /// An empty directory of the sandbox.
     pub(super) stage: Place,
 }
 
-impl Scene<'_> {
+impl Disaster<'_> {
     /// The places of the rows. `copy` is the disk or bucket.
-    pub(super) async fn rows(&self, scenario: Scenario, copy: Option<String>) -> Result<Vec<String>, Setback> {
+    pub(super) async fn rows(&self, scenario: Scenario, copy: Option<String>) -> Result<Vec<String>, DrillError> {
         let (archiver, stage) = (self.giver.archiver(), self.stage.to_string());
         match scenario {
             Scenario::Ransomware => Ok(copy.into_iter().collect()),
             Scenario::StorageFailure => {
                 let other = self.peers.another_archive().await;
-                let (catalog, from) = other.ok_or(Setback::Stopped("no other node offers an archive"))?;
+                let (catalog, from) = other.ok_or(DrillError::Stopped("no other node offers an archive"))?;
                 self.fetch_newest(&catalog, &from).await?;
                 Ok(vec![stage])
             }
@@ -48,7 +48,7 @@ impl Scene<'_> {
     }
 
     /// Brings the chunks of the samples to the stage. The restore reports those that are missing.
-    pub(super) async fn images(&self, scenario: Scenario, chunks: &[ChunkId]) -> Result<(), Setback> {
+    pub(super) async fn images(&self, scenario: Scenario, chunks: &[ChunkId]) -> Result<(), DrillError> {
         for id in chunks {
             let path = chunk_path(id.as_bytes());
             let chunk = match scenario {

@@ -19,7 +19,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Why a chunk is not here yet.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum BringError {
+pub(super) enum FetchError {
     /// Nothing names it any more, or it is to be deleted.
     #[error("nothing names the chunk any more")]
     NotWanted,
@@ -39,9 +39,9 @@ pub(super) enum BringError {
 
 /// Which nodes failed lately, so that others are asked meanwhile. One entry for each node, shared by all that fetch.
 #[derive(Clone, Default)]
-pub(super) struct Failing(Arc<Mutex<BTreeMap<NodeId, (u32, Instant)>>>);
+pub(super) struct PeerBackoff(Arc<Mutex<BTreeMap<NodeId, (u32, Instant)>>>);
 
-impl Failing {
+impl PeerBackoff {
     fn is_resting(&self, node: NodeId, now: Instant) -> bool {
         let failing = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         failing.get(&node).is_some_and(|(_, until)| now < *until)
@@ -75,12 +75,12 @@ pub(super) enum Source {
 
 impl Keeper {
     /// Where to look for a chunk now.
-    pub(super) fn source(&self, failing: &Failing, id: ChunkId) -> Result<Source, BringError> {
+    pub(super) fn source(&self, failing: &PeerBackoff, id: ChunkId) -> Result<Source, FetchError> {
         let here = self.chunks.store().and_then(|store| store.directory().held(&id));
         if here.is_some() {
             return Ok(Source::Here);
         }
-        let holders = wanted::holders(&**self.chunks.state(), self.chunks.node(), id)?.ok_or(BringError::NotWanted)?;
+        let holders = wanted::holders(&**self.chunks.state(), self.chunks.node(), id)?.ok_or(FetchError::NotWanted)?;
         let (now, bandwidth) = (Instant::now(), self.peers.bandwidth());
         let minute = bandwidth.minute();
         let mut usable: Vec<NodeId> = holders.into_iter().filter(|node| !failing.is_resting(*node, now)).collect();
@@ -88,29 +88,29 @@ impl Keeper {
         usable.sort_by_key(|node| {
             (bandwidth.calendar(*node).cap(minute) == Cap::Bits(0), !self.peers.is_reachable(*node))
         });
-        let first = *usable.first().ok_or(BringError::NoAnswer)?;
+        let first = *usable.first().ok_or(FetchError::NoAnswer)?;
         Ok(Source::Others(usable, bandwidth.is_thin(first)))
     }
 
     /// Brings one chunk here. What comes from another node waits for its turn on the link to it.
     pub(super) async fn bring(
         &self,
-        failing: &Failing,
+        failing: &PeerBackoff,
         chunk: Waiting,
         source: Source,
-    ) -> Result<ChunkReceipt, BringError> {
+    ) -> Result<ChunkReceipt, FetchError> {
         let Waiting { id, bytes, lane, taken_at } = chunk;
         let others = match source {
             Source::Others(others, _) => others,
             Source::Here => {
-                let (good, receipt) = self.chunks.verify(&[id]).await.map_err(BringError::Keep)?;
+                let (good, receipt) = self.chunks.verify(&[id]).await.map_err(FetchError::Keep)?;
                 if good == [true] {
                     return Ok(receipt);
                 }
                 // It was bad, or gone, and is known to be missing from now on.
                 match self.source(failing, id)? {
                     Source::Others(others, _) => others,
-                    Source::Here => return Err(BringError::NoAnswer),
+                    Source::Here => return Err(FetchError::NoAnswer),
                 }
             }
         };
@@ -123,7 +123,7 @@ impl Keeper {
                 Ok(sealed) => {
                     failing.note(node, false, Instant::now());
                     let length = sealed.len() as u64;
-                    let receipt = self.chunks.put(id, sealed, None).await.map_err(BringError::Keep)?;
+                    let receipt = self.chunks.put(id, sealed, None).await.map_err(FetchError::Keep)?;
                     self.figures.fetched.fetch_add(1, Ordering::Relaxed);
                     self.figures.fetched_bytes.fetch_add(length, Ordering::Relaxed);
                     return Ok(receipt);
@@ -135,7 +135,7 @@ impl Keeper {
                 Err(_) => failing.note(node, true, Instant::now()),
             }
         }
-        Err(if answered { BringError::NoCopy } else { BringError::NoAnswer })
+        Err(if answered { FetchError::NoCopy } else { FetchError::NoAnswer })
     }
 }
 
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_node_that_fails_rests_longer_each_time_and_not_for_ever() {
-        let (failing, node, start) = (Failing::default(), NodeId(2), Instant::now());
+        let (failing, node, start) = (PeerBackoff::default(), NodeId(2), Instant::now());
         assert!(!failing.is_resting(node, start));
         for (times, seconds) in [(0, 1), (1, 2), (2, 4), (6, 60), (40, 60)] {
             assert_eq!(pause(times, PAUSE_MIN, PAUSE_MAX), Duration::from_secs(seconds));

@@ -1,7 +1,7 @@
 //! A failover by an operator's hand: this node stands for election because it is told to. Safe whatever the operator
 //! believes: a majority must vote for it, and none votes for a node that lacks an acknowledged entry.
 
-use super::{Error, Forced};
+use super::{Error, ForcedElection};
 use crate::consensus::{Consensus, Status, TransferError};
 use crate::requests::Requests;
 use plantao_domain::{Actor, Rejection};
@@ -13,7 +13,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(10);
 
 /// What came of it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Stood {
+pub struct ElectionOutcome {
     /// Its term.
     pub term: u64,
     /// Whether it did not lead before.
@@ -47,15 +47,15 @@ fn unelected(consensus: &Consensus, status: &Status) -> Error {
 /// See [`Error`]; nothing changes then.
 pub async fn stand(
     requests: &Requests,
-    forced: &Forced,
+    forced: &ForcedElection,
     actor: Actor,
     reason: &str,
     deadline: Instant,
-) -> Result<Stood, Error> {
+) -> Result<ElectionOutcome, Error> {
     let consensus = requests.consensus();
     let status = consensus.status();
     if status.leads() {
-        return Ok(Stood { term: status.term, changed: false, leader_silent: None });
+        return Ok(ElectionOutcome { term: status.term, changed: false, leader_silent: None });
     }
     if !status.member(status.node).is_some_and(|member| member.voter) {
         return Err(TransferError::NotVoter { node: status.node }.into());
@@ -76,7 +76,7 @@ pub async fn stand(
     loop {
         let now = consensus.status();
         if now.leads() {
-            return Ok(Stood { term: now.term, changed: true, leader_silent: contact });
+            return Ok(ElectionOutcome { term: now.term, changed: true, leader_silent: contact });
         }
         if Instant::now() >= deadline {
             forced.clear();

@@ -20,7 +20,7 @@
 //! - **There is none, and purging has not come as far as `N`** (`purged_time`, read after the outcome): no copy was ever
 //!   applied, because each has a limit of `N` or later.
 //! - **There is none, and purging has passed `N`**: it may have been forgotten, by a jump forwards while all nodes were
-//!   stopped. The trail knows each request that was decided: [`Earlier`] has those from before the present network time. If
+//!   stopped. The trail knows each request that was decided: [`DecidedRequests`] has those from before the present network time. If
 //!   there are too many to remember, a request counts as new only if no program can have sent it before they were read.
 //! - **Translated copies among each other**: while network time is ahead it stands still, so all nodes give the same limit,
 //!   whatever their own clocks say, and purging does not reach it. If it does move on (another stop, another jump), a node that
@@ -63,7 +63,7 @@ pub(super) enum Limit {
     NotAfter(ClusterTime),
     /// It was decided long ago by network time, and this is the answer.
     Decided(StoredOutcome),
-    /// [`Earlier`] must say whether it was decided before.
+    /// [`DecidedRequests`] must say whether it was decided before.
     Doubtful,
 }
 
@@ -95,7 +95,7 @@ pub(super) fn limit(
 }
 
 /// The requests that were decided before network time reached what it is now.
-struct Earlier {
+struct DecidedRequests {
     network: ClusterTime,
     /// No request of a program whose limit is this or later is missing, if `is_whole`.
     from: ClusterTime,
@@ -104,7 +104,7 @@ struct Earlier {
     requests: BTreeSet<RequestId>,
 }
 
-impl Earlier {
+impl DecidedRequests {
     /// Reads the trail backwards.
     fn read(view: &dyn View, times: Times, read_at: Instant, entries_max: usize) -> Result<Self, ViewFault> {
         let oldest = times.day.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
@@ -156,9 +156,9 @@ pub(super) fn is_decision(refusal: u16) -> bool {
 
 /// What the request layer remembers of earlier requests; empty where network time is not ahead.
 #[derive(Default)]
-pub(super) struct Memory(Mutex<Option<Earlier>>);
+pub(super) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
 
-impl Memory {
+impl DecidedRequestsCache {
     /// Reads at most once in a while, and blocks meanwhile.
     fn is_new(
         &self,
@@ -173,7 +173,7 @@ impl Memory {
             !known.covers(times, not_after) && now.saturating_duration_since(known.read_at) > READ_AGAIN_AFTER
         });
         if is_due {
-            *earlier = Some(Earlier::read(view, times, now, EARLIER_MAX)?);
+            *earlier = Some(DecidedRequests::read(view, times, now, EARLIER_MAX)?);
         }
         Ok(earlier.as_ref().is_some_and(|known| known.is_new(times, request, not_after, now)))
     }

@@ -59,7 +59,7 @@ impl Images {
             if let Some(session) = session {
                 // Otherwise it is refused, in doubt, or opened by another call, with other places perhaps.
                 let is_opened = matches!(&answer, Ok(answer) if is_opened(&answer.written.outcome));
-                if !is_opened || !matches!(images.keep_session(Arc::clone(&session)), Ok((_, true))) {
+                if !is_opened || !matches!(images.insert_session(Arc::clone(&session)), Ok((_, true))) {
                     images.drop_session(&session);
                 } else if let Ok(Answer { moved_to: Some(nodes), .. }) = &answer {
                     images.bring_to(&session, nodes);
@@ -77,7 +77,7 @@ impl Images {
             return None;
         }
         let permit = Arc::clone(self.intakes()).try_acquire_owned().ok()?;
-        let foreseen = self.requests().foresee(intent).ok()?;
+        let foreseen = self.requests().dry_run(intent).ok()?;
         if !is_opened(&foreseen.outcome) {
             return None;
         }

@@ -16,12 +16,12 @@ const PIECE_BYTES: usize = 64 << 10;
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub struct Giver {
+pub struct ArchiveSender {
     archiver: Archiver,
     images: Images,
 }
 
-impl Giver {
+impl ArchiveSender {
     /// Of this node's archive and of the network's images.
     pub fn new(archiver: Archiver, images: Images) -> Self {
         Self { archiver, images }
@@ -73,7 +73,7 @@ impl Giver {
 }
 
 #[tonic::async_trait]
-impl Files for Giver {
+impl Files for ArchiveSender {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, archive::Error> {
         if let Some(id) = parse_chunk_path(path).map(ChunkId::from_bytes) {
             return Ok(match self.own_chunk(id).await {

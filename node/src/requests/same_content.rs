@@ -12,7 +12,7 @@ impl Requests {
     /// write of `draft` was confirmed at `index` without a change. `None`: there is nothing to compare, or it cannot be
     /// opened here. The caller learns nothing but that the two are equal, so this is no read of a patient's data.
     pub async fn is_kept(&self, index: u64, draft: &Draft) -> Option<bool> {
-        self.consensus().wait_applied(index, deadline::left(REQUEST_TIME_MAX)).await.ok()?;
+        self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX)).await.ok()?;
         self.compare(draft).unwrap_or_else(|error| {
             tracing::warn!(%error, code = error.code(), "content that is there already could not be compared");
             None

@@ -7,9 +7,9 @@ use crate::images::{ChunkPeers, LocalChunks, PeerError};
 use bytes::Bytes;
 use plantao_domain::{ChunkId, NodeId};
 
-/// What a node can be asked. The network's nodes are [`Witnesses`]; a test may ask one that lies.
+/// What a node can be asked. The network's nodes are [`ClusterCopySource`]; a test may ask one that lies.
 #[tonic::async_trait]
-pub trait Witness: Send + Sync {
+pub trait CopySource: Send + Sync {
     /// What it says that it holds.
     async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError>;
     /// The chunks of one partition, in order of their ids, after `after`, a page of them; empty at the end.
@@ -24,13 +24,13 @@ pub trait Witness: Send + Sync {
 
 /// The nodes of the network. Cheap to clone.
 #[derive(Clone)]
-pub struct Witnesses {
+pub struct ClusterCopySource {
     own: LocalChunks,
     peers: ChunkPeers,
     clock: SharedClock,
 }
 
-impl Witnesses {
+impl ClusterCopySource {
     /// This node's chunks and the way to the others.
     pub fn new(own: LocalChunks, peers: ChunkPeers, clock: SharedClock) -> Self {
         Self { own, peers, clock }
@@ -42,7 +42,7 @@ impl Witnesses {
 }
 
 #[tonic::async_trait]
-impl Witness for Witnesses {
+impl CopySource for ClusterCopySource {
     async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError> {
         if node != self.own.node() {
             return self.peers.held(node).await;
