@@ -20,7 +20,7 @@ mod storage;
 use crate::api::Serving;
 use crate::archive::{ArchivePeers, ArchiveSender, Archiver, Parts as ArchiveParts};
 use crate::chunks::scrub::ScrubOptions;
-use crate::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, Witness};
+use crate::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver};
 use crate::config::Config;
 use crate::consensus::{Consensus, Stopped};
 use crate::crypto::JournalSeal;
@@ -349,7 +349,7 @@ async fn bind(
 }
 
 /// Images never stop the agenda: a directory that cannot be used costs this node its copies, and nothing else.
-async fn open_chunks(config: &Config, core: &Core, witness: Option<Arc<dyn Witness>>) -> Option<ChunkStore> {
+async fn open_chunks(config: &Config, core: &Core, witness: Option<Arc<dyn FileObserver>>) -> Option<ChunkStore> {
     let options = DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
     let (clock, entropy) = (core.clock.clone(), core.entropy.clone());
     let opening = crate::work::blocking(move || ChunkDirectory::open_witnessed(options, clock, entropy, witness));

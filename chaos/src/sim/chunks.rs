@@ -5,7 +5,7 @@ use super::cluster::Cluster;
 use crate::checks::Findings;
 use plantao_domain::rows::{self, ImageRow};
 use plantao_domain::{ChunkId, ImageId, View};
-use plantao_node::chunks::Witness;
+use plantao_node::chunks::FileObserver;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,7 +54,7 @@ fn date(path: &Path) {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChunkDisk(Arc<Mutex<Files>>);
 
-impl Witness for ChunkDisk {
+impl FileObserver for ChunkDisk {
     fn created(&self, path: &Path) {
         self.lock().loose.insert(path.to_owned(), Loose { bytes: true, name: true });
     }

@@ -17,7 +17,7 @@ use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, Networ
 use plantao_client::{Cluster as Way, ConnectOptions};
 use plantao_domain::{View, rows};
 use plantao_node::app::{App, Platform, Storage, Store};
-use plantao_node::chunks::Witness;
+use plantao_node::chunks::FileObserver;
 use plantao_node::clock::{Clock, SystemClock};
 use plantao_node::config::{self, Config, Sources};
 use plantao_node::consensus::Consensus;
@@ -92,7 +92,7 @@ impl Store for Machine {
         self.engine.engines()
     }
 
-    fn chunks(&self) -> Arc<dyn Witness> {
+    fn chunks(&self) -> Arc<dyn FileObserver> {
         Arc::new(self.chunks.clone())
     }
 }

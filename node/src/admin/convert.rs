@@ -6,7 +6,7 @@ use crate::entropy::{Entropy, random};
 use crate::health::node_role;
 use crate::images::keeping::ImagesReport;
 use crate::join::convert::token_digest;
-use crate::refusal::told;
+use crate::refusal::error_status;
 use crate::requests::Written;
 use crate::requests::{Error, Requests};
 use crate::transport::peer_identity;
@@ -70,7 +70,9 @@ pub(super) async fn order<T>(
     let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
     let command = command(request.get_ref()).map_err(|error| status(&error))?;
     match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
-        Outcome::Rejected(no) => Err(told(Code::FailedPrecondition, no.to_string(), no.code(), no.help(), true)),
+        Outcome::Rejected(no) => {
+            Err(error_status(Code::FailedPrecondition, no.to_string(), no.code(), no.help(), true))
+        }
         _ => Ok(()),
     }
 }

@@ -1,6 +1,6 @@
 //! A survivor is told to go on alone. When it may is decided in `survivor`.
 
-use crate::api::convert::{status as status_of, told};
+use crate::api::convert::{error_status, status as status_of};
 use crate::requests::Requests;
 use crate::survivor::{Outlook, Refusal, Survivors, VoterProgress, Wanted};
 use crate::transport::peer_identity;
@@ -25,7 +25,7 @@ impl QuorumServices {
 fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status_of(error),
-        other => told(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
+        other => error_status(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
     }
 }
 

@@ -19,7 +19,7 @@ pub(crate) use records::*;
 pub(crate) use trail::*;
 
 use super::check::*;
-pub(crate) use crate::refusal::told;
+pub(crate) use crate::refusal::error_status;
 use crate::requests::{
     Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading, Written,
 };
@@ -61,7 +61,7 @@ pub(crate) fn status(error: &Error) -> Status {
         Error::Journal(_) | Error::State(_) => Code::Internal,
         Error::Damaged => Code::DataLoss,
     };
-    told(grpc, error.to_string(), error.code(), error.help(), error.is_not_done())
+    error_status(grpc, error.to_string(), error.code(), error.help(), error.is_not_done())
 }
 
 pub(super) fn bytes16(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {

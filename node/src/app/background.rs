@@ -3,7 +3,7 @@
 use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
 use crate::consensus::leader_tasks::{ClockWarning, LeaderTasks};
-use crate::consensus::{Tenures, Whereabouts, checkpoints, snapshots, watch_links};
+use crate::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_links};
 use crate::crypto::SlotFile;
 use crate::crypto::slots::SlotPlace;
 use crate::disk_space::watch_disk_space;
@@ -25,7 +25,7 @@ use tracing::warn;
 /// What a node does from when it votes, whether its rows are verified or not: it stays in touch with the others, and watches what it
 /// needs for that.
 pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config) {
-    let about = Whereabouts { address: config.node.peer_address.clone(), seeds: seeds::read(&core.data) };
+    let about = PeerAddresses { address: config.node.peer_address.clone(), seeds: seeds::read(&core.data) };
     let parts = (core.consensus.clone(), core.affiliation(), core.channels.clone(), about);
     tasks.supervise(Task::Links, move || {
         let (consensus, us, channels, about) = parts.clone();

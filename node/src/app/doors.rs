@@ -1,7 +1,7 @@
 //! The three listeners of a node, and what answers behind each: first what a starting node can say, then its services. Callers keep
 //! their connections when that changes. Each port is a task of `tasks`' list: one that is not served any more stops the node.
 
-use crate::api::convert::told;
+use crate::api::convert::error_status;
 use crate::tasks::{Supervisor, Task, TaskReport};
 use crate::telemetry::{RequestCounts, RequestMeter};
 use crate::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
@@ -156,5 +156,5 @@ impl Service<Request<Body>> for Behind {
 
 /// What a node answers that cannot serve yet: programs take it as a reason to try another one, and know that nothing was done.
 pub(super) fn not_yet(text: String) -> Status {
-    told(Code::Unavailable, text, 2106, "wait a moment, or ask another node", true)
+    error_status(Code::Unavailable, text, 2106, "wait a moment, or ask another node", true)
 }

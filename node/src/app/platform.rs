@@ -2,7 +2,7 @@
 //! takes the operating system's; a simulation brings its own (docs/decisions/testing.md).
 
 use super::opening::log_identity;
-use crate::chunks::Witness;
+use crate::chunks::FileObserver;
 use crate::clock::{SharedClock, SystemClock};
 use crate::crypto::StorageSeal;
 use crate::entropy::{SharedEntropy, SystemEntropy};
@@ -25,7 +25,7 @@ pub trait Store: Send + Sync + 'static {
     fn engines(&self) -> OpenEngine;
 
     /// Who is told what becomes of chunk files, which lie in the data directory.
-    fn chunks(&self) -> Arc<dyn Witness>;
+    fn chunks(&self) -> Arc<dyn FileObserver>;
 }
 
 /// Where the log and the rows rest. Everything else is in the data directory either way.
@@ -102,7 +102,7 @@ impl Storage {
     }
 
     /// Who is told what becomes of chunk files, if anybody.
-    pub(super) fn chunks(&self) -> Option<Arc<dyn Witness>> {
+    pub(super) fn chunks(&self) -> Option<Arc<dyn FileObserver>> {
         match self {
             Self::Disk | Self::Engines(_) => None,
             Self::Foreign(store) => Some(store.chunks()),

@@ -13,7 +13,7 @@ use crate::consensus::log_store::proposal_of;
 use crate::storage::fs::read_bounded;
 use crate::storage::log::Log;
 use crate::storage::state::{Frozen, StateMeta, StateStore, digest};
-use crate::storage::unhurried::Unhurried;
+use crate::storage::throttled_scan::ThrottledScan;
 use crate::storage::wal::LogEntry;
 use crate::work::blocking;
 use minicbor::bytes::ByteVec;
@@ -153,7 +153,7 @@ impl Writer {
     async fn write_rows(&self, parts: &mut Vec<Written>) -> Result<(), WriteError> {
         let state = Arc::clone(&self.input.state);
         let frozen = blocking(move || state.freeze()).await.map_err(WriteError::input)?.map_err(WriteError::input)?;
-        let (meta, mut view) = (Arc::clone(frozen.meta()), Unhurried::new(frozen, crate::work::rest));
+        let (meta, mut view) = (Arc::clone(frozen.meta()), ThrottledScan::new(frozen, crate::work::rest));
         let (mut totals, mut rows_left) = (Totals { rows: meta.rows, content: meta.content }, meta.rows);
         for part in 0.. {
             let rows;

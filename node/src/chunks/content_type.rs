@@ -79,7 +79,7 @@ impl ContentType {
 }
 
 /// How a message calls what was found; `None` is nothing that is taken.
-pub(crate) fn told(found: Option<ContentType>) -> &'static str {
+pub(crate) fn describe(found: Option<ContentType>) -> &'static str {
     found.map_or("nothing that is taken", ContentType::as_str)
 }
 

@@ -9,7 +9,7 @@
 //! is called durable before both syncs. It knows no network, no manifest and no key.
 
 use super::checks;
-use super::disk::{Disk, ReadFailure, Source, Witness, is_full};
+use super::disk::{Disk, FileObserver, ReadFailure, Source, is_full};
 use super::error::{Fault, GetError, OpenStoreError, PutError, RemoveError};
 use super::group_sync::{GroupSync, SyncFailure};
 use super::held::{Held, HeldChunk, HeldSummary, Seconds};
@@ -120,14 +120,14 @@ fn count(counter: &AtomicU64) {
 }
 
 /// What one life of the directory is: replaced as a whole when the directory was lost and made anew.
-struct Life {
+struct DirectoryInstance {
     incarnation: StoreIncarnation,
     /// `None` only while the directory is being made anew.
     lock: Option<DirectoryLock>,
     syncs: Box<[GroupSync]>,
 }
 
-impl Life {
+impl DirectoryInstance {
     fn new(incarnation: StoreIncarnation, lock: DirectoryLock) -> Self {
         Self { incarnation, lock: Some(lock), syncs: (0..PARTITIONS).map(|_| GroupSync::default()).collect() }
     }
@@ -152,7 +152,7 @@ pub struct ChunkDirectory {
     opened: Instant,
     found: Found,
     /// Held shared by whatever gives a receipt, so that its incarnation is the one in which the chunk was written.
-    life: RwLock<Life>,
+    life: RwLock<DirectoryInstance>,
     stripes: Box<[Mutex<()>]>,
     held: Held,
     poisoned: AtomicBool,
@@ -180,7 +180,7 @@ impl ChunkDirectory {
         options: DirectoryOptions,
         clock: SharedClock,
         entropy: SharedEntropy,
-        witness: Option<Arc<dyn Witness>>,
+        witness: Option<Arc<dyn FileObserver>>,
     ) -> Result<Self, OpenStoreError> {
         let layout = Layout::new(options.path);
         let Prepared { lock, incarnation, mut found } = layout.prepare(&*entropy)?;
@@ -195,7 +195,7 @@ impl ChunkDirectory {
             entropy,
             opened: Instant::now(),
             found,
-            life: RwLock::new(Life::new(incarnation, lock)),
+            life: RwLock::new(DirectoryInstance::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
             held,
             poisoned: AtomicBool::new(false),
@@ -240,7 +240,7 @@ impl ChunkDirectory {
         // Only partitions may be gone, and the lock file still there.
         life.lock = None;
         let Prepared { lock, incarnation, mut found } = self.layout.prepare(&*self.entropy)?;
-        *life = Life::new(incarnation, lock);
+        *life = DirectoryInstance::new(incarnation, lock);
         self.held.forget_all();
         // Somebody may have put back chunks without the incarnation: what is there is taken, what is not is repaired.
         self.layout.list_into(&self.held, Seconds::of(self.clock.now()), &mut found)?;
@@ -284,7 +284,7 @@ impl ChunkDirectory {
 
     fn note_if_here(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
         let _lock = self.lock(&id);
-        match self.look(&id, Source::Cached) {
+        match self.inspect_copy(&id, Source::Cached) {
             Copy::Good(_) => {
                 // Noted under the lock: a removal that comes now sees that a receipt is about to be given.
                 self.held.note_put(id, length, self.now(), self.uptime());
@@ -351,7 +351,7 @@ impl ChunkDirectory {
         PutError::Sync(source)
     }
 
-    fn sync_partition(&self, life: &Life, id: ChunkId) -> Result<(), Unsynced> {
+    fn sync_partition(&self, life: &DirectoryInstance, id: ChunkId) -> Result<(), Unsynced> {
         let number = partition_of(&id);
         let Some(group) = life.syncs.get(usize::from(number)) else { return Err(Unsynced::Lost) };
         let path = self.layout.partition(number);
@@ -401,14 +401,14 @@ impl ChunkDirectory {
     }
 
     fn fetch(&self, id: ChunkId, source: Source) -> Result<Vec<u8>, GetError> {
-        match self.look(&id, source) {
+        match self.inspect_copy(&id, source) {
             Copy::Good(bytes) => return Ok(bytes),
             Copy::Unsure(source) => return Err(GetError::Read { id, source }),
             Copy::Absent | Copy::Bad(_) => {}
         }
         // Looked at again under the lock: a put may have brought a good copy meanwhile, which must not be set aside.
         let _lock = self.lock(&id);
-        match self.look(&id, source) {
+        match self.inspect_copy(&id, source) {
             Copy::Good(bytes) => Ok(bytes),
             Copy::Unsure(source) => Err(GetError::Read { id, source }),
             Copy::Absent => {
@@ -551,7 +551,7 @@ impl ChunkDirectory {
         saved
     }
 
-    fn look(&self, id: &ChunkId, source: Source) -> Copy {
+    fn inspect_copy(&self, id: &ChunkId, source: Source) -> Copy {
         match self.disk.read(&self.layout.chunk(id), CHUNK_BYTES_MAX, source) {
             Ok(bytes) if chunk_id(&bytes) == *id => Copy::Good(bytes),
             Ok(_) => Copy::Bad(Fault::Digest),
@@ -588,7 +588,7 @@ impl ChunkDirectory {
         self.stripes[stripe].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn life(&self) -> RwLockReadGuard<'_, Life> {
+    fn life(&self) -> RwLockReadGuard<'_, DirectoryInstance> {
         self.life.read().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -46,7 +46,7 @@ pub(super) enum ReadFailure {
 
 /// Told what became of the files and names of chunks, in the order in which it happened. A simulation takes back at a power
 /// cut what no sync made durable.
-pub trait Witness: Send + Sync + 'static {
+pub trait FileObserver: Send + Sync + 'static {
     /// A new file; neither its bytes nor its name are durable.
     fn created(&self, path: &Path);
 
@@ -61,13 +61,13 @@ pub trait Witness: Send + Sync + 'static {
 }
 
 pub(super) struct Disk {
-    witness: Option<Arc<dyn Witness>>,
+    witness: Option<Arc<dyn FileObserver>>,
     #[cfg(test)]
     pub(super) faults: faults::Faults,
 }
 
 impl Disk {
-    pub(super) fn new(witness: Option<Arc<dyn Witness>>) -> Self {
+    pub(super) fn new(witness: Option<Arc<dyn FileObserver>>) -> Self {
         Self {
             witness,
             #[cfg(test)]
@@ -86,7 +86,7 @@ impl Disk {
         Ok(())
     }
 
-    fn tell(&self, what: impl FnOnce(&dyn Witness)) {
+    fn notify_observer(&self, what: impl FnOnce(&dyn FileObserver)) {
         if let Some(witness) = &self.witness {
             what(&**witness);
         }
@@ -96,7 +96,7 @@ impl Disk {
     pub(super) fn create(&self, path: &Path) -> io::Result<File> {
         self.ask(Call::Create)?;
         let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-        self.tell(|witness| witness.created(path));
+        self.notify_observer(|witness| witness.created(path));
         Ok(file)
     }
 
@@ -108,21 +108,21 @@ impl Disk {
     pub(super) fn sync_file(&self, file: &File, path: &Path) -> io::Result<()> {
         self.ask(Call::SyncFile)?;
         file.sync_data()?;
-        self.tell(|witness| witness.file_synced(path));
+        self.notify_observer(|witness| witness.file_synced(path));
         Ok(())
     }
 
     pub(super) fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.ask(Call::Rename)?;
         fs::rename(from, to)?;
-        self.tell(|witness| witness.renamed(from, to));
+        self.notify_observer(|witness| witness.renamed(from, to));
         Ok(())
     }
 
     pub(super) fn sync_directory(&self, path: &Path) -> io::Result<()> {
         self.ask(Call::SyncDirectory)?;
         File::open(path)?.sync_all()?;
-        self.tell(|witness| witness.directory_synced(path));
+        self.notify_observer(|witness| witness.directory_synced(path));
         Ok(())
     }
 

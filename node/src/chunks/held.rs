@@ -61,7 +61,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    fn told(&self) -> HeldChunk {
+    fn to_held_chunk(&self) -> HeldChunk {
         HeldChunk { id: self.id, bytes: self.bytes, checked_at: self.checked.time() }
     }
 }
@@ -167,7 +167,7 @@ impl Held {
 
     pub(super) fn get(&self, id: &ChunkId) -> Option<HeldChunk> {
         let partition = self.of(id);
-        partition.find(id).ok().map(|at| partition.entries[at].told())
+        partition.find(id).ok().map(|at| partition.entries[at].to_held_chunk())
     }
 
     /// How long before `now` (seconds since the start) a copy was put; all of `now` for what was there before.
@@ -191,7 +191,7 @@ impl Held {
                 _ => 0,
             };
             let rest = partition.entries.get((Bound::Included(start), Bound::Unbounded)).unwrap_or_default();
-            page.extend(rest.iter().take(limit - page.len()).map(Entry::told));
+            page.extend(rest.iter().take(limit - page.len()).map(Entry::to_held_chunk));
             if page.len() == limit {
                 break;
             }

@@ -9,7 +9,7 @@
 //! chunks come out, and the store has them. Where the client does not send them again, the ingress reads its own
 //! copies.
 
-use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, has_dicom_preamble, told};
+use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe, has_dicom_preamble};
 use crate::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
 use sha2::{Digest, Sha256};
 use std::ops::Range;
@@ -71,7 +71,7 @@ pub enum IngestError {
         declared: u64,
     },
     /// It begins like something else.
-    #[error("the content was declared as {declared} and begins like {}", told(*found))]
+    #[error("the content was declared as {declared} and begins like {}", describe(*found))]
     OtherType {
         /// What was declared.
         declared: ContentType,

@@ -84,10 +84,14 @@ pub mod zone;
 
 pub use content_type::ContentType;
 pub use directory::{ChunkDirectory, DirectoryOptions, Figures, Presence, Receipt, Removal};
-pub use disk::Witness;
+pub use disk::FileObserver;
 pub use error::{Fault, GetError, OpenStoreError, PutError, RemoveError};
 pub use held::{HeldChunk, HeldSummary};
 pub use layout::Found;
 pub use set_digest::{PARTITIONS, SetDigest, partition_of};
 pub use settings::{ChunkSettings, LinkSettings};
 pub use store::ChunkStore;
+
+/// The released name of [`FileObserver`].
+#[doc(hidden)]
+pub use disk::FileObserver as Witness;

@@ -124,7 +124,7 @@ impl Routes {
 
 /// What one node reports of its way to a member that may have moved.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Sight<'a> {
+pub(super) struct RouteReport<'a> {
     /// Whether it reaches it.
     pub(super) reachable: bool,
     /// For how long this has been so.
@@ -139,12 +139,12 @@ const LOST_AFTER: Duration = Duration::from_secs(10);
 /// Whether the membership should say `said` for a node: it is reached there, or nobody could lose it by the change. As long
 /// as one node reaches it where the membership says, everything stays: an address that only some can call, as one of the
 /// local network, would cut off the rest.
-pub(super) fn has_moved(said: &str, is_us: bool, sights: &[Sight<'_>]) -> bool {
-    let there = |sight: &Sight<'_>| sight.reachable && sight.elsewhere == Some(said);
+pub(super) fn has_moved(said: &str, is_us: bool, sights: &[RouteReport<'_>]) -> bool {
+    let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(said);
     if sights.iter().any(|sight| sight.reachable && !there(sight)) {
         return false;
     }
-    let lost = |sight: &Sight<'_>| !sight.reachable && sight.lasting >= LOST_AFTER;
+    let lost = |sight: &RouteReport<'_>| !sight.reachable && sight.lasting >= LOST_AFTER;
     // Programs that do not look elsewhere never say that they reach us there. This node leads, so its calls get through.
     sights.iter().any(there) || (is_us && !sights.is_empty() && sights.iter().all(lost))
 }
@@ -200,7 +200,7 @@ mod tests {
 
     #[test]
     fn the_membership_changes_only_when_nobody_loses_a_node_by_it() {
-        let seen = |reachable, lasting, elsewhere| Sight { reachable, lasting: seconds(lasting), elsewhere };
+        let seen = |reachable, lasting, elsewhere| RouteReport { reachable, lasting: seconds(lasting), elsewhere };
         let (here, there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
         for (sights, expected) in [
             (vec![], false),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::steady::Steady;
+use super::steady::SteadyClock;
 use crate::clock::SharedClock;
 use plantao_domain::bounds::MEMBERS_MAX;
 use plantao_domain::planted::{Bug, planted};
@@ -35,7 +35,7 @@ impl PeerClock {
 
 /// What a peer's clock showed, and when that was heard.
 #[derive(Clone, Copy)]
-struct Heard {
+struct ClockSample {
     theirs_ms: i64,
     /// This node's then.
     ours_ms: i64,
@@ -50,14 +50,14 @@ struct Heard {
 #[derive(Clone)]
 pub struct PeerClocks {
     clock: SharedClock,
-    table: Arc<Mutex<BTreeMap<u64, Heard>>>,
-    steady: Steady,
+    table: Arc<Mutex<BTreeMap<u64, ClockSample>>>,
+    steady: SteadyClock,
 }
 
 impl PeerClocks {
     /// Nothing known yet.
     pub fn new(clock: SharedClock) -> Self {
-        Self { clock, table: Arc::default(), steady: Steady::default() }
+        Self { clock, table: Arc::default(), steady: SteadyClock::default() }
     }
 
     /// This node's time, as it is sent to others, in milliseconds UTC.
@@ -66,7 +66,7 @@ impl PeerClocks {
     }
 
     /// What no jump of a clock moves.
-    pub(super) fn steady(&self) -> &Steady {
+    pub(super) fn steady(&self) -> &SteadyClock {
         &self.steady
     }
 
@@ -91,7 +91,7 @@ impl PeerClocks {
         let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         if table.len() < MEMBERS_MAX || table.contains_key(&peer) {
             let ours_ms = self.now_ms();
-            table.insert(peer, Heard { theirs_ms, ours_ms, uncertainty, at: Instant::now() });
+            table.insert(peer, ClockSample { theirs_ms, ours_ms, uncertainty, at: Instant::now() });
         }
     }
 

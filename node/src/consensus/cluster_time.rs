@@ -6,7 +6,7 @@
 //!                a program's clock and one of ours agree on a later time: that one
 //! ```
 //! **A jump forwards.** While the network runs, the clocks of a majority may jump by hours, and a stamp follows them by
-//! the allowed skew at most ([`Steady`]). After a stop of all nodes nobody remembers a steady time, and the majority's
+//! the allowed skew at most ([`SteadyClock`]). After a stop of all nodes nobody remembers a steady time, and the majority's
 //! clocks count at once.
 //!
 //! **Behind.** Network time falls behind when machines were suspended together, or when the clocks were slow at the start of

@@ -14,10 +14,10 @@ use plantao_proto::peer::v1 as wire;
 use super::handle::ProposeError;
 use super::log_store::{self, DecodeEntryError};
 use super::peer_memory::Objection;
+use super::peer_progress::{DiskProgress, NodeStart, PeerProgress};
 use super::profile::PAYLOAD_ENTRIES;
 use super::reachability::Told;
 use super::read_index::ReadError;
-use super::standing::{DiskProgress, NodeStart, Standing};
 use super::types::{Applied, Entry, LeaderId, LogId, TypeConfig, Vote};
 use crate::storage::starts::{Lacks, START_IDS_MAX};
 use crate::storage::wal::{Ballot, EntryId};
@@ -327,7 +327,7 @@ pub(super) fn wire_stored_id(id: EntryId) -> wire::EntryId {
     wire::EntryId { term: id.term, leader_id: id.node, index: id.index }
 }
 
-pub(super) fn wire_standing(standing: Standing) -> wire::Standing {
+pub(super) fn wire_standing(standing: PeerProgress) -> wire::Standing {
     let DiskProgress { last, held, vote } = standing.progress;
     wire::Standing {
         starts: standing.starts,
@@ -343,13 +343,13 @@ pub(super) fn wire_standing(standing: Standing) -> wire::Standing {
 }
 
 /// Takes no more of it than a node of ours sends.
-pub(super) fn standing(mut told: wire::Standing) -> Standing {
+pub(super) fn standing(mut told: wire::Standing) -> PeerProgress {
     told.start_ids.truncate(START_IDS_MAX);
     let vote = told.vote.map(|vote| Ballot { term: vote.term, node: vote.node_id, committed: vote.committed });
     let progress = DiskProgress { last: told.last.map(stored_id), held: told.held.map(stored_id), vote };
     let peer_address = told.peer_address.chars().take(ADDRESS_CHARS_MAX).collect();
     let wire::Standing { starts, start_ids, suspended, disputed, led, .. } = told;
-    Standing { starts, start_ids, progress, suspended, disputed, led, peer_address }
+    PeerProgress { starts, start_ids, progress, suspended, disputed, led, peer_address }
 }
 
 pub(super) fn wire_start(NodeStart { node, starts, start_id }: NodeStart) -> wire::NodeStart {

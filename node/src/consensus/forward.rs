@@ -25,10 +25,10 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::convert::{self, Affiliation};
-use super::convoy::{Answers, Convoy, Lost};
 use super::handle::{Consensus, NotApplied, ProposeError, check};
 use super::open_call::{Method, OpenCalls};
 use super::programs::ask_programs;
+use super::proposal_batch::{Answers, Lost, ProposalBatcher};
 use super::read_index::{ReadError, ReadRounds};
 use super::state_machine::Progress;
 use super::types::Applied;
@@ -76,17 +76,17 @@ pub enum LinearizeError {
 /// Finds the leader for this node's own requests, and for those of others that pass through it. Cheap to clone.
 #[derive(Clone)]
 pub struct Forwarder {
-    way: Way,
+    way: LeaderRouter,
     rounds: Arc<ReadRounds>,
     entropy: SharedEntropy,
 }
 
 /// Tries all ways once.
 #[derive(Clone)]
-struct Way {
-    line: Line,
+struct LeaderRouter {
+    line: PeerCaller,
     /// By the node that is called.
-    convoys: Arc<Mutex<BTreeMap<u64, Arc<Convoy>>>>,
+    batchers: Arc<Mutex<BTreeMap<u64, Arc<ProposalBatcher>>>>,
     /// A leader whom this node does not reach, and until when others are asked first.
     cut: Arc<Mutex<Option<(u64, Instant)>>>,
 }
@@ -100,7 +100,7 @@ struct Calls {
 
 /// Calls one node, once.
 #[derive(Clone)]
-struct Line {
+struct PeerCaller {
     consensus: Consensus,
     us: Affiliation,
     channels: PeerChannels,
@@ -173,8 +173,8 @@ enum Failure {
 impl Forwarder {
     /// For the node `us`. `entropy` spreads retries.
     pub fn new(consensus: Consensus, us: Affiliation, channels: PeerChannels, entropy: SharedEntropy) -> Self {
-        let line = Line { consensus, us, channels };
-        let way = Way { line, convoys: Arc::default(), cut: Arc::default() };
+        let line = PeerCaller { consensus, us, channels };
+        let way = LeaderRouter { line, batchers: Arc::default(), cut: Arc::default() };
         let rounds = ReadRounds::start({
             let way = way.clone();
             move || {
@@ -192,7 +192,7 @@ impl Forwarder {
 
     /// Whether a member answers now, this one included.
     pub async fn answers(&self, node: u64) -> bool {
-        let Line { consensus, us, channels } = &self.way.line;
+        let PeerCaller { consensus, us, channels } = &self.way.line;
         let Some(member) = consensus.member(node) else { return false };
         let asked = vec![(node, member.peer_address)];
         node == us.node || !ask_programs(asked, *us, consensus.levels().newest(), channels).await.is_empty()
@@ -325,7 +325,7 @@ impl Forwarder {
     }
 }
 
-impl Way {
+impl LeaderRouter {
     async fn read(&self, deadline: Instant) -> Result<u64, ReadError> {
         match self.ask(&Question::Read, deadline).await {
             Ok(Answer::Index(index)) => Ok(index),
@@ -427,7 +427,7 @@ impl Way {
         match question {
             // What passes through here is rare, and each of it has a hurry of its own.
             Question::Propose(envelope) if hops == 0 => {
-                let proposed = timeout_at(deadline, self.convoy(node).propose(envelope.clone())).await;
+                let proposed = timeout_at(deadline, self.batcher(node).propose(envelope.clone())).await;
                 match proposed.unwrap_or(Err(Lost { maybe: true })) {
                     Ok(answer) => answer.map(Answer::Applied).map_err(Failure::Proposal),
                     Err(Lost { maybe }) => Err(Failure::Lost { maybe }),
@@ -442,20 +442,20 @@ impl Way {
     }
 
     /// Of those nodes only that were members when they were called: few.
-    fn convoy(&self, node: u64) -> Arc<Convoy> {
-        let mut convoys = self.convoys.lock().unwrap_or_else(PoisonError::into_inner);
-        let convoy = convoys.entry(node).or_insert_with(|| {
+    fn batcher(&self, node: u64) -> Arc<ProposalBatcher> {
+        let mut batchers = self.batchers.lock().unwrap_or_else(PoisonError::into_inner);
+        let batcher = batchers.entry(node).or_insert_with(|| {
             let line = self.line.clone();
-            Arc::new(Convoy::start(move |envelopes| {
+            Arc::new(ProposalBatcher::start(move |envelopes| {
                 let line = line.clone();
                 Box::pin(async move { line.propose_many(node, envelopes).await })
             }))
         });
-        Arc::clone(convoy)
+        Arc::clone(batcher)
     }
 }
 
-impl Line {
+impl PeerCaller {
     fn client(&self, node: u64) -> Option<(Client, Arc<Calls>)> {
         let member = self.consensus.member(node)?;
         let (channel, calls) = self.channels.channel_keeping(node, &member.peer_address, Lane::Forward).ok()?;

@@ -12,7 +12,7 @@ use tonic::Code;
 use super::addresses::Routes;
 use super::convert::{self, Affiliation};
 use super::handle::Consensus;
-use super::hello::{self, Told};
+use super::hello::{self, HelloPayload};
 use super::reachability::CALL_TIME_MAX;
 use super::status::{MemberStatus, Status};
 use crate::transport::PeerChannels;
@@ -33,7 +33,7 @@ fn callees(status: &Status) -> Vec<u64> {
 
 /// Where nodes are, as far as this one was told from outside.
 #[derive(Clone, Default, Debug)]
-pub struct Whereabouts {
+pub struct PeerAddresses {
     /// Where this node is to be called.
     pub address: String,
     /// Whom a new node calls that no member has called yet.
@@ -41,14 +41,14 @@ pub struct Whereabouts {
 }
 
 /// Calls the other nodes for as long as this one runs, and looks for those that are silent. Dropping it is fine at any time.
-pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: Whereabouts) {
-    let mut calls: JoinSet<Greeted> = JoinSet::new();
+pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
+    let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
     let mut under_way = BTreeSet::new();
     let mut routes = Routes::default();
     loop {
         while let Some(ended) = calls.try_join_next() {
             match ended {
-                Ok(Greeted { peer, answered, found }) => {
+                Ok(HelloOutcome { peer, answered, found }) => {
                     under_way.remove(&peer);
                     routes.note(peer, answered, Instant::now());
                     if let Some(found) = found {
@@ -86,7 +86,7 @@ pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerCh
 }
 
 /// What came of greeting one peer.
-struct Greeted {
+struct HelloOutcome {
     peer: u64,
     answered: bool,
     /// Another address, at which it is called from now on.
@@ -100,12 +100,12 @@ async fn greet(
     channels: PeerChannels,
     (peer, at): (u64, String),
     other: Option<String>,
-) -> Greeted {
+) -> HelloOutcome {
     let links = consensus.reachability();
     let (sent, newest) = (Instant::now(), consensus.levels().newest());
     let is_led = || consensus.status().leader.is_some();
     let greeting = consensus.recognition().greet(peer, is_led());
-    let told = || Told::of(&greeting, convert::wire_links(links.tell(sent)));
+    let told = || HelloPayload::of(&greeting, convert::wire_links(links.tell(sent)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
     let apart = channels.apart();
     let elsewhere = async {
@@ -142,7 +142,7 @@ async fn greet(
             consensus.clocks().note_answer(peer, answer.now_ms, sent);
         }
     }
-    Greeted { peer, answered, found }
+    HelloOutcome { peer, answered, found }
 }
 
 /// An old copy answers too, with its node's certificate, and may stand where that node was before it moved.

@@ -29,19 +29,19 @@ use super::clocks::PeerClocks;
 use super::cluster_time::Timekeeper;
 use super::disk_space::DiskSpaceTable;
 use super::incarnations::Incarnations;
-use super::membership::{TransferError, Wishes};
+use super::membership::{LeaderPreference, TransferError};
 use super::pace::Pace;
 use super::profile::{self, Preference, Timers};
 use super::reachability::Reachability;
 use super::read_index::{ReadError, ReadRounds};
 use super::recognition::Recognition;
-use super::starts::Starts;
+use super::row_verification::RowVerification;
+use super::stalled_transfer::TransferState;
 use super::state_machine::{Applier, Progress, StateMachine};
 use super::status::Status;
 use super::steady::Deadline;
 use super::tenure::LOOK_EVERY;
 use super::types::{Applied, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
-use super::vacancy::Vacancy;
 use crate::clock::SharedClock;
 use crate::storage::level::Levels;
 use crate::storage::snapshot::{Snapshots, VerifiedSnapshot};
@@ -148,7 +148,7 @@ pub(super) struct Inner {
     pub(super) clocks: PeerClocks,
     reachability: Reachability,
     disk_space: DiskSpaceTable,
-    pub(super) starts: Starts,
+    pub(super) starts: RowVerification,
     pub(super) pace: Pace,
     pub(super) recognition: Recognition,
     incarnations: Incarnations,
@@ -163,8 +163,8 @@ pub(super) struct Inner {
     /// When this node started, and how many milliseconds later a leader was last heard; 0: never.
     started: Instant,
     leader_heard_ms: AtomicU64,
-    pub(super) vacancy: Vacancy,
-    pub(super) wishes: std::sync::RwLock<Wishes>,
+    pub(super) transfers: TransferState,
+    pub(super) wishes: std::sync::RwLock<LeaderPreference>,
     elections: AtomicBool,
     levels: Arc<Levels>,
 }
@@ -189,7 +189,7 @@ impl Consensus {
         N: RaftNetworkFactory<TypeConfig>,
         N::Network: NetSnapshot<TypeConfig, SnapshotData = Arc<VerifiedSnapshot>>,
     {
-        let starts = Starts::new(parts.store.trust());
+        let starts = RowVerification::new(parts.store.trust());
         let (machine, applier) =
             StateMachine::start(parts.store, parts.snapshots, Arc::clone(&parts.levels)).map_err(StartError::Thread)?;
         let config = profile::config(&parts.cluster_name, parts.timers, parts.preference, parts.snapshot_entries);
@@ -216,7 +216,7 @@ impl Consensus {
             runtime: tokio::runtime::Handle::current(),
             started: Instant::now(),
             leader_heard_ms: AtomicU64::new(0),
-            vacancy: Vacancy::default(),
+            transfers: TransferState::default(),
             wishes: std::sync::RwLock::default(),
             elections: AtomicBool::new(true),
             levels: parts.levels,
@@ -387,7 +387,7 @@ impl Consensus {
             let mut payload = BytesMut::from(envelope);
             codec::stamp(&mut payload, self.stamp(limit)).map_err(ProposeError::Malformed)?;
             let (responder, answer) = ProgressResponder::complete_only();
-            let answer = UnderWay { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
+            let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
             let proposal = Proposal { payload: payload.freeze() };
             // From here on the core may have it, whatever goes wrong.
             timeout_at(deadline, async {
@@ -510,12 +510,12 @@ pub(super) fn check(envelope: &[u8]) -> Result<Envelope, codec::DecodeError> {
 
 /// A proposal that openraft may have. Its permit lasts as long as it, even when nobody waits any more: else a caller
 /// who hangs up again and again could have any number under way.
-struct UnderWay {
+struct InFlightProposal {
     answer: Option<(oneshot::Receiver<Written>, OwnedSemaphorePermit)>,
     runtime: tokio::runtime::Handle,
 }
 
-impl UnderWay {
+impl InFlightProposal {
     async fn wait(mut self) -> Option<Written> {
         let (answer, _) = self.answer.as_mut()?;
         let written = answer.await.ok();
@@ -524,7 +524,7 @@ impl UnderWay {
     }
 }
 
-impl Drop for UnderWay {
+impl Drop for InFlightProposal {
     fn drop(&mut self) {
         if let Some((answer, permit)) = self.answer.take() {
             self.runtime.spawn(async move {
@@ -547,7 +547,7 @@ mod tests {
         let permit = Arc::clone(&room).try_acquire_owned().unwrap();
         let (end, answer) = oneshot::channel();
         let runtime = tokio::runtime::Handle::current();
-        drop(UnderWay { answer: Some((answer, permit)), runtime });
+        drop(InFlightProposal { answer: Some((answer, permit)), runtime });
         for _ in 0..100 {
             tokio::task::yield_now().await;
         }

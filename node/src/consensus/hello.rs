@@ -16,7 +16,7 @@ use crate::transport::{Lane, PeerChannels};
 
 /// What the caller tells with the question.
 #[derive(Default)]
-pub(super) struct Told {
+pub(super) struct HelloPayload {
     /// What it knows of links.
     pub(super) links: Vec<LinkReport>,
     /// How far it is.
@@ -25,7 +25,7 @@ pub(super) struct Told {
     pub(super) objection: Option<Objection>,
 }
 
-impl Told {
+impl HelloPayload {
     /// What belongs to the question whether this node is what it was, and `links`.
     pub(super) fn of(greeting: &Greeting, links: Vec<LinkReport>) -> Self {
         Self { links, standing: greeting.standing.clone(), objection: greeting.objection.clone() }
@@ -38,12 +38,12 @@ pub(super) async fn ask(
     (id, address): (u64, &str),
     us: Affiliation,
     newest_level: u32,
-    told: Told,
+    told: HelloPayload,
     channels: &PeerChannels,
     deadline: Instant,
 ) -> Option<Result<HelloResponse, Status>> {
     let channel = channels.channel(id, address, Lane::Forward).ok()?;
-    let Told { links, standing, objection } = told;
+    let HelloPayload { links, standing, objection } = told;
     let question = HelloRequest {
         header: Some(PeerHeader { standing, ..us.header(id) }),
         format_min: LEVEL_FIRST,
@@ -60,7 +60,7 @@ pub(super) async fn ask_all(
     nodes: Vec<(u64, String)>,
     us: Affiliation,
     newest_level: u32,
-    tell: impl Fn(u64) -> Told,
+    tell: impl Fn(u64) -> HelloPayload,
     channels: &PeerChannels,
     time_max: Duration,
 ) -> Vec<(u64, Result<HelloResponse, Status>)> {

@@ -76,7 +76,7 @@ fn stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T,
 }
 
 /// How far the caller says that it is.
-fn told(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
+fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
     header.and_then(|header| header.standing.clone())
 }
 
@@ -130,7 +130,7 @@ impl Consensus {
         self.0.recognition.takes_part()?;
         self.0.clocks.note_message(from, request.now_ms);
         let (steady, told_ms, heard) = (self.0.clocks.steady(), request.network_ms, tokio::time::Instant::now());
-        let standing = told(request.header.as_ref());
+        let standing = caller_progress(request.header.as_ref());
         let mut request = convert::append(request)?;
         if planted(Bug::CommitOnArrival) {
             request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
@@ -164,7 +164,7 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
-        let standing = told(request.header.as_ref());
+        let standing = caller_progress(request.header.as_ref());
         let mut request = convert::vote_request(request)?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
@@ -180,7 +180,7 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
-        let standing = told(request.header.as_ref());
+        let standing = caller_progress(request.header.as_ref());
         let mut request = convert::vote_request(request)?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
@@ -202,7 +202,7 @@ impl Consensus {
         from: u64,
         request: wire::TransferLeaderRequest,
     ) -> Result<wire::TransferLeaderResponse, InboundError> {
-        let standing = told(request.header.as_ref());
+        let standing = caller_progress(request.header.as_ref());
         let request = convert::transfer(request)?;
         own(from, request.from_leader())?;
         self.admit_candidate(from, standing).await?;
@@ -230,7 +230,7 @@ impl Consensus {
         let vote = convert::vote(header.vote, "vote")?;
         own(from, &vote)?;
         self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
-        self.admit(from, told(header.header.as_ref()))?;
+        self.admit(from, caller_progress(header.header.as_ref()))?;
         if !self.is_verified() {
             return Err(InboundError::Verifying);
         }

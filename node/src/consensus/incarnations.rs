@@ -19,7 +19,7 @@ use tonic::Status;
 use tonic::metadata::MetadataValue;
 
 use super::convert::Affiliation;
-use super::hello::{self, Told};
+use super::hello::{self, HelloPayload};
 use super::recognition::{Greeting, Recognition};
 use super::suspension::Suspension;
 use crate::transport::PeerChannels;
@@ -51,7 +51,7 @@ impl Incarnations {
 
     /// A peer did not serve a call of ours: perhaps because it is at a newer incarnation.
     pub fn learn(&self, refusal: &Status) {
-        if let Some(incarnation) = told_in(refusal) {
+        if let Some(incarnation) = incarnation_in(refusal) {
             self.note(incarnation);
         }
     }
@@ -73,7 +73,7 @@ pub fn tell(refusal: &mut Status, incarnation: u32) {
     refusal.metadata_mut().insert(KEY, MetadataValue::from(incarnation));
 }
 
-fn told_in(refusal: &Status) -> Option<u32> {
+fn incarnation_in(refusal: &Status) -> Option<u32> {
     refusal.metadata().get(KEY)?.to_str().ok()?.parse().ok()
 }
 
@@ -92,13 +92,17 @@ pub async fn ask(
         let left = deadline.saturating_duration_since(Instant::now());
         let mut greetings: BTreeMap<u64, Greeting> =
             members.iter().map(|(id, _)| (*id, recognition.greet(*id, false))).collect();
-        let tell = |id| greetings.get(&id).map_or_else(Told::default, |greeting| Told::of(greeting, Vec::new()));
+        let tell = |id| {
+            greetings.get(&id).map_or_else(HelloPayload::default, |greeting| HelloPayload::of(greeting, Vec::new()))
+        };
         let answers = hello::ask_all(members.to_vec(), us, newest_level, tell, channels, left).await;
         let mut newest = None;
         for (by, answer) in answers {
             match (answer, greetings.remove(&by)) {
                 (Ok(mut answer), Some(greeting)) => recognition.answered(greeting, &mut answer, false).await,
-                (Err(refusal), _) => newest = newest.max(told_in(&refusal).filter(|told| *told > us.incarnation)),
+                (Err(refusal), _) => {
+                    newest = newest.max(incarnation_in(&refusal).filter(|told| *told > us.incarnation))
+                }
                 (Ok(_), None) => {}
             }
         }
@@ -127,6 +131,6 @@ mod tests {
         heard.note(2);
         assert_eq!(*heard.watch().borrow(), 3);
         refusal.metadata_mut().insert(KEY, MetadataValue::from_static("-4"));
-        assert_eq!(told_in(&refusal), None);
+        assert_eq!(incarnation_in(&refusal), None);
     }
 }

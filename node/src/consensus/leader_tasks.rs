@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep};
 
 use super::agreement::Verdict;
 use super::handle::Consensus;
-use super::membership::{TransferError, Wishes};
+use super::membership::{LeaderPreference, TransferError};
 use super::status::Status;
 
 /// Between two looks.
@@ -41,17 +41,21 @@ pub struct ClockWarning {
 
 /// What a leader is to do with its lead, besides keeping it: told by whoever knows what operators want.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub struct Orders {
+pub struct HandoverPlan {
     /// A switchover whose time has come: to this node, or to any.
     pub scheduled: Option<Option<u64>>,
     /// Nothing is to happen by itself; what an operator asked for still does.
     pub hands_off: bool,
 }
 
+/// The released name of [`HandoverPlan`].
+#[doc(hidden)]
+pub use self::HandoverPlan as Orders;
+
 /// Tells a leader its orders, and hands over in its name.
-pub trait Steering: Send + 'static {
+pub trait HandoverDriver: Send + 'static {
     /// What is to be done now; asked at each look of a leader.
-    fn orders(&mut self) -> Orders;
+    fn orders(&mut self) -> HandoverPlan;
 
     /// Hands over, with whatever must be written before.
     ///
@@ -65,10 +69,14 @@ pub trait Steering: Send + 'static {
     ) -> impl Future<Output = Result<(), TransferError>> + Send;
 }
 
+/// The released name of [`HandoverDriver`].
+#[doc(hidden)]
+pub use self::HandoverDriver as Steering;
+
 /// A leader without an operator: no orders, and nothing to write before a transfer.
-impl Steering for Consensus {
-    fn orders(&mut self) -> Orders {
-        Orders::default()
+impl HandoverDriver for Consensus {
+    fn orders(&mut self) -> HandoverPlan {
+        HandoverPlan::default()
     }
 
     async fn hand_over(&mut self, to: u64, _: LeadCause, deadline: Instant) -> Result<(), TransferError> {
@@ -78,7 +86,7 @@ impl Steering for Consensus {
 
 /// What a leader knows of the nodes besides their state: who may take over, the best first, and who is low on room.
 #[derive(Clone, Copy, Debug)]
-struct Field<'a> {
+struct SuccessorOptions<'a> {
     able: &'a [u64],
     low: &'a [u64],
 }
@@ -87,9 +95,9 @@ struct Field<'a> {
 fn successor(
     status: &Status,
     verdict: &Verdict,
-    Field { able, low }: Field<'_>,
-    wishes: &Wishes,
-    orders: &Orders,
+    SuccessorOptions { able, low }: SuccessorOptions<'_>,
+    wishes: &LeaderPreference,
+    orders: &HandoverPlan,
 ) -> Option<(u64, LeadCause)> {
     let free = || able.iter().copied().filter(|id| !wishes.drained.contains(id));
     if wishes.drained.contains(&status.node)
@@ -126,7 +134,7 @@ fn successor(
 
 /// How long a reason must stand before it is acted on. A node that has just come back may go again, so the lead returns to
 /// it only when it has stayed for a while; what an operator asked for waits for nothing.
-fn hysteresis(cause: LeadCause, wishes: &Wishes) -> Duration {
+fn hysteresis(cause: LeadCause, wishes: &LeaderPreference) -> Duration {
     match cause {
         LeadCause::Drain | LeadCause::Scheduled => Duration::ZERO,
         LeadCause::Preferred if wishes.preferred.is_some() => PREFERRED_FOR,
@@ -141,7 +149,7 @@ pub struct LeaderTasks<S> {
     warning: watch::Sender<Option<ClockWarning>>,
 }
 
-impl<S: Steering> LeaderTasks<S> {
+impl<S: HandoverDriver> LeaderTasks<S> {
     /// The receiver holds a warning while one stands.
     pub fn new(consensus: Consensus, steering: S) -> (Self, watch::Receiver<Option<ClockWarning>>) {
         let (warning, warnings) = watch::channel(None);
@@ -169,7 +177,7 @@ impl<S: Steering> LeaderTasks<S> {
             let (able, wishes): (Vec<u64>, _) = (self.consensus.candidates(&status).collect(), self.consensus.wishes());
             let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
             let low = self.consensus.disk_space().low(status.node, voters, std::time::Instant::now());
-            let field = Field { able: &able, low: &low };
+            let field = SuccessorOptions { able: &able, low: &low };
             let Some((to, cause)) = successor(&status, &verdict, field, &wishes, &orders) else {
                 due = None;
                 continue;
@@ -219,7 +227,7 @@ mod tests {
     use super::super::types::Member;
     use super::*;
 
-    const ALL: Field<'_> = Field { able: &[2, 3], low: &[] };
+    const ALL: SuccessorOptions<'_> = SuccessorOptions { able: &[2, 3], low: &[] };
 
     fn status(keyed: [bool; 3]) -> Status {
         let members = (1..).zip(keyed).map(|(id, keyed)| MemberStatus {
@@ -248,7 +256,13 @@ mod tests {
     }
 
     fn to(status: &Status, verdict: &Verdict, able: &[u64]) -> Option<(u64, LeadCause)> {
-        successor(status, verdict, Field { able, low: &[] }, &Wishes::default(), &Orders::default())
+        successor(
+            status,
+            verdict,
+            SuccessorOptions { able, low: &[] },
+            &LeaderPreference::default(),
+            &HandoverPlan::default(),
+        )
     }
 
     #[test]
@@ -264,15 +278,16 @@ mod tests {
         assert_eq!(to(&keyed, &Verdict::Disputed { offset_ms: -9 }, &[2, 3]), None);
     }
 
-    fn wishes(preferred: Option<u64>, drained: &[u64]) -> Wishes {
-        Wishes { preferred, drained: drained.iter().copied().collect() }
+    fn wishes(preferred: Option<u64>, drained: &[u64]) -> LeaderPreference {
+        LeaderPreference { preferred, drained: drained.iter().copied().collect() }
     }
 
     #[test]
     fn the_lead_goes_where_it_belongs_once_that_node_lacks_nothing() {
-        let orders = Orders::default();
+        let orders = HandoverPlan::default();
         let mut status = status([true, true, true]);
-        let home = |status: &Status, wishes: &Wishes| successor(status, &Verdict::Agrees, ALL, wishes, &orders);
+        let home =
+            |status: &Status, wishes: &LeaderPreference| successor(status, &Verdict::Agrees, ALL, wishes, &orders);
         assert_eq!(home(&status, &wishes(Some(3), &[])), None, "nobody knows what it has");
         status.last_index = 7;
         for (matched, expected) in [(Some(6), None), (Some(7), Some((3, LeadCause::Preferred)))] {
@@ -291,7 +306,7 @@ mod tests {
     #[test]
     fn a_drained_leader_goes_at_once_and_only_to_one_that_is_not() {
         let status = status([true, true, false]);
-        let hands_off = Orders { scheduled: None, hands_off: true };
+        let hands_off = HandoverPlan { scheduled: None, hands_off: true };
         let drained = |drained: &[u64]| successor(&status, &Verdict::Agrees, ALL, &wishes(None, drained), &hands_off);
         assert_eq!(drained(&[1]), Some((2, LeadCause::Drain)), "an operator asked for it: paused or not");
         assert_eq!(drained(&[1, 2]), Some((3, LeadCause::Drain)));
@@ -304,17 +319,17 @@ mod tests {
     fn what_is_paused_does_only_what_was_asked_for() {
         let keyless = status([false, true, true]);
         let off = Verdict::Off { offset_ms: 9, better: vec![3] };
-        let with = |orders: &Orders| successor(&keyless, &off, ALL, &wishes(Some(2), &[]), orders);
-        assert_eq!(with(&Orders { scheduled: None, hands_off: true }), None);
+        let with = |orders: &HandoverPlan| successor(&keyless, &off, ALL, &wishes(Some(2), &[]), orders);
+        assert_eq!(with(&HandoverPlan { scheduled: None, hands_off: true }), None);
         for (scheduled, expected) in [
             (Some(3), Some((3, LeadCause::Scheduled))),
             (None, Some((2, LeadCause::Scheduled))),
             (Some(4), None),
             (Some(1), None),
         ] {
-            assert_eq!(with(&Orders { scheduled: Some(scheduled), hands_off: true }), expected);
+            assert_eq!(with(&HandoverPlan { scheduled: Some(scheduled), hands_off: true }), expected);
         }
-        let drained = Orders { scheduled: Some(Some(2)), hands_off: false };
+        let drained = HandoverPlan { scheduled: Some(Some(2)), hands_off: false };
         let gone = successor(&keyless, &Verdict::Agrees, ALL, &wishes(None, &[2]), &drained);
         assert_eq!(gone, None, "drained since it was scheduled");
     }
@@ -322,10 +337,10 @@ mod tests {
     #[test]
     fn a_leader_that_is_low_on_room_hands_over_to_one_that_is_not() {
         let status = status([true, true, false]);
-        let to = |low: &[u64], wishes: &Wishes| {
-            successor(&status, &Verdict::Agrees, Field { low, ..ALL }, wishes, &Orders::default())
+        let to = |low: &[u64], wishes: &LeaderPreference| {
+            successor(&status, &Verdict::Agrees, SuccessorOptions { low, ..ALL }, wishes, &HandoverPlan::default())
         };
-        let none = Wishes::default();
+        let none = LeaderPreference::default();
         assert_eq!(to(&[1], &none), Some((2, LeadCause::HandedOver)));
         assert_eq!(to(&[1, 2], &none), Some((3, LeadCause::HandedOver)));
         assert_eq!(to(&[1, 2, 3], &none), None, "nobody has room");
@@ -335,7 +350,13 @@ mod tests {
         status.last_index = 7;
         status.members.iter_mut().for_each(|member| member.matched = Some(7));
         let home = |low: &[u64]| {
-            successor(&status, &Verdict::Agrees, Field { low, ..ALL }, &wishes(Some(3), &[]), &Orders::default())
+            successor(
+                &status,
+                &Verdict::Agrees,
+                SuccessorOptions { low, ..ALL },
+                &wishes(Some(3), &[]),
+                &HandoverPlan::default(),
+            )
         };
         assert_eq!(home(&[]), Some((3, LeadCause::Preferred)));
         assert_eq!(home(&[3]), None, "it would come back at once");

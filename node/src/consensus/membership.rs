@@ -23,12 +23,16 @@ pub(crate) const LAG_MAX: u64 = PAYLOAD_ENTRIES;
 
 /// Who should lead, where several could. Wishes: where nobody else can, a drained node leads too.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub struct Wishes {
+pub struct LeaderPreference {
     /// Before all others.
     pub preferred: Option<u64>,
     /// After all others.
     pub drained: BTreeSet<u64>,
 }
+
+/// The released name of [`LeaderPreference`].
+#[doc(hidden)]
+pub use self::LeaderPreference as Wishes;
 
 /// Why leadership stays where it is.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -177,12 +181,12 @@ impl Consensus {
     }
 
     /// Who should lead from now on, as far as others can as well.
-    pub fn set_wishes(&self, wishes: Wishes) {
+    pub fn set_wishes(&self, wishes: LeaderPreference) {
         *self.0.wishes.write().unwrap_or_else(PoisonError::into_inner) = wishes;
     }
 
     /// Who should lead, as it was set last.
-    pub fn wishes(&self) -> Wishes {
+    pub fn wishes(&self) -> LeaderPreference {
         self.0.wishes.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 

@@ -7,9 +7,7 @@ pub mod agreement;
 mod checkpoints;
 pub mod clocks;
 mod cluster_time;
-mod contradiction;
 pub mod convert;
-pub mod convoy;
 pub mod disk_space;
 pub mod forward;
 mod greetings;
@@ -18,6 +16,7 @@ mod hello;
 mod inbound;
 pub mod incarnations;
 pub mod leader_tasks;
+mod log_conflict;
 pub mod log_store;
 pub mod membership;
 pub mod network;
@@ -25,15 +24,17 @@ pub mod offline;
 mod open_call;
 pub mod pace;
 pub mod peer_memory;
+mod peer_progress;
 pub mod profile;
 mod programs;
+pub mod proposal_batch;
 pub mod reachability;
 mod read_index;
 pub mod recognition;
 mod removed;
+mod row_verification;
 mod settings;
-mod standing;
-mod starts;
+mod stalled_transfer;
 pub mod state_machine;
 pub mod status;
 pub(crate) mod steady;
@@ -41,18 +42,17 @@ mod succession;
 mod suspension;
 mod tenure;
 pub mod types;
-mod vacancy;
 
 pub use checkpoints::{checkpoints, snapshots};
 pub use cluster_time::Ahead;
 pub use convert::{Affiliation, HeaderError};
 pub use disk_space::{DiskSpace, DiskSpaceTable};
 pub use forward::{ForwardError, Forwarder, LinearizeError};
-pub use greetings::{Whereabouts, watch_links};
+pub use greetings::{PeerAddresses, watch_links};
 pub use handle::{Consensus, NotApplied, Parts, ProposeError, StartError, Stopped};
 pub use inbound::InboundError;
-pub use leader_tasks::{ClockWarning, LeaderTasks, Orders, Steering};
-pub use membership::{ChangeError, TransferError, Wishes};
+pub use leader_tasks::{ClockWarning, HandoverDriver, HandoverPlan, LeaderTasks};
+pub use membership::{ChangeError, LeaderPreference, TransferError};
 pub use network::Network;
 pub use pace::Pace;
 pub use peer_memory::{Connection, Objection};
@@ -68,6 +68,26 @@ pub use status::{MemberStatus, Role, Status};
 pub use succession::Succession;
 pub use suspension::Suspension;
 pub use tenure::{Tenure, Tenures};
+
+/// The released name of [`proposal_batch`].
+#[doc(hidden)]
+pub use self::proposal_batch as convoy;
+
+/// The released name of [`PeerAddresses`].
+#[doc(hidden)]
+pub use greetings::PeerAddresses as Whereabouts;
+
+/// The released name of [`HandoverPlan`].
+#[doc(hidden)]
+pub use leader_tasks::HandoverPlan as Orders;
+
+/// The released name of [`HandoverDriver`].
+#[doc(hidden)]
+pub use leader_tasks::HandoverDriver as Steering;
+
+/// The released name of [`LeaderPreference`].
+#[doc(hidden)]
+pub use membership::LeaderPreference as Wishes;
 
 #[cfg(test)]
 mod tests;

@@ -36,7 +36,7 @@ use super::convert::{self, Affiliation, ConvertError};
 use super::log_store::{READ_BYTES_MAX, ballot, entry_id};
 use super::open_call::{Method, OpenCalls};
 use super::pace::Pace;
-use super::recognition::{Asked, Recognition};
+use super::recognition::{Recognition, RequestBaseline};
 use super::types::{LogId, Member, Snapshot, TypeConfig, Vote};
 use crate::storage::snapshot::VerifiedSnapshot;
 use crate::transport::{Lane, PeerChannels};
@@ -171,19 +171,19 @@ impl Peer {
     }
 
     /// Before a question under `vote`.
-    fn before_asking(&self, vote: &Vote) -> Asked {
+    fn before_asking(&self, vote: &Vote) -> RequestBaseline {
         self.network.recognition.before_asking(self.target, Some(ballot(vote)))
     }
 
     /// Whether the answer of a node that stands so may count.
-    fn admit(&self, asked: &Asked, standing: Option<wire::Standing>) -> Result<(), RPCError<TypeConfig>> {
+    fn admit(&self, asked: &RequestBaseline, standing: Option<wire::Standing>) -> Result<(), RPCError<TypeConfig>> {
         self.network.recognition.admit_answer(asked, standing).map_err(|objection| unreachable(&objection))
     }
 
     /// Remembers up to where the follower acknowledged, and keeps an answer from openraft that takes it back.
     fn check_answer(
         &self,
-        asked: &Asked,
+        asked: &RequestBaseline,
         vote: &Vote,
         previous: Option<&LogId>,
         sent: Option<&LogId>,

@@ -24,7 +24,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::convert::Affiliation;
-use super::standing::{NodeStart, Standing};
+use super::peer_progress::{NodeStart, PeerProgress};
 use crate::storage::double::DoubleFile;
 use crate::storage::fs::FsError;
 use crate::storage::starts::Lacks;
@@ -88,16 +88,16 @@ pub struct Refused {
 
 /// What is remembered of one node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Remembered {
+pub(super) struct PeerHistory {
     starts: u64,
     start_id: u32,
     held: Option<EntryId>,
     vote: Option<Ballot>,
 }
 
-impl Remembered {
+impl PeerHistory {
     /// What a node lacks that had all this.
-    fn lacked_by(&self, told: &Standing) -> Option<Lacks> {
+    fn lacked_by(&self, told: &PeerProgress) -> Option<Lacks> {
         let last = told.progress.last;
         if let Some(held) = self.held
             && last.is_none_or(|last| last < held || last.index < held.index)
@@ -107,7 +107,7 @@ impl Remembered {
         (told.progress.vote < self.vote).then_some(Lacks::Vote)
     }
 
-    fn start_of(&self, told: &Standing) -> Start {
+    fn start_of(&self, told: &PeerProgress) -> Start {
         let Some(since) = told.starts.checked_sub(self.starts) else { return Start::Other };
         let then = usize::try_from(since).ok().and_then(|since| told.start_ids.get(since));
         match (since, then) {
@@ -119,7 +119,7 @@ impl Remembered {
         }
     }
 
-    fn learn(&mut self, told: &Standing) {
+    fn learn(&mut self, told: &PeerProgress) {
         self.starts = told.starts;
         self.start_id = told.start_id();
         self.held = self.held.max(told.progress.held);
@@ -136,8 +136,8 @@ enum Start {
 }
 
 #[derive(Default)]
-struct Known {
-    remembered: Remembered,
+struct PeerState {
+    remembered: PeerHistory,
     /// Since when this start counts.
     since: Option<Instant>,
     /// The start that counts was heard.
@@ -159,7 +159,7 @@ struct RefusedStart {
     objection: Objection,
 }
 
-impl Known {
+impl PeerState {
     fn is_connected(&self, now: Instant) -> bool {
         match &self.connection {
             Some(connection) => is_young(self.heard, CONNECTED_MAX, now) && (connection.is_open)(),
@@ -173,7 +173,7 @@ impl Known {
     }
 
     /// `asked` is what was known before the question was sent that this answers.
-    fn judge(&mut self, told: &Standing, asked: Option<&Remembered>, now: Instant) -> Result<(), Objection> {
+    fn judge(&mut self, told: &PeerProgress, asked: Option<&PeerHistory>, now: Instant) -> Result<(), Objection> {
         if let Some((start_id, lacks)) = self.reverted
             && told.start_ids.contains(&start_id)
         {
@@ -198,7 +198,7 @@ impl Known {
         Err(Objection::OldCopy(lacks))
     }
 
-    fn learn(&mut self, told: &Standing, connection: Option<&Connection>, now: Instant) {
+    fn learn(&mut self, told: &PeerProgress, connection: Option<&Connection>, now: Instant) {
         // What was held against this start no longer is.
         self.refused.take_if(|refused| refused.start_id == told.start_id());
         if self.remembered.start_id != told.start_id() {
@@ -241,7 +241,7 @@ impl Known {
         is_other
     }
 
-    fn refuse(&mut self, told: &Standing, connection: Option<&Connection>, objection: Objection, now: Instant) {
+    fn refuse(&mut self, told: &PeerProgress, connection: Option<&Connection>, objection: Objection, now: Instant) {
         let start_id = told.start_id();
         let address = connection.map(|connection| place(told, connection));
         match &mut self.refused {
@@ -266,7 +266,7 @@ fn is_young(at: Option<Instant>, age_max: Duration, now: Instant) -> bool {
 }
 
 /// Where a machine is: what it tells others, and where it calls from, because a clone may tell what it was copied with.
-fn place(told: &Standing, connection: &Connection) -> String {
+fn place(told: &PeerProgress, connection: &Connection) -> String {
     if told.peer_address.is_empty() {
         connection.from.clone()
     } else {
@@ -278,7 +278,7 @@ fn place(told: &Standing, connection: &Connection) -> String {
 #[derive(Clone)]
 pub struct PeerMemory {
     us: Affiliation,
-    peers: Arc<Mutex<BTreeMap<u64, Known>>>,
+    peers: Arc<Mutex<BTreeMap<u64, PeerState>>>,
     /// Counts starts and votes that were learned: they are written at once.
     urgent: Arc<watch::Sender<u64>>,
 }
@@ -295,7 +295,7 @@ impl PeerMemory {
     }
 
     /// What is known of a node, for [`Self::hear`] once it has answered.
-    pub(super) fn known(&self, node: u64) -> Remembered {
+    pub(super) fn known(&self, node: u64) -> PeerHistory {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.get(&node).map(|known| known.remembered).unwrap_or_default()
     }
@@ -308,8 +308,8 @@ impl PeerMemory {
     pub(super) fn hear(
         &self,
         from: u64,
-        told: &Standing,
-        asked: Option<&Remembered>,
+        told: &PeerProgress,
+        asked: Option<&PeerHistory>,
         connection: Option<&Connection>,
         now: Instant,
     ) -> Result<(), Objection> {
@@ -327,7 +327,7 @@ impl PeerMemory {
             }
         }
         let known = peers.entry(from).or_insert_with(|| {
-            let mut known = Known::default();
+            let mut known = PeerState::default();
             known.remembered.learn(told);
             known
         });
@@ -350,7 +350,7 @@ impl PeerMemory {
     pub(super) fn connected(&self, now: Instant) -> Vec<NodeStart> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let connected = peers.iter().filter(|(_, known)| known.is_connected(now));
-        let start = |(node, Known { remembered, .. }): (&u64, &Known)| NodeStart {
+        let start = |(node, PeerState { remembered, .. }): (&u64, &PeerState)| NodeStart {
             node: *node,
             starts: remembered.starts,
             start_id: remembered.start_id,
@@ -374,10 +374,10 @@ impl PeerMemory {
 
     /// A majority works with this start of node `from`, and it lacks nothing that this node has: what came before does not matter any
     /// more, unless a majority works with that, too.
-    pub(super) fn accept(&self, from: u64, told: &Standing, now: Instant) {
+    pub(super) fn accept(&self, from: u64, told: &PeerProgress, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = peers.get_mut(&from).filter(|known| !known.is_connected(now) || !known.works(now)) {
-            *known = Known::default();
+            *known = PeerState::default();
             known.learn(told, None, now);
             self.urgent.send_modify(|count| *count += 1);
         }
@@ -427,7 +427,7 @@ impl PeerMemory {
         let record = file.content().filter(|record| record.is_of(self.us));
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
-            peers.insert(peer.node, Known { remembered: peer.remembered(), ..Known::default() });
+            peers.insert(peer.node, PeerState { remembered: peer.remembered(), ..PeerState::default() });
         }
         drop(peers);
         Ok(PeersFile(Arc::new(Mutex::new(file))))
@@ -505,14 +505,14 @@ struct Peer {
 }
 
 impl Peer {
-    fn of(node: u64, remembered: &Remembered) -> Self {
-        let Remembered { starts, start_id, held, vote } = *remembered;
+    fn of(node: u64, remembered: &PeerHistory) -> Self {
+        let PeerHistory { starts, start_id, held, vote } = *remembered;
         let held = held.map(|id| (id.term, id.node, id.index));
         Self { node, starts, start_id, held, vote: vote.map(|vote| (vote.term, vote.node, vote.committed)) }
     }
 
-    fn remembered(&self) -> Remembered {
-        Remembered {
+    fn remembered(&self) -> PeerHistory {
+        PeerHistory {
             starts: self.starts,
             start_id: self.start_id,
             held: self.held.map(|(term, node, index)| EntryId { term, node, index }),

@@ -1,5 +1,5 @@
 use super::*;
-use crate::consensus::standing::DiskProgress;
+use crate::consensus::peer_progress::DiskProgress;
 use plantao_domain::ClusterId;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -45,15 +45,20 @@ impl Disk {
         self.progress.vote = Some(Ballot { term, node, committed: true });
     }
 
-    fn told(&self) -> Standing {
+    fn told(&self) -> PeerProgress {
         let Self { starts, start_ids, progress } = self.clone();
         let peer_address = "b:7402".to_owned();
-        Standing { starts, start_ids, progress, suspended: false, disputed: false, led: false, peer_address }
+        PeerProgress { starts, start_ids, progress, suspended: false, disputed: false, led: false, peer_address }
     }
 }
 
 /// Node 2 calls.
-fn hear(memory: &PeerMemory, told: &Standing, connection: Option<&Connection>, now: Instant) -> Result<(), Objection> {
+fn hear(
+    memory: &PeerMemory,
+    told: &PeerProgress,
+    connection: Option<&Connection>,
+    now: Instant,
+) -> Result<(), Objection> {
     memory.hear(2, told, None, connection, now)
 }
 
@@ -157,7 +162,7 @@ fn what_a_majority_works_with_is_accepted_unless_one_works_with_the_connected_ma
     let mut disk = disk();
     let mut copy = disk.clone();
     disk.start(12);
-    hear(&memory, &Standing { led: true, ..disk.told() }, Some(&connection), begin).unwrap();
+    hear(&memory, &PeerProgress { led: true, ..disk.told() }, Some(&connection), begin).unwrap();
     copy.start(13);
     memory.accept(2, &copy.told(), begin);
     assert!(hear(&memory, &copy.told(), None, begin).is_err());

@@ -7,7 +7,7 @@ use std::time::Duration;
 use plantao_proto::peer::v1::HelloResponse;
 
 use super::convert::Affiliation;
-use super::hello::{self, Told};
+use super::hello::{self, HelloPayload};
 use crate::transport::PeerChannels;
 
 /// How long one question to all may take.
@@ -51,7 +51,7 @@ pub async fn ask_programs(
     newest: u32,
     channels: &PeerChannels,
 ) -> BTreeMap<u64, Program> {
-    let answers = hello::ask_all(nodes, us, newest, |_| Told::default(), channels, ASK_TIME_MAX).await;
+    let answers = hello::ask_all(nodes, us, newest, |_| HelloPayload::default(), channels, ASK_TIME_MAX).await;
     answers.into_iter().filter_map(|(id, answer)| Some((id, Program::of(answer.ok()?)))).collect()
 }
 

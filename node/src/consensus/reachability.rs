@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::addresses::{Sight, has_moved};
+use super::addresses::{RouteReport, has_moved};
 use crate::config::address;
 
 /// How long a link must have been down to be called cut.
@@ -113,12 +113,12 @@ impl Reachability {
 
     /// Where a node says that it is to be called.
     pub(super) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
-        self.young(now).remove(&node)?.address
+        self.fresh_reports(now).remove(&node)?.address
     }
 
     /// Members that are to be called elsewhere than the membership says, which a leader may write down; see `addresses`.
     pub fn moved<'a>(&self, members: impl Iterator<Item = (u64, &'a str)>, now: Instant) -> BTreeMap<u64, String> {
-        let young = self.young(now);
+        let young = self.fresh_reports(now);
         let fresh = |report: &Report| now.saturating_duration_since(report.made) <= CUT_AFTER;
         let members: Vec<_> = members.collect();
         let is_alone = members.len() == 1;
@@ -129,7 +129,7 @@ impl Reachability {
                 let reach = report.peers.get(&node)?;
                 let lasting = now.saturating_duration_since(reach.since);
                 let elsewhere = report.elsewhere.get(&node).map(String::as_str).filter(|at| *at != known);
-                Some(Sight { reachable: reach.reachable, lasting, elsewhere })
+                Some(RouteReport { reachable: reach.reachable, lasting, elsewhere })
             });
             let is_us = node == self.node;
             let moved = (is_us && is_alone) || has_moved(said, is_us, &sights.collect::<Vec<_>>());
@@ -163,7 +163,7 @@ impl Reachability {
 
     /// What this node passes on: its own report and every young one.
     pub fn tell(&self, now: Instant) -> Vec<Told> {
-        self.young(now)
+        self.fresh_reports(now)
             .into_iter()
             .map(|(node, report)| Told {
                 node,
@@ -192,13 +192,13 @@ impl Reachability {
     /// For how long this node's own calls have not reached `peer`.
     #[must_use]
     pub fn silent_for(&self, peer: u64) -> Option<Duration> {
-        let young = self.young(Instant::now());
+        let young = self.fresh_reports(Instant::now());
         young.get(&self.node)?.peers.get(&peer).filter(|reach| !reach.reachable).map(|reach| reach.since.elapsed())
     }
 
     /// Every link that is told about, with which are cut, by number; `voters` are all voters.
     pub fn links(&self, voters: &[u64], now: Instant) -> Vec<Link> {
-        let young = self.young(now);
+        let young = self.fresh_reports(now);
         let majority = voters.iter().filter(|voter| young.contains_key(voter)).count() * 2 > voters.len();
         let mut links = Vec::new();
         for (from, report) in &young {
@@ -214,7 +214,7 @@ impl Reachability {
     }
 
     /// The reports that still say something; this node's own is as of now.
-    fn young(&self, now: Instant) -> BTreeMap<u64, Report> {
+    fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, Report> {
         let mut young = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(own) = young.get_mut(&self.node) {
             own.made = now;

@@ -15,12 +15,12 @@ use std::time::Duration;
 use plantao_proto::peer::v1 as wire;
 use tokio::time::Instant;
 
-use super::contradiction::{contradicts, entry_at};
 use super::convert::{self, Affiliation};
-use super::peer_memory::{Connection, Objection, PeerMemory, PeersFile, Refused, Remembered};
-use super::standing::{DiskProgress, NodeStart, OwnProgress, Standing};
+use super::log_conflict::{contradicts, entry_at};
+use super::peer_memory::{Connection, Objection, PeerHistory, PeerMemory, PeersFile, Refused};
+use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
 use super::state_machine::StateMachine;
-use super::suspension::{Said, Suspension, Suspensions};
+use super::suspension::{PeerVerdict, Suspension, Suspensions};
 use super::types::Raft;
 use crate::entropy::{Entropy, random};
 use crate::storage::fs::{DataDir, FsError};
@@ -67,16 +67,16 @@ const LED_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// What was known of a node before it was asked something. Whatever it answers, it had all of that when it was asked.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Asked {
+pub(super) struct RequestBaseline {
     node: u64,
-    known: Remembered,
+    known: PeerHistory,
     /// What it had acknowledged to this leader.
     acknowledged: Option<EntryId>,
 }
 
 /// A Hello to one node: what it is told, and what its answer is compared with.
 pub(super) struct Greeting {
-    asked: Asked,
+    asked: RequestBaseline,
     sent: Instant,
     held: Option<EntryId>,
     pub(super) standing: Option<wire::Standing>,
@@ -204,12 +204,12 @@ impl Recognition {
 
     /// How far this node is, for every call and answer of Raft.
     pub(super) fn standing(&self) -> Option<wire::Standing> {
-        self.tell(false, "")
+        self.encode_progress(false, "")
     }
 
     /// The same for Hello.
     pub(crate) fn introduction(&self, is_led: bool) -> Option<wire::Standing> {
-        self.tell(is_led, &self.0.address)
+        self.encode_progress(is_led, &self.0.address)
     }
 
     /// With which start of each node this one, which leads, works: for Hello.
@@ -225,12 +225,20 @@ impl Recognition {
         Some((*starts, *ids.first()?))
     }
 
-    fn tell(&self, led: bool, address: &str) -> Option<wire::Standing> {
+    fn encode_progress(&self, led: bool, address: &str) -> Option<wire::Standing> {
         let (starts, start_ids) = self.0.starts.clone()?;
         let (suspended, disputed) = (self.suspension().is_some(), self.0.suspensions.is_disputed(Instant::now()));
         let progress = self.0.progress.now();
         let peer_address = address.to_owned();
-        Some(convert::wire_standing(Standing { starts, start_ids, progress, suspended, disputed, led, peer_address }))
+        Some(convert::wire_standing(PeerProgress {
+            starts,
+            start_ids,
+            progress,
+            suspended,
+            disputed,
+            led,
+            peer_address,
+        }))
     }
 
     /// Whether what `from` asks may count. A program that tells nothing of itself is believed.
@@ -243,15 +251,15 @@ impl Recognition {
     }
 
     /// Before `node` is asked something under `vote`.
-    pub(super) fn before_asking(&self, node: u64, vote: Option<Ballot>) -> Asked {
-        Asked { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
+    pub(super) fn before_asking(&self, node: u64, vote: Option<Ballot>) -> RequestBaseline {
+        RequestBaseline { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
     }
 
     /// Whether the answer may count.
     ///
     /// # Errors
     /// The objection.
-    pub(super) fn admit_answer(&self, asked: &Asked, told: Option<wire::Standing>) -> Result<(), Objection> {
+    pub(super) fn admit_answer(&self, asked: &RequestBaseline, told: Option<wire::Standing>) -> Result<(), Objection> {
         let Some(told) = told.map(convert::standing) else { return Ok(()) };
         self.0.peers.hear(asked.node, &told, Some(&asked.known), None, Instant::now())
     }
@@ -269,7 +277,7 @@ impl Recognition {
     }
 
     /// Node `from` asks Hello; gives what this node holds against it.
-    pub(crate) async fn greeted(
+    pub(crate) async fn on_hello(
         &self,
         from: u64,
         told: Option<wire::Standing>,
@@ -292,13 +300,13 @@ impl Recognition {
     }
 
     /// What a node says of itself in Hello. Whom only followers dispute takes part for the leader, which decides.
-    fn heard(&self, told: wire::Standing, is_led: bool) -> Standing {
+    fn heard(&self, told: wire::Standing, is_led: bool) -> PeerProgress {
         let told = convert::standing(told);
         let leads = is_led && self.0.progress.now().vote.is_some_and(|vote| vote.node == self.0.peers.node());
-        Standing { suspended: told.suspended && !(told.disputed && leads), ..told }
+        PeerProgress { suspended: told.suspended && !(told.disputed && leads), ..told }
     }
 
-    fn note_led(&self, told: &Standing) {
+    fn note_led(&self, told: &PeerProgress) {
         if told.led && !told.suspended {
             *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         }
@@ -323,7 +331,7 @@ impl Recognition {
         let (by, now) = (greeting.asked.node, Instant::now());
         let Some(told) = answer.standing.take().map(|told| self.heard(told, is_led)) else { return };
         self.note_led(&told);
-        let works_with = self.leaders_word(by, &told, std::mem::take(&mut answer.works_with), now);
+        let works_with = self.starts_accepted_by_leader(by, &told, std::mem::take(&mut answer.works_with), now);
         self.objected(by, answer.objection.take(), &told, is_led).await;
         if self.0.suspensions.is_for_good() {
             return;
@@ -350,7 +358,13 @@ impl Recognition {
 
     /// With which starts the leader works, if it is `by` who answers, and if this node has not voted in a later term. If it works with
     /// this start, objections of its followers do not count.
-    fn leaders_word(&self, by: u64, told: &Standing, starts: Vec<wire::NodeStart>, now: Instant) -> Vec<NodeStart> {
+    fn starts_accepted_by_leader(
+        &self,
+        by: u64,
+        told: &PeerProgress,
+        starts: Vec<wire::NodeStart>,
+        now: Instant,
+    ) -> Vec<NodeStart> {
         let leader = told.progress.vote.filter(|vote| vote.node == by && !told.suspended && !starts.is_empty());
         let Some(leader) = leader.filter(|leader| Some(*leader) >= self.0.progress.now().vote) else {
             return Vec::new();
@@ -364,7 +378,7 @@ impl Recognition {
     }
 
     /// Whether node `node` went on from another history than this node's; `here` are both entries in one place.
-    async fn is_forked(&self, node: u64, told: &Standing, here: Option<(EntryId, EntryId)>) -> bool {
+    async fn is_forked(&self, node: u64, told: &PeerProgress, here: Option<(EntryId, EntryId)>) -> bool {
         let forked = here.is_some_and(|(ours, theirs)| ours != theirs)
             || self.contradicts(self.committed(), told.progress.held.into_iter()).await;
         let mut known = self.0.forked.lock().unwrap_or_else(PoisonError::into_inner);
@@ -378,14 +392,14 @@ impl Recognition {
     }
 
     /// What node `by` holds against this one. A majority that works with this node knows better than one that hears no leader.
-    async fn objected(&self, by: u64, objection: Option<wire::Objection>, told: &Standing, led_here: bool) {
+    async fn objected(&self, by: u64, objection: Option<wire::Objection>, told: &PeerProgress, led_here: bool) {
         let ours = self.start().map(|(_, start_id)| start_id);
         // One against an earlier start of this node is out of date.
         let objection = objection.filter(|objection| Some(objection.start_id) == ours && (told.led || !led_here));
         let objection = objection.and_then(convert::objection);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
         let suspensions = self.0.suspensions.clone();
-        let said = Said { by, objection, vote: told.progress.vote, led: told.led };
+        let said = PeerVerdict { by, objection, vote: told.progress.vote, led: told.led };
         let note = move || suspensions.answered(said, Instant::now());
         // Only what is certain is written down.
         let noted = if is_certain { crate::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
@@ -430,7 +444,12 @@ impl Recognition {
     ///
     /// # Errors
     /// It had.
-    pub(super) fn check_denial(&self, asked: &Asked, vote: Ballot, previous: Option<EntryId>) -> Result<(), Reverted> {
+    pub(super) fn check_denial(
+        &self,
+        asked: &RequestBaseline,
+        vote: Ballot,
+        previous: Option<EntryId>,
+    ) -> Result<(), Reverted> {
         let index = previous.map_or(0, |previous| previous.index);
         let Some(last) = self.acknowledged(asked.node, Some(vote)).filter(|last| index <= last.index) else {
             return Ok(());

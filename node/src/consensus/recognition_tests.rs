@@ -77,7 +77,7 @@ async fn hello_over(connection: &Connection, asker: Machine<'_>, asked: Machine<
     let greeting = asker.greet(to, is_led_here);
     let (standing, objection) = (greeting.standing.clone(), greeting.objection.clone());
     let in_place = asked.in_place(standing.as_ref()).await;
-    let objection = asked.greeted(from, standing, objection, connection, is_led_there).await;
+    let objection = asked.on_hello(from, standing, objection, connection, is_led_there).await;
     let standing = asked.introduction(is_led_there);
     let vote = standing.as_ref().and_then(|standing| standing.vote);
     let leads = is_led_there && vote.is_some_and(|vote| vote.node_id == to);
@@ -86,7 +86,7 @@ async fn hello_over(connection: &Connection, asker: Machine<'_>, asked: Machine<
     asker.answered(greeting, &mut answer, is_led_here).await;
 }
 
-fn denied(recognition: &Recognition, asked: &Asked, term: u64, index: u64) -> bool {
+fn denied(recognition: &Recognition, asked: &RequestBaseline, term: u64, index: u64) -> bool {
     let vote = Ballot { term, node: 1, committed: true };
     recognition.check_denial(asked, vote, Some(id(term, 1, index))).is_err()
 }
@@ -133,11 +133,11 @@ async fn an_old_copy_is_told_takes_no_part_and_knows_it_after_a_restart() {
     let old = tempfile::tempdir().unwrap();
     let log = log_of(old.path(), (0..10).map(|index| id(1, 1, index))).await;
     let copy = start(directory.path(), 2, 3, &log, before);
-    let objection = centro.greeted(2, copy.introduction(false), None, &connection(), true).await;
+    let objection = centro.on_hello(2, copy.introduction(false), None, &connection(), true).await;
     assert!(objection.is_some());
     assert!(centro.admit_call(2, copy.standing()).is_err());
     let out_of_date = objection.map(|objection| wire::Objection { start_id: 99, ..objection });
-    assert_eq!(copy.greeted(1, centro.introduction(true), out_of_date, &connection(), false).await, None);
+    assert_eq!(copy.on_hello(1, centro.introduction(true), out_of_date, &connection(), false).await, None);
     assert_eq!(copy.takes_part(), Ok(()), "told to the start before this one");
     hello((&copy, 2, false), (&centro, 1, true)).await;
     assert_eq!(copy.takes_part(), Err(Suspended));
@@ -148,7 +148,11 @@ async fn an_old_copy_is_told_takes_no_part_and_knows_it_after_a_restart() {
     let restarted = start(directory.path(), 2, 4, &log, before);
     let lacks = Lacks::Entries { had: 12, has: 9 };
     assert_eq!(restarted.suspension(), Some(Suspension::OldCopy(OldCopy { lacks, told_by: 1 })));
-    assert_eq!(restarted.greeted(1, centro.introduction(true), None, &connection(), true).await, None, "it has no say");
+    assert_eq!(
+        restarted.on_hello(1, centro.introduction(true), None, &connection(), true).await,
+        None,
+        "it has no say"
+    );
 }
 
 /// `jardins` and `cofre` went on from an old copy while `centro` was away, and that cannot be undone.
@@ -177,7 +181,7 @@ async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() 
     let restarted = start(directory.path(), 1, 4, &log, here);
     let start_id = restarted.introduction(false).unwrap().start_ids[0];
     let objection = convert::wire_objection(start_id, Objection::OldCopy(Lacks::Vote));
-    assert_eq!(restarted.greeted(2, old.introduction(true), Some(objection), &connection(), false).await, None);
+    assert_eq!(restarted.on_hello(2, old.introduction(true), Some(objection), &connection(), false).await, None);
     assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");
 }
 
@@ -298,7 +302,11 @@ async fn a_refused_machine_finds_out_that_the_others_lost_what_it_has() {
     let centro = start(directory.path(), 1, 1, &log, here);
     let jardins = start(directory.path(), 2, 2, &theirs, there);
     let twice = Some(Objection::Twice { address: "b:7402".to_owned() });
-    centro.0.suspensions.answered(Said { by: 3, objection: twice, vote: None, led: true }, Instant::now()).unwrap();
+    centro
+        .0
+        .suspensions
+        .answered(PeerVerdict { by: 3, objection: twice, vote: None, led: true }, Instant::now())
+        .unwrap();
     assert_eq!(centro.takes_part(), Err(Suspended));
     hello((&centro, 1, false), (&jardins, 2, true)).await;
     assert_eq!(centro.suspension(), Some(Suspension::Outvoted));

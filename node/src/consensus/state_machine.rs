@@ -26,7 +26,7 @@ use super::types::{
 use crate::storage::level::{LevelError, Levels};
 use crate::storage::snapshot::{self, Snapshots, VerifiedSnapshot};
 use crate::storage::state::{self, Batch, EntryId, Frozen, RowSource as _, StateMeta, StateStore};
-use crate::storage::unhurried::Unhurried;
+use crate::storage::throttled_scan::ThrottledScan;
 use crate::work::Worker as Work;
 
 /// Entries that are written as one batch: enough that the engine's cost per batch does not show.
@@ -309,7 +309,7 @@ impl Worker {
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
         self.levels.reach(level_of(snapshot)?).map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {
-            self.keep(snapshot).map_err(ApplyError::Snapshot)?;
+            self.store_snapshot(snapshot).map_err(ApplyError::Snapshot)?;
         }
         if self.store.meta().applied < snapshot.meta().applied && !planted(Bug::InstallSkipped) {
             let mut rows = snapshot.rows().map_err(ApplyError::Snapshot)?;
@@ -320,7 +320,7 @@ impl Worker {
     }
 
     /// A snapshot from elsewhere becomes a file of this node, sealed with its key.
-    fn keep(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), snapshot::Error> {
+    fn store_snapshot(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), snapshot::Error> {
         let mut receiver = self.snapshots.receive(*snapshot.id())?;
         let mut parts = snapshot.reader(receiver.next_part())?;
         while let Some((number, part)) = parts.next_part()? {
@@ -441,7 +441,7 @@ impl SnapshotBuilder {
                 None => ask(&self.jobs, Job::Freeze).await?,
             };
             let snapshots = Arc::clone(&self.snapshots);
-            let mut unhurried = Unhurried::new(frozen, crate::work::rest);
+            let mut unhurried = ThrottledScan::new(frozen, crate::work::rest);
             let built = crate::work::blocking(move || snapshots.build(&mut unhurried)).await;
             match built.map_err(|_| ApplyError::Stopped)? {
                 Err(snapshot::Error::State(state::Error::FreezeOverflow)) => {}

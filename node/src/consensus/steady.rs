@@ -85,9 +85,9 @@ impl Deadline {
 
 /// The steady time of one node. Cheap to clone; all clones are the same.
 #[derive(Clone, Default)]
-pub(crate) struct Steady(Arc<Mutex<Option<Mark>>>);
+pub(crate) struct SteadyClock(Arc<Mutex<Option<Mark>>>);
 
-impl Steady {
+impl SteadyClock {
     /// What it is now, where `clock_ms` is what the wall clocks say; `None` on a node that has neither led nor heard a leader
     /// tell it since it started.
     pub(crate) fn read(&self, now: Instant, clock_ms: i64) -> Option<i64> {
@@ -179,7 +179,7 @@ mod tests {
     #[test]
     fn a_jump_of_the_clocks_moves_it_by_a_thousandth_of_the_time_that_the_jump_lasts() {
         for jump_ms in [3 * HOUR_MS, -24 * HOUR_MS] {
-            let (steady, begun) = (Steady::default(), Instant::now());
+            let (steady, begun) = (SteadyClock::default(), Instant::now());
             assert_eq!(steady.read(begun, 7), None);
             steady.set(begun, 0);
             // Asked so often that a thousandth of the time between is less than a millisecond.
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn it_reaches_clocks_that_stay_apart_and_then_stays_with_them() {
-        let (steady, begun) = (Steady::default(), Instant::now());
+        let (steady, begun) = (SteadyClock::default(), Instant::now());
         steady.set(begun, -1_000);
         let read = |count: u64| {
             let clock_ms = i64::try_from(count * 1_000).unwrap_or(0);
@@ -205,13 +205,13 @@ mod tests {
     #[test]
     fn many_entries_and_many_leaders_add_up_no_skews() {
         let begun = Instant::now();
-        let (mut steady, mut last_ms) = (Steady::default(), 0);
+        let (mut steady, mut last_ms) = (SteadyClock::default(), 0);
         steady.set(begun, 0);
         for entry in 1..=10_000_u64 {
             let now = begun + Duration::from_millis(entry);
             let gone = i64::try_from(entry).unwrap_or(0);
             if entry.is_multiple_of(3_000) {
-                let next = Steady::default();
+                let next = SteadyClock::default();
                 // Another node, which has just started, from the answer of a follower.
                 next.recall(now, steady.told(now));
                 steady = next;
@@ -226,7 +226,7 @@ mod tests {
 
     #[test]
     fn a_follower_goes_by_the_leader_and_a_leader_by_followers_only_where_it_knows_nothing() {
-        let (steady, begun) = (Steady::default(), Instant::now());
+        let (steady, begun) = (SteadyClock::default(), Instant::now());
         steady.follow(begun, 0);
         steady.recall(begun, 0);
         assert_eq!(steady.told(begun), 0, "older programs tell nothing");
@@ -242,7 +242,7 @@ mod tests {
         let begun = Instant::now();
         let stamp = |clock_ms| {
             let clocks = Clocks { clock_ms, last_ms: HOUR_MS, skew_max: SKEW };
-            Steady::default().stamp(begun, clocks, until(clock_ms + 60_000))
+            SteadyClock::default().stamp(begun, clocks, until(clock_ms + 60_000))
         };
         assert_eq!(stamp(9 * HOUR_MS), 9 * HOUR_MS);
         assert_eq!(stamp(0), HOUR_MS);
@@ -252,7 +252,7 @@ mod tests {
     #[test]
     fn a_program_and_the_clocks_together_bring_time_forward_and_neither_alone() {
         let stamp = |clock_ms: i64, deadline: Deadline| {
-            let (steady, now) = (Steady::default(), Instant::now());
+            let (steady, now) = (SteadyClock::default(), Instant::now());
             steady.set(now, 0);
             steady.stamp(now, Clocks { clock_ms, last_ms: 0, skew_max: SKEW }, deadline)
         };
@@ -267,7 +267,7 @@ mod tests {
     /// After a start with the network eight hours ahead, the next jump of the clocks must find a bound again.
     #[test]
     fn the_steady_time_is_that_of_the_clocks_again_once_they_have_caught_up() {
-        let (steady, begun) = (Steady::default(), Instant::now());
+        let (steady, begun) = (SteadyClock::default(), Instant::now());
         let stamp = |after: i64, jump_ms: i64| {
             let now = begun + Duration::from_millis(after.unsigned_abs());
             let clocks = Clocks { clock_ms: after + jump_ms, last_ms: 8 * HOUR_MS, skew_max: SKEW };

@@ -26,8 +26,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::convert::{self, Affiliation};
 use super::handle::Consensus;
-use super::membership::Wishes;
-use super::tenure::Moment;
+use super::membership::LeaderPreference;
+use super::tenure::TermInstant;
 use super::types::{LogId, TypeConfig, Vote};
 use crate::transport::{Lane, PeerChannels};
 
@@ -44,7 +44,7 @@ const ANSWERS_MAX: usize = 4;
 
 /// A voter that has lost the leader, and what decides whether it is to lead next.
 #[derive(Clone, PartialEq, Eq, Debug)]
-struct Witness {
+struct Candidate {
     node: u64,
     last: Option<LogId>,
     keyed: bool,
@@ -52,14 +52,14 @@ struct Witness {
 }
 
 /// How many nodes are to stand before `node`; `None`: it is not to stand. All who ask the same voters get the same order.
-fn rank(node: u64, witnesses: &[Witness], voters: usize, wishes: &Wishes) -> Option<usize> {
+fn rank(node: u64, witnesses: &[Candidate], voters: usize, wishes: &LeaderPreference) -> Option<usize> {
     let is_majority = |count: usize| 2 * count > voters;
     if !is_majority(witnesses.len()) {
         return None;
     }
     // No voter votes for a node that has less than itself.
-    let can_win = |one: &&Witness| is_majority(witnesses.iter().filter(|other| other.last <= one.last).count());
-    let mut order: Vec<&Witness> = witnesses.iter().filter(|one| one.may_lead).filter(can_win).collect();
+    let can_win = |one: &&Candidate| is_majority(witnesses.iter().filter(|other| other.last <= one.last).count());
+    let mut order: Vec<&Candidate> = witnesses.iter().filter(|one| one.may_lead).filter(can_win).collect();
     order.sort_by_key(|one| {
         let drained = wishes.drained.contains(&one.node);
         (drained, wishes.preferred != Some(one.node), !one.keyed, std::cmp::Reverse(one.last), one.node)
@@ -178,7 +178,7 @@ impl Succession {
     }
 
     /// This node, once it has lost the leader.
-    fn own(&self) -> Witness {
+    fn own(&self) -> Candidate {
         let consensus = &self.0.consensus;
         let node = consensus.node();
         let last = consensus.0.raft.data_metrics().borrow_watched().last_log;
@@ -187,7 +187,7 @@ impl Succession {
             && consensus.is_verified()
             && consensus.recognition().takes_part().is_ok()
             && self.voters().contains(&node);
-        Witness { node, last, keyed, may_lead }
+        Candidate { node, last, keyed, may_lead }
     }
 
     /// Another voter asks whether this node has lost the leader too.
@@ -209,7 +209,7 @@ impl Succession {
     }
 
     /// The other voters that have lost the leader. A voter that is silent, or too old to know the question, is not among them.
-    async fn ask(&self, vote: &Vote, voters: &BTreeSet<u64>) -> Vec<Witness> {
+    async fn ask(&self, vote: &Vote, voters: &BTreeSet<u64>) -> Vec<Candidate> {
         let (us, deadline) = (self.0.us, Instant::now() + ASK_TIMEOUT);
         let mut calls = JoinSet::new();
         for voter in voters.iter().copied().filter(|voter| ![us.node, vote.leader_id.node_id].contains(voter)) {
@@ -221,7 +221,7 @@ impl Succession {
                 let mut client = SuccessionServiceClient::new(channel);
                 let answer = timeout_at(deadline, client.confirm_leader_gone(question)).await.ok()?.ok()?.into_inner();
                 let (last, may_lead) = (answer.last.map(convert::log_id), answer.may_lead);
-                answer.gone.then_some(Witness { node: voter, last, keyed: member.keyed, may_lead })
+                answer.gone.then_some(Candidate { node: voter, last, keyed: member.keyed, may_lead })
             });
         }
         let mut witnesses = Vec::new();
@@ -240,7 +240,7 @@ impl Succession {
         if stood_lately || !self.own().may_lead || !self.has_exited(&vote).await {
             return;
         }
-        let found = Moment::now(vote.leader_id.term);
+        let found = TermInstant::now(vote.leader_id.term);
         let voters = self.voters();
         let mut witnesses = self.ask(&vote, &voters).await;
         witnesses.push(self.own());
@@ -251,7 +251,7 @@ impl Succession {
             return;
         }
         *self.0.stood_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-        consensus.0.vacancy.note(|ends| ends.found_dead = Some(found));
+        consensus.0.transfers.note(|ends| ends.found_dead = Some(found));
         let term = vote.leader_id.term;
         tracing::info!(node = leader, term, "the leader's process has ended: this node stands for election");
         // openraft ignores the lease only in elections that the leader asked for, so this node asks itself in its name.
@@ -265,20 +265,20 @@ mod tests {
     use super::super::types::LeaderId;
     use super::*;
 
-    fn witness(node: u64, index: u64) -> Witness {
+    fn witness(node: u64, index: u64) -> Candidate {
         let last = Some(LogId { leader_id: LeaderId { term: 3, node_id: 1 }, index });
-        Witness { node, last, keyed: true, may_lead: true }
+        Candidate { node, last, keyed: true, may_lead: true }
     }
 
-    fn order(witnesses: &[Witness], voters: usize, wishes: &Wishes) -> Vec<u64> {
-        let ranked = |one: &Witness| Some((rank(one.node, witnesses, voters, wishes)?, one.node));
+    fn order(witnesses: &[Candidate], voters: usize, wishes: &LeaderPreference) -> Vec<u64> {
+        let ranked = |one: &Candidate| Some((rank(one.node, witnesses, voters, wishes)?, one.node));
         let order: BTreeMap<usize, u64> = witnesses.iter().filter_map(ranked).collect();
         order.into_values().collect()
     }
 
     #[test]
     fn nobody_stands_before_a_majority_has_lost_the_leader() {
-        let none = Wishes::default();
+        let none = LeaderPreference::default();
         assert_eq!(order(&[witness(2, 9)], 3, &none), [0; 0]);
         assert_eq!(order(&[witness(2, 9)], 2, &none), [0; 0], "one of two is no majority");
         assert_eq!(order(&[witness(2, 9), witness(3, 9)], 3, &none), [2, 3]);
@@ -288,16 +288,16 @@ mod tests {
 
     #[test]
     fn those_who_can_win_stand_in_the_order_in_which_they_should_lead() {
-        let none = Wishes::default();
-        let keyless = Witness { keyed: false, ..witness(2, 9) };
+        let none = LeaderPreference::default();
+        let keyless = Candidate { keyed: false, ..witness(2, 9) };
         assert_eq!(order(&[keyless.clone(), witness(3, 9)], 3, &none), [3, 2]);
         assert_eq!(order(&[keyless.clone(), witness(3, 8)], 3, &none), [2], "nobody votes for a node that has less");
         assert_eq!(order(&[witness(2, 7), witness(3, 9), witness(4, 8)], 5, &none), [3], "of five, three must vote");
-        let paused = Witness { may_lead: false, ..witness(2, 9) };
+        let paused = Candidate { may_lead: false, ..witness(2, 9) };
         assert_eq!(order(&[paused, witness(3, 9)], 3, &none), [3]);
-        let wishes = Wishes { preferred: Some(3), drained: BTreeSet::new() };
+        let wishes = LeaderPreference { preferred: Some(3), drained: BTreeSet::new() };
         assert_eq!(order(&[witness(2, 9), witness(3, 9)], 3, &wishes), [3, 2]);
-        let wishes = Wishes { preferred: None, drained: BTreeSet::from([3]) };
+        let wishes = LeaderPreference { preferred: None, drained: BTreeSet::from([3]) };
         assert_eq!(order(&[keyless, witness(3, 9)], 3, &wishes), [2, 3], "drained: after all others");
     }
 }

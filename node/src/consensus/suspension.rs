@@ -41,7 +41,7 @@ pub enum Suspension {
 }
 
 /// What another node said of this start, and how it stands itself.
-pub(super) struct Said {
+pub(super) struct PeerVerdict {
     pub(super) by: u64,
     /// `None`: nothing is held against this start.
     pub(super) objection: Option<Objection>,
@@ -131,8 +131,8 @@ impl Suspensions {
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
-    pub(super) fn answered(&self, said: Said, now: Instant) -> Result<(), FsError> {
-        let Said { by, objection, vote, led } = said;
+    pub(super) fn answered(&self, said: PeerVerdict, now: Instant) -> Result<(), FsError> {
+        let PeerVerdict { by, objection, vote, led } = said;
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
         let suspension = match objection {
@@ -221,8 +221,8 @@ mod tests {
     }
 
     /// Node `by`, which follows node 1 in term 4.
-    fn said(by: u64, objection: Option<Objection>) -> Said {
-        Said { by, objection, vote: Some(vote(4, 1)), led: true }
+    fn said(by: u64, objection: Option<Objection>) -> PeerVerdict {
+        PeerVerdict { by, objection, vote: Some(vote(4, 1)), led: true }
     }
 
     #[test]
@@ -239,7 +239,7 @@ mod tests {
         node.answered(said(1, None), at(3_400)).unwrap();
         assert_eq!(node.now(at(3_400)), None);
         for second in 10..=16 {
-            node.answered(Said { led: false, ..said(1, Some(twice())) }, at(second * 1_000)).unwrap();
+            node.answered(PeerVerdict { led: false, ..said(1, Some(twice())) }, at(second * 1_000)).unwrap();
         }
         node.answered(said(1, None), at(17_000)).unwrap();
         assert_eq!(node.now(at(17_000)), None, "nobody led who could have decided");
@@ -264,7 +264,7 @@ mod tests {
             node.answered(said(2, objection), at(60_100)).unwrap();
             assert_eq!(node.now(at(60_100)), None);
         }
-        let other = Said { vote: Some(vote(5, 3)), ..said(3, Some(twice())) };
+        let other = PeerVerdict { vote: Some(vote(5, 3)), ..said(3, Some(twice())) };
         node.answered(other, at(60_200)).unwrap();
         assert!(node.now(at(60_200)).is_some(), "a later leader may work with the other machine");
         node.answered(said(3, None), at(60_300)).unwrap();

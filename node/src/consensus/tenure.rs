@@ -18,8 +18,8 @@ use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
 use super::handle::Consensus;
+use super::stalled_transfer::LeadEndEvents;
 use super::types::Metrics;
-use super::vacancy::Ends;
 
 /// A term in which this node leads, from its first committed entry on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,12 +44,12 @@ pub(super) const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// When something happened to the lead of a term.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Moment {
+pub(super) struct TermInstant {
     pub(super) term: u64,
     pub(super) at: Instant,
 }
 
-impl Moment {
+impl TermInstant {
     pub(super) fn now(term: u64) -> Self {
         Self { term, at: Instant::now() }
     }
@@ -57,7 +57,7 @@ impl Moment {
 
 /// What openraft says at one moment, as far as it matters here.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Seen {
+struct RaftObservation {
     term: u64,
     leader: Option<u64>,
     stands: bool,
@@ -65,7 +65,7 @@ struct Seen {
     leads: bool,
 }
 
-impl Seen {
+impl RaftObservation {
     fn of(metrics: &Metrics) -> Self {
         let committed = metrics.cluster_committed.as_ref().map(|id| id.leader_id.term);
         Self {
@@ -79,7 +79,7 @@ impl Seen {
 
 /// What is remembered between two looks.
 #[derive(Clone, Copy, Default, Debug)]
-struct Story {
+struct TenureTracker {
     /// The last leader that was seen, and its term.
     leader: Option<(u64, u64)>,
     /// Since when this node has stood for election without a leader.
@@ -88,9 +88,16 @@ struct Story {
     told: Option<u64>,
 }
 
-impl Story {
+impl TenureTracker {
     /// `heard` is the last message of another node's leader.
-    fn look(&mut self, node: u64, seen: Seen, now: Instant, heard: Option<Instant>, ends: Ends) -> Option<Tenure> {
+    fn observe(
+        &mut self,
+        node: u64,
+        seen: RaftObservation,
+        now: Instant,
+        heard: Option<Instant>,
+        ends: LeadEndEvents,
+    ) -> Option<Tenure> {
         if let Some(leader) = seen.leader.filter(|leader| *leader != node) {
             *self = Self { leader: Some((leader, seen.term)), stood: None, ..*self };
         } else if seen.stands {
@@ -102,7 +109,7 @@ impl Story {
         let before = self.leader;
         // Its own messages reach it from nowhere: after a term of its own there is nothing to measure from.
         let from_other = before.filter(|(leader, _)| *leader != node);
-        let of_last = |moment: &Moment| before.is_some_and(|(_, term)| term == moment.term);
+        let of_last = |moment: &TermInstant| before.is_some_and(|(_, term)| term == moment.term);
         let asked = ends.asked.filter(|asked| from_other.is_some() && of_last(asked));
         let dead = ends.found_dead.filter(of_last).map(|dead| dead.at);
         let heard = heard.filter(|_| from_other.is_some());
@@ -128,23 +135,23 @@ impl Story {
 pub struct Tenures {
     consensus: Consensus,
     metrics: openraft::type_config::alias::WatchReceiverOf<super::types::TypeConfig, Metrics>,
-    story: Story,
+    story: TenureTracker,
 }
 
 impl Tenures {
     /// From now on.
     pub fn watch(consensus: Consensus) -> Self {
         let metrics = consensus.0.raft.metrics();
-        Self { consensus, metrics, story: Story::default() }
+        Self { consensus, metrics, story: TenureTracker::default() }
     }
 
     /// The next term in which this node leads; `None` once Raft has stopped. Cancel safe.
     pub async fn next(&mut self) -> Option<Tenure> {
         loop {
-            let seen = Seen::of(&self.metrics.borrow_watched());
-            let (heard, ends) = (self.consensus.leader_heard(), self.consensus.0.vacancy.ends());
+            let seen = RaftObservation::of(&self.metrics.borrow_watched());
+            let (heard, ends) = (self.consensus.leader_heard(), self.consensus.0.transfers.ends());
             let node = self.consensus.node();
-            if let Some(tenure) = self.story.look(node, seen, Instant::now(), heard, ends) {
+            if let Some(tenure) = self.story.observe(node, seen, Instant::now(), heard, ends) {
                 return Some(tenure);
             }
             self.metrics.changed().await.ok()?;
@@ -158,11 +165,11 @@ impl Tenures {
 mod tests {
     use super::*;
 
-    const FOLLOWS: Seen = Seen { term: 4, leader: Some(2), stands: false, leads: false };
-    const STANDS: Seen = Seen { term: 5, leader: None, stands: true, leads: false };
-    const LEADS: Seen = Seen { term: 5, leader: Some(1), stands: false, leads: true };
+    const FOLLOWS: RaftObservation = RaftObservation { term: 4, leader: Some(2), stands: false, leads: false };
+    const STANDS: RaftObservation = RaftObservation { term: 5, leader: None, stands: true, leads: false };
+    const LEADS: RaftObservation = RaftObservation { term: 5, leader: Some(1), stands: false, leads: true };
 
-    const NOTHING: Ends = Ends { asked: None, passed_on: None, found_dead: None };
+    const NOTHING: LeadEndEvents = LeadEndEvents { asked: None, passed_on: None, found_dead: None };
 
     fn after(start: Instant, ms: u64) -> Instant {
         start + Duration::from_millis(ms)
@@ -172,15 +179,15 @@ mod tests {
     fn an_election_is_measured_from_the_last_message() {
         let start = Instant::now();
         let heard = Some(after(start, 100));
-        let mut story = Story::default();
-        assert_eq!(story.look(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
-        assert_eq!(story.look(1, STANDS, after(start, 1_700), heard, NOTHING), None);
+        let mut story = TenureTracker::default();
+        assert_eq!(story.observe(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
+        assert_eq!(story.observe(1, STANDS, after(start, 1_700), heard, NOTHING), None);
         // A second try does not make it later.
-        assert_eq!(story.look(1, Seen { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING), None);
-        let leads = Seen { term: 6, ..LEADS };
-        let uncommitted = Seen { leads: false, ..leads };
-        assert_eq!(story.look(1, uncommitted, after(start, 2_750), heard, NOTHING), None);
-        let tenure = story.look(1, leads, after(start, 2_800), heard, NOTHING);
+        assert_eq!(story.observe(1, RaftObservation { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING), None);
+        let leads = RaftObservation { term: 6, ..LEADS };
+        let uncommitted = RaftObservation { leads: false, ..leads };
+        assert_eq!(story.observe(1, uncommitted, after(start, 2_750), heard, NOTHING), None);
+        let tenure = story.observe(1, leads, after(start, 2_800), heard, NOTHING);
         let expected = Tenure {
             term: 6,
             from: Some(2),
@@ -189,9 +196,9 @@ mod tests {
             gap: Some(Duration::from_millis(2_700)),
         };
         assert_eq!(tenure, Some(expected));
-        assert_eq!(story.look(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
+        assert_eq!(story.observe(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
         // It leads again without another leader between: there is no message to measure from.
-        let again = story.look(1, Seen { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
+        let again = story.observe(1, RaftObservation { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
         let expected = Tenure { term: 9, from: Some(1), handed_over: false, detected: None, gap: None };
         assert_eq!(again, Some(expected));
     }
@@ -199,18 +206,18 @@ mod tests {
     #[test]
     fn a_handover_is_measured_from_its_request() {
         let start = Instant::now();
-        let mut story = Story::default();
-        let asked = |term| Ends { asked: Some(Moment { term, at: after(start, 300) }), ..NOTHING };
-        story.look(1, FOLLOWS, start, Some(start), NOTHING);
-        let tenure = story.look(1, LEADS, after(start, 340), Some(start), asked(4));
+        let mut story = TenureTracker::default();
+        let asked = |term| LeadEndEvents { asked: Some(TermInstant { term, at: after(start, 300) }), ..NOTHING };
+        story.observe(1, FOLLOWS, start, Some(start), NOTHING);
+        let tenure = story.observe(1, LEADS, after(start, 340), Some(start), asked(4));
         let expected =
             Tenure { term: 5, from: Some(2), handed_over: true, detected: None, gap: Some(Duration::from_millis(40)) };
         assert_eq!(tenure, Some(expected));
 
         // Asked by a leader of long ago: this time nobody asked.
-        let mut story = Story::default();
-        story.look(1, FOLLOWS, start, Some(start), asked(3));
-        let tenure = story.look(1, LEADS, after(start, 2_000), Some(start), asked(3));
+        let mut story = TenureTracker::default();
+        story.observe(1, FOLLOWS, start, Some(start), asked(3));
+        let tenure = story.observe(1, LEADS, after(start, 2_000), Some(start), asked(3));
         assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detected.is_some())), Some((false, true)));
     }
 
@@ -218,29 +225,29 @@ mod tests {
     #[test]
     fn a_leader_whose_process_ended_is_detected_when_that_was_found() {
         let start = Instant::now();
-        let found = |term| Ends { found_dead: Some(Moment { term, at: after(start, 30) }), ..NOTHING };
-        let mut story = Story::default();
-        story.look(1, FOLLOWS, start, Some(start), NOTHING);
-        let tenure = story.look(1, LEADS, after(start, 70), Some(start), found(4)).unwrap();
+        let found = |term| LeadEndEvents { found_dead: Some(TermInstant { term, at: after(start, 30) }), ..NOTHING };
+        let mut story = TenureTracker::default();
+        story.observe(1, FOLLOWS, start, Some(start), NOTHING);
+        let tenure = story.observe(1, LEADS, after(start, 70), Some(start), found(4)).unwrap();
         assert_eq!((tenure.detected, tenure.gap), (Some(after(start, 30) - start), Some(after(start, 70) - start)));
         assert!(!tenure.handed_over);
 
         // That was another leader, long ago.
-        let mut story = Story::default();
-        story.look(1, FOLLOWS, start, Some(start), found(3));
-        story.look(1, STANDS, after(start, 1_600), Some(start), found(3));
-        let tenure = story.look(1, LEADS, after(start, 1_700), Some(start), found(3)).unwrap();
+        let mut story = TenureTracker::default();
+        story.observe(1, FOLLOWS, start, Some(start), found(3));
+        story.observe(1, STANDS, after(start, 1_600), Some(start), found(3));
+        let tenure = story.observe(1, LEADS, after(start, 1_700), Some(start), found(3)).unwrap();
         assert_eq!(tenure.detected, Some(Duration::from_millis(1_600)));
     }
 
     #[test]
     fn a_handover_that_came_to_nothing_is_measured_from_its_start() {
         let start = Instant::now();
-        let mut story = Story::default();
-        story.look(1, Seen { term: 4, ..LEADS }, start, None, NOTHING);
-        let ends = Ends { passed_on: Some(Moment { term: 4, at: after(start, 500) }), ..NOTHING };
-        story.look(1, STANDS, after(start, 1_800), None, ends);
-        let tenure = story.look(1, Seen { term: 6, ..LEADS }, after(start, 2_000), None, ends);
+        let mut story = TenureTracker::default();
+        story.observe(1, RaftObservation { term: 4, ..LEADS }, start, None, NOTHING);
+        let ends = LeadEndEvents { passed_on: Some(TermInstant { term: 4, at: after(start, 500) }), ..NOTHING };
+        story.observe(1, STANDS, after(start, 1_800), None, ends);
+        let tenure = story.observe(1, RaftObservation { term: 6, ..LEADS }, after(start, 2_000), None, ends);
         let gap = Some(Duration::from_millis(1_500));
         let expected = Tenure { term: 6, from: Some(1), handed_over: false, detected: None, gap };
         assert_eq!(tenure, Some(expected));
@@ -249,9 +256,9 @@ mod tests {
     #[test]
     fn who_heard_nobody_measures_nothing() {
         let start = Instant::now();
-        let mut story = Story::default();
-        story.look(1, STANDS, start, None, NOTHING);
-        let tenure = story.look(1, LEADS, after(start, 900), None, NOTHING);
+        let mut story = TenureTracker::default();
+        story.observe(1, STANDS, start, None, NOTHING);
+        let tenure = story.observe(1, LEADS, after(start, 900), None, NOTHING);
         let expected = Tenure { term: 5, from: None, handed_over: false, detected: None, gap: None };
         assert_eq!(tenure, Some(expected));
     }

@@ -1,7 +1,7 @@
 //! Why an image was not taken, or not given. Turned into a gRPC status in one place ([`crate::api`]).
 
 use crate::chunks::ContentType;
-use crate::chunks::content_type::told;
+use crate::chunks::content_type::describe;
 use crate::requests;
 use plantao_domain::{Rejection, ViewFault};
 
@@ -36,7 +36,7 @@ pub enum Error {
         sequence: u32,
     },
     /// It begins like something else.
-    #[error("the content was declared as {declared} and begins like {}", told(*found))]
+    #[error("the content was declared as {declared} and begins like {}", describe(*found))]
     OtherType {
         /// What was declared.
         declared: ContentType,

@@ -1,6 +1,6 @@
 //! Between the wire and the rules, for nodes that join, on both sides.
 
-use crate::api::convert::told;
+use crate::api::convert::error_status;
 use crate::config::{NodeSettings, address};
 use crate::consensus::Status as Seen;
 use crate::members::peer_address;
@@ -49,7 +49,7 @@ pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), S
     let refused = Rejection::ProgramTooOld { needs: level };
     let (code, help) = (refused.code(), refused.help());
     let text = format!("{refused} (PLT-{code}): {help}; the nodes run plantaod {PROGRAM}");
-    Err(told(Code::FailedPrecondition, text, code, help, true))
+    Err(error_status(Code::FailedPrecondition, text, code, help, true))
 }
 
 /// Whether the network has a number left for one more node; its token is not spent otherwise.
@@ -102,7 +102,7 @@ pub(super) fn name_in_use(name: &str, node: u64) -> Status {
     let help = "give this node another node.name, or let it take that one's place: `plantao member replace`";
     let text =
         format!("node {node} works under the name {name} (PLT-{NAME_IN_USE}), and the token is not spent: {help}");
-    told(Code::FailedPrecondition, text, NAME_IN_USE, help, true)
+    error_status(Code::FailedPrecondition, text, NAME_IN_USE, help, true)
 }
 
 /// The command that spends a token, in a network at this format level. What the node may be follows from the token, not from what it says.

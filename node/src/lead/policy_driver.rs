@@ -11,7 +11,7 @@
 //! to hand over, nodes stand until somebody leads.
 
 use super::{Error, Handover, hand_over};
-use crate::consensus::{Orders, Steering, TransferError, Wishes};
+use crate::consensus::{HandoverDriver, HandoverPlan, LeaderPreference, TransferError};
 use crate::requests::{Requests, node_actor};
 use plantao_client::identity::Identity;
 use plantao_domain::lead::{LeadCause, LeadPolicy, Pause};
@@ -86,18 +86,18 @@ fn holds(pause: &Pause, now: ClusterTime, seen_for: Duration) -> bool {
     pause.holds(now) && seen_for < Duration::from_millis(length)
 }
 
-fn wishes(policy: &LeadPolicy) -> Wishes {
-    Wishes {
+fn wishes(policy: &LeadPolicy) -> LeaderPreference {
+    LeaderPreference {
         preferred: policy.preferred.map(|node| node.0),
         drained: policy.drained.iter().map(|node| node.0).collect(),
     }
 }
 
-impl Steering for LeadPolicyDriver {
-    fn orders(&mut self) -> Orders {
+impl HandoverDriver for LeadPolicyDriver {
+    fn orders(&mut self) -> HandoverPlan {
         // Rows that cannot be read stop the node elsewhere; until then nothing is to happen by itself.
         let Ok(policy) = rows::lead_policy(&**self.requests.state()) else {
-            return Orders { scheduled: None, hands_off: true };
+            return HandoverPlan { scheduled: None, hands_off: true };
         };
         let now = self.requests.consensus().time();
         let paused = self.is_paused(&policy, now, Instant::now());
@@ -109,7 +109,7 @@ impl Steering for LeadPolicyDriver {
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
         // The only voter has nobody to take the lead from it, and nobody to give it back.
         consensus.set_elections(!paused || voters <= 1 || consensus.is_lead_open());
-        Orders {
+        HandoverPlan {
             scheduled: policy
                 .schedule
                 .as_ref()

@@ -13,8 +13,8 @@ use tonic::{Request, Response, Status, Streaming};
 use super::gate::{Caller, Gate};
 use super::in_turn::{Answers, in_turn};
 use crate::consensus::convert::{links, wire_links, wire_proposed, wire_read};
-use crate::consensus::convoy::GROUP_MAX;
 use crate::consensus::forward::HOPS_MAX;
+use crate::consensus::proposal_batch::GROUP_MAX;
 use crate::consensus::{DiskSpace, Forwarder, ProposeError};
 use crate::storage::level::{LEVEL_FIRST, PROGRAM};
 
@@ -155,7 +155,7 @@ impl ForwardService for PeerForwardService {
         let is_led = status.leader.is_some();
         let recognition = consensus.recognition();
         let in_place = recognition.in_place(standing.as_ref()).await;
-        let objection = recognition.greeted(from, standing, request.objection, &connection, is_led).await;
+        let objection = recognition.on_hello(from, standing, request.objection, &connection, is_led).await;
         let now = std::time::Instant::now();
         if takes_part && objection.is_none() {
             consensus.reachability().learn(links(request.links), now);

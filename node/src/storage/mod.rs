@@ -20,7 +20,7 @@ pub mod starts;
 pub mod state;
 mod state_fjall;
 mod state_sled;
-pub(crate) mod unhurried;
+pub(crate) mod throttled_scan;
 pub mod wal;
 pub mod watermark;
 

@@ -368,7 +368,7 @@ pub fn rebuild(
     engines: OpenEngine,
     reason: Distrust,
 ) -> Result<Opened, OpenError> {
-    let (found, _) = look(options, snapshots)?;
+    let (found, _) = inspect_directory(options, snapshots)?;
     match plan(&found, &options.owner) {
         Plan::RefuseForeign { cluster, node } => Err(OpenError::Foreign { cluster, node }),
         Plan::RefuseIncarnation { found } => {
@@ -380,7 +380,7 @@ pub fn rebuild(
     }
 }
 
-fn look(options: &Options, snapshots: &Snapshots) -> Result<(Findings, Option<Checkpoint>), OpenError> {
+fn inspect_directory(options: &Options, snapshots: &Snapshots) -> Result<(Findings, Option<Checkpoint>), OpenError> {
     create_dir_durably(&options.dir)?;
     let path = options.dir.join(CHECKPOINT);
     let (file, checkpoint) = match Checkpoint::read(&path)? {
@@ -403,7 +403,7 @@ fn look(options: &Options, snapshots: &Snapshots) -> Result<(Findings, Option<Ch
 
 /// Opens the state without reading its rows, unless it has to be made anew.
 pub fn find(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Result<Found, OpenError> {
-    let (found, file) = look(options, snapshots)?;
+    let (found, file) = inspect_directory(options, snapshots)?;
     let decided = plan(&found, &options.owner);
     let mut opening = Opening { options, snapshots, engines, found };
     match (decided, file) {

@@ -15,7 +15,8 @@ use super::state::meta::Reader;
 use super::state::{Error as StateError, Frozen, RowSource, StateMeta, StateStore};
 use super::wal::WalState;
 use parts::{
-    END, HEADER, Intake, PART_BYTES, ROWS, decode_header, decode_rows, digest_part, end_part, header_part, rows_part,
+    END, HEADER, PART_BYTES, PartVerifier, ROWS, decode_header, decode_rows, digest_part, end_part, header_part,
+    rows_part,
 };
 use plantao_domain::view::Row;
 use std::fs::{self, File, OpenOptions};
@@ -127,7 +128,7 @@ impl VerifiedSnapshot {
     }
 
     /// Reads the header and the lengths of the other parts.
-    fn look(path: &Path, seal: &Arc<dyn RowSeal>) -> Result<Self, Error> {
+    fn read_header(path: &Path, seal: &Arc<dyn RowSeal>) -> Result<Self, Error> {
         let file = File::open(path).map_err(failed("open", path))?;
         let length = file.metadata().map_err(failed("read", path))?.len();
         let id = read_id(&file).map_err(failed("read", path))?.ok_or(Error::Damaged { part: 0 })?;
@@ -279,7 +280,7 @@ pub struct SnapshotReceiver {
     at: u64,
     /// Up to where it was synced.
     synced: u64,
-    intake: Intake,
+    intake: PartVerifier,
     seal: Arc<dyn RowSeal>,
 }
 
@@ -300,7 +301,7 @@ impl SnapshotReceiver {
             .mode(0o600)
             .open(&path)
             .map_err(failed("open", &path))?;
-        let mut intake = Intake::default();
+        let mut intake = PartVerifier::default();
         let mut at = FRAMES_AT;
         if read_id(&file).map_err(failed("read", &path))? == Some(id) {
             let mut frames = Frames { file: &file, at, next: 0 };
@@ -334,7 +335,7 @@ impl SnapshotReceiver {
 
     fn start_over(&mut self) -> Result<(), Error> {
         self.file.set_len(FRAMES_AT).map_err(failed("write", &self.path))?;
-        self.intake = Intake::default();
+        self.intake = PartVerifier::default();
         (self.at, self.synced) = (FRAMES_AT, FRAMES_AT);
         Ok(())
     }
@@ -414,7 +415,7 @@ impl Snapshots {
             set_aside: AtomicUsize::new(0),
             hold: LogHold::default(),
         };
-        let newest = snapshots.newest(VerifiedSnapshot::look)?;
+        let newest = snapshots.newest(VerifiedSnapshot::read_header)?;
         *snapshots.lock() = newest;
         for path in snapshots.files(&format!(".building{TEMPORARY_SUFFIX}"))? {
             fs::remove_file(&path).map_err(failed("remove", &path))?;

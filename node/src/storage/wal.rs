@@ -32,7 +32,7 @@ pub use error::{OpenWalError, Promise, WalError};
 use image::{Image, Plan};
 pub use salvage::Salvage;
 pub use survey::{Indices, Survey};
-use writer::{Done, Job, Marker, Shared, Writer};
+use writer::{Done, Job, Shared, WatermarkWriter, Writer};
 
 mod engine;
 mod error;
@@ -248,7 +248,7 @@ impl Wal {
             image: Mutex::new(Image::new(engine.state(), options.cache_bytes)),
             engine: RwLock::new(Some(engine)),
             seal,
-            marker: Marker::new(watermark),
+            marker: WatermarkWriter::new(watermark),
             unfinished: AtomicUsize::new(0),
             failure: watch::Sender::new(None),
         });

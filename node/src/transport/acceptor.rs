@@ -196,7 +196,7 @@ pub struct PeerIdentity {
     pub leaf: Arc<Leaf>,
     /// Where it calls from. Says nothing about who it is.
     pub remote_addr: SocketAddr,
-    pub(super) proof: Arc<Proof>,
+    pub(super) proof: Arc<PresentedChain>,
     pub(super) open: Weak<()>,
 }
 
@@ -218,7 +218,7 @@ impl fmt::Debug for PeerIdentity {
 }
 
 /// The chain that was presented, and the generation of the roots that it was checked under.
-pub(super) struct Proof {
+pub(super) struct PresentedChain {
     pub(super) chain: Vec<CertificateDer<'static>>,
     pub(super) generation: AtomicU64,
 }
@@ -279,7 +279,7 @@ impl AsyncWrite for TlsConnection {
 }
 
 /// What the handshakes of one acceptor share.
-struct Door {
+struct HandshakeContext {
     tls: ServerTls,
     timeout: Duration,
     counters: Arc<Counters>,
@@ -291,7 +291,7 @@ struct Door {
 async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
     let Acceptor { listener, options, tls, meter, .. } = acceptor;
     let places = Arc::new(Semaphore::new(options.connections_max.min(Semaphore::MAX_PERMITS)));
-    let door = Arc::new(Door {
+    let door = Arc::new(HandshakeContext {
         tls,
         timeout: options.handshake_timeout,
         counters: meter.0,
@@ -323,7 +323,7 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
     }
 }
 
-impl Door {
+impl HandshakeContext {
     async fn admit(
         self: Arc<Self>,
         tcp: Stream,
@@ -379,7 +379,7 @@ impl Door {
             fingerprint: leaf.fingerprint,
             leaf: Arc::new(leaf),
             remote_addr,
-            proof: Arc::new(Proof { chain, generation: AtomicU64::new(generation) }),
+            proof: Arc::new(PresentedChain { chain, generation: AtomicU64::new(generation) }),
             open: Weak::new(),
         };
         Ok((stream, peer))

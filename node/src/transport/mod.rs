@@ -14,9 +14,9 @@ mod install;
 mod limits;
 mod peers;
 mod plane;
+mod relayed_identity;
 mod reload;
 mod settings;
-mod shown;
 mod tls;
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use super::acceptor::PeerIdentity;
 use super::system_time;
 use super::tls::ServerTls;
 use crate::clock::SharedClock;
-use crate::refusal::told;
+use crate::refusal::error_status;
 use futures_util::future::{Either, Ready, ready};
 use plantao_client::identity::{Identity, Kind};
 use plantao_client::transport::unix_seconds;
@@ -87,7 +87,7 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
 /// Not a final refusal: another node may have the row already.
 fn without_lease(peer: &PeerIdentity) -> Status {
     let help = format!("an operator admits it again: plantao pki admit {}", peer.leaf.serial);
-    told(Code::FailedPrecondition, "this certificate has no running lease".to_owned(), 1003, &help, true)
+    error_status(Code::FailedPrecondition, "this certificate has no running lease".to_owned(), 1003, &help, true)
 }
 
 fn no_identity() -> Status {
@@ -137,7 +137,7 @@ impl PlaneLayer {
             return Err(without_lease(peer));
         }
         if !self.plane.admits(&peer.identity) {
-            return Err(told(
+            return Err(error_status(
                 Code::PermissionDenied,
                 self.plane.refusal().to_owned(),
                 1001,

@@ -115,7 +115,7 @@ pub(super) enum Part {
 
 /// What a reload remembers of those before it.
 #[derive(Default)]
-struct Memory {
+struct ReloadHistory {
     /// Text of the last failure, so that one is logged once.
     failure: Option<String>,
     list_failure: Option<String>,
@@ -131,7 +131,7 @@ pub struct TlsReloader {
     server: ServerTls,
     pub(super) revocations: Revocations,
     /// One reload at a time.
-    reloading: Mutex<Memory>,
+    reloading: Mutex<ReloadHistory>,
     status: watch::Sender<ReloadStatus>,
 }
 
@@ -234,7 +234,7 @@ impl TlsReloader {
         Ok(changed)
     }
 
-    fn reload_both(&self, memory: &mut Memory) -> (Outcome, Outcome) {
+    fn reload_both(&self, memory: &mut ReloadHistory) -> (Outcome, Outcome) {
         let credentials = self.reload_credentials(memory);
         let list = self.reload_list(memory);
         let revoked = is_revoked(&self.client.credentials(), &self.revocations);
@@ -242,7 +242,7 @@ impl TlsReloader {
         (credentials, list)
     }
 
-    fn reload_credentials(&self, memory: &mut Memory) -> Result<Reloaded, Arc<ReloadError>> {
+    fn reload_credentials(&self, memory: &mut ReloadHistory) -> Result<Reloaded, Arc<ReloadError>> {
         match self.prepare() {
             Err(error) => {
                 let error = Arc::new(error);
@@ -278,7 +278,7 @@ impl TlsReloader {
         }
     }
 
-    fn reload_list(&self, memory: &mut Memory) -> Result<Reloaded, Arc<ReloadError>> {
+    fn reload_list(&self, memory: &mut ReloadHistory) -> Result<Reloaded, Arc<ReloadError>> {
         match self.take_list() {
             Err(error) => {
                 let error = Arc::new(error);

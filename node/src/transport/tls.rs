@@ -2,7 +2,7 @@
 //! clients, with an identity of our cluster. Swapped whole at a reload, roots included.
 
 use super::Admissions;
-use super::acceptor::{PeerIdentity, Proof};
+use super::acceptor::{PeerIdentity, PresentedChain};
 use plantao_client::identity::Slug;
 use plantao_client::transport::{ALPN_H2, Credentials, Leaf, LeafError, Revocations, TlsVersions, provider};
 use rustls::client::danger::HandshakeSignatureValid;
@@ -60,7 +60,7 @@ struct Shared {
     generation: AtomicU64,
     revocations: Revocations,
     /// Of the connections that are open, and of some that were.
-    open: Mutex<Vec<Weak<Proof>>>,
+    open: Mutex<Vec<Weak<PresentedChain>>>,
     admissions: Admissions,
 }
 
@@ -117,7 +117,7 @@ impl ServerTls {
     }
 
     /// Remembers an open connection for as long as it is open.
-    pub(super) fn opened(&self, proof: &Arc<Proof>) {
+    pub(super) fn opened(&self, proof: &Arc<PresentedChain>) {
         let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
         // Looked through when the room is used up, which then doubles: bounded by twice the connections of all planes.
         if open.len() == open.capacity() {
@@ -128,7 +128,7 @@ impl ServerTls {
 
     /// A node that is connected with a certificate which is good now and would not be under `prepared`.
     pub(super) fn first_cut_off(&self, prepared: &Prepared, now: SystemTime) -> Option<u64> {
-        let open: Vec<Arc<Proof>> = {
+        let open: Vec<Arc<PresentedChain>> = {
             let open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
             open.iter().filter_map(Weak::upgrade).collect()
         };

@@ -4,7 +4,7 @@
 mod convert;
 
 use super::convert::order;
-use crate::api::convert::{status as status_of, told};
+use crate::api::convert::{error_status, status as status_of};
 use crate::clock::SharedClock;
 use crate::leases::FOLLOW_EVERY;
 use crate::requests::Requests;
@@ -85,7 +85,7 @@ fn refused(error: InstallError) -> Status {
         _ => Code::FailedPrecondition,
     };
     // After a failed write the old files may be half replaced on disk; what is in use is not.
-    told(grpc, error_chain(&error), error.code(), error.help(), true)
+    error_status(grpc, error_chain(&error), error.code(), error.help(), true)
 }
 
 #[tonic::async_trait]

@@ -2,7 +2,7 @@
 
 mod convert;
 
-use crate::api::convert::{status as status_of, told};
+use crate::api::convert::{error_status, status as status_of};
 use crate::consensus::TransferError;
 use crate::lead::{self, ForcedElection};
 use crate::requests::Requests;
@@ -40,7 +40,7 @@ pub(crate) fn refused(error: &lead::Error) -> Status {
         error => {
             // A transfer that ran out of time may happen yet.
             let is_not_done = !matches!(error, lead::Error::Transfer(TransferError::TimedOut { .. }));
-            told(Code::FailedPrecondition, error.to_string(), error.code(), error.help(), is_not_done)
+            error_status(Code::FailedPrecondition, error.to_string(), error.code(), error.help(), is_not_done)
         }
     }
 }

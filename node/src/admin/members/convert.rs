@@ -1,7 +1,7 @@
 //! Between the wire and the rules, for who is a member.
 
 use crate::admin::convert::{NewToken, join_token};
-use crate::api::convert::{status, told};
+use crate::api::convert::{error_status, status};
 use crate::consensus::Status as Seen;
 use crate::entropy::Entropy;
 use crate::members::{Forecast, Members, Pending, Refusal, Wait, peer_address};
@@ -101,7 +101,7 @@ pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
-        other => told(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
+        other => error_status(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
     }
 }
 

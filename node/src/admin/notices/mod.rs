@@ -5,7 +5,7 @@ mod convert;
 use super::convert::order;
 use crate::api::convert::status;
 use crate::notices::{Notices, smtp};
-use crate::refusal::told;
+use crate::refusal::error_status;
 use crate::transport::peer_identity;
 use plantao_proto::admin::v1;
 use tonic::{Code, Request, Response, Status};
@@ -32,7 +32,13 @@ impl v1::notice_service_server::NoticeService for Notices {
     async fn send_test(&self, request: Request<v1::SendTestRequest>) -> Result<Response<v1::SendTestResponse>, Status> {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
         let refused = |error: anyhow::Error| {
-            told(Code::FailedPrecondition, error.to_string(), NOT_SENT, "check the settings: plantao notice show", true)
+            error_status(
+                Code::FailedPrecondition,
+                error.to_string(),
+                NOT_SENT,
+                "check the settings: plantao notice show",
+                true,
+            )
         };
         self.send_test(request.get_ref().report).await.map_err(refused)?;
         Ok(Response::new(v1::SendTestResponse {}))

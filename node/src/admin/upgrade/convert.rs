@@ -1,6 +1,6 @@
 //! Between the wire and the rules, for format levels.
 
-use crate::api::convert::{status, told};
+use crate::api::convert::{error_status, status};
 use crate::upgrade::{NodeProgram, Refusal, UpgradeStatus};
 use plantao_proto::admin::v1;
 use tonic::{Code, Status};
@@ -9,7 +9,7 @@ use tonic::{Code, Status};
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
-        other => told(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
+        other => error_status(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
     }
 }
 

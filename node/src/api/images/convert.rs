@@ -2,8 +2,8 @@
 
 use crate::api::check::{NAME_CHARS_MAX, line};
 use crate::api::convert::{
-    Checked, as_of, consent_id, image_id, invalid, optional, outcome, patient_id, place, place_token, rejection, time,
-    told, unit_id, upload_id, wire,
+    Checked, as_of, consent_id, error_status, image_id, invalid, optional, outcome, patient_id, place, place_token,
+    rejection, time, unit_id, upload_id, wire,
 };
 use crate::chunks::content_type::ContentType;
 use crate::images::{Begin, Class, CopyReport, Error, Finished, Reader, UploadView, Variant};
@@ -33,7 +33,7 @@ pub(super) fn status(error: &Error) -> Status {
         (_, Some(Class::Denied)) => Code::PermissionDenied,
         (_, Some(Class::NotFound)) => Code::NotFound,
     };
-    told(grpc, error.to_string(), error.code(), error.help(), true)
+    error_status(grpc, error.to_string(), error.code(), error.help(), true)
 }
 
 const MEDIA_TYPES: [(MediaType, v1::MediaType); 5] = [

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::consensus::steady::{Clocks, Deadline, Steady};
+use crate::consensus::steady::{Clocks, Deadline, SteadyClock};
 use plantao_domain::cluster::NodeDescription;
 use plantao_domain::command::{Actor, Sealed, Tag, WrappedKey};
 use plantao_domain::{ActorId, ClusterId, Command, KeyId, LogId, MemView, NodeId, Role, UnitId, apply};
@@ -67,7 +67,7 @@ struct World {
     /// How far the clocks of the majority are off.
     off: i64,
     begun: Instant,
-    steady: Steady,
+    steady: SteadyClock,
     log: Vec<Envelope>,
     nodes: [Rows; 2],
     memories: [DecidedRequestsCache; 2],
@@ -103,7 +103,7 @@ impl World {
             now: START,
             off: 0,
             begun: Instant::now(),
-            steady: Steady::default(),
+            steady: SteadyClock::default(),
             log: Vec::new(),
             nodes: [Rows::default(), Rows::default()],
             memories: [DecidedRequestsCache::default(), DecidedRequestsCache::default()],
@@ -182,7 +182,7 @@ impl World {
 
     /// All nodes stop; nobody remembers a steady time, and copies under way are gone.
     fn restart(&mut self) {
-        self.steady = Steady::default();
+        self.steady = SteadyClock::default();
         self.under_way.clear();
         self.memories = [DecidedRequestsCache::default(), DecidedRequestsCache::default()];
     }

@@ -39,7 +39,7 @@ pub fn snapshot_id(meta: &StateMeta) -> SnapshotId {
 
 /// Checks parts in order: what all readers, the writer and the receiver share.
 #[derive(Clone, Default)]
-pub(super) struct Intake {
+pub(super) struct PartVerifier {
     /// The part that is taken next.
     pub(super) next: u32,
     meta: Option<StateMeta>,
@@ -51,7 +51,7 @@ pub(super) struct Intake {
     pub(super) ended: bool,
 }
 
-impl Intake {
+impl PartVerifier {
     /// Takes one part; `None` if it cannot be part `next` of the snapshot `id`. Nothing is changed then.
     pub(super) fn take(&mut self, id: &SnapshotId, part: &[u8]) -> Option<()> {
         if self.ended || part.len() > PART_BYTES_MAX || self.next > PARTS_MAX + 1 {
@@ -151,7 +151,7 @@ pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
 /// For [`crate::fuzzing`]: takes parts as a receiver would, up to the first that is refused. Gives those that were taken, made
 /// again from what was read of them, and whether the end was among them.
 pub(crate) fn reencode(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
-    let mut intake = Intake::default();
+    let mut intake = PartVerifier::default();
     let mut made = Vec::new();
     for part in parts {
         let before = intake.clone();
@@ -175,7 +175,7 @@ pub(crate) fn parts_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u
     }
     let meta = StateMeta { applied: Some(applied), rows: rows.len() as u64, content, ..StateMeta::default() };
     let id = snapshot_id(&meta);
-    let mut intake = Intake::default();
+    let mut intake = PartVerifier::default();
     let mut parts = vec![header_part(&id, &meta)];
     parts.extend((!rows.is_empty()).then(|| rows_part(rows)));
     if parts.iter().all(|part| intake.take(&id, part).is_some()) {

@@ -27,7 +27,7 @@ const STEP_BYTES: usize = 128 * 1024;
 type Mark = [u8; 16];
 
 /// What a view has yet to pass, and what changed of it.
-pub(super) struct Past {
+pub(super) struct UndoBuffer {
     /// For each of `RANGES`, its last key when the view was frozen.
     ends: Vec<Option<Vec<u8>>>,
     /// The last key that was read, or that would have been.
@@ -61,7 +61,7 @@ fn bounds() -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     RANGES.iter().map(|from| vec![*from].max(DOMAIN_FROM.to_vec())).zip(ends)
 }
 
-impl Past {
+impl UndoBuffer {
     /// From the rows as they are now.
     pub(super) fn begin(raw: &dyn RawView, seal: &dyn RowSeal, kept_bytes_max: usize) -> Result<Self, Error> {
         let last = |(from, to): (Vec<u8>, Vec<u8>)| {
@@ -81,7 +81,7 @@ impl Past {
     }
 
     /// A row changes, and this is what it was. Called before the engine has it.
-    pub(super) fn keep(&mut self, key: &[u8], old: Option<&[u8]>) {
+    pub(super) fn save_old_value(&mut self, key: &[u8], old: Option<&[u8]>) {
         let range = RANGES.partition_point(|from| [*from].as_slice() <= key).saturating_sub(1);
         let is_seen = self.ends.get(range).and_then(Option::as_ref).is_some_and(|end| key <= end.as_slice());
         if self.overflowed || !is_seen || key <= self.passed.as_slice() || self.kept.contains_key(key) {

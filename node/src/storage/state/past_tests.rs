@@ -35,18 +35,18 @@ impl Table {
         Self { seal: TestSeal::shared(1), raw: Raw::default(), rows: BTreeMap::new() }
     }
 
-    fn begin(&self, kept_bytes_max: usize) -> Past {
-        Past::begin(&self.raw, &*self.seal, kept_bytes_max).unwrap()
+    fn begin(&self, kept_bytes_max: usize) -> UndoBuffer {
+        UndoBuffer::begin(&self.raw, &*self.seal, kept_bytes_max).unwrap()
     }
 
-    fn step(&self, past: &mut Past) -> Result<Vec<Row>, Error> {
+    fn step(&self, past: &mut UndoBuffer) -> Result<Vec<Row>, Error> {
         past.step(&self.raw, &*self.seal)
     }
 
-    fn change(&mut self, key: &[u8], value: Option<&[u8]>, past: Option<&mut Past>) {
+    fn change(&mut self, key: &[u8], value: Option<&[u8]>, past: Option<&mut UndoBuffer>) {
         let old = self.rows.get(key);
         if let Some(past) = past {
-            past.keep(key, old.map(Vec::as_slice));
+            past.save_old_value(key, old.map(Vec::as_slice));
         }
         let mut batch = RawBatch::new();
         rows::put(&mut batch, &*self.seal, key, value, old.map(Vec::len));
@@ -172,7 +172,7 @@ fn a_view_that_outgrows_its_bound_ends_and_applies_go_on() {
     for n in 0..20 {
         table.change(&key(0x20, n), Some(&[2; 1_000]), Some(&mut slow));
         if n < 9 {
-            next.keep(&key(0x20, n), Some(&[1; 1_000]));
+            next.save_old_value(&key(0x20, n), Some(&[1; 1_000]));
         }
     }
     assert!(matches!(table.step(&mut slow), Err(Error::FreezeOverflow)));

@@ -11,9 +11,9 @@
 use super::cache::RowCache;
 use super::engine::guarded;
 use super::fill::{self, Cell, OpenEngine};
-use super::past::{KEPT_BYTES_MAX, Past};
+use super::past::{KEPT_BYTES_MAX, UndoBuffer};
 use super::rows::{self, view_fault};
-use super::waiting::Waiting;
+use super::waiting::WriteBuffer;
 use super::windows::WindowCache;
 use super::{
     Batch, EngineKind, EntryId, Error, Frozen, MEMBERSHIP_BYTES_MAX, RowSource, StateMeta, StateStore, Trust,
@@ -68,14 +68,14 @@ struct Live {
     cell: Arc<Cell>,
     meta: Arc<StateMeta>,
     /// Rows that `meta` speaks of and `cell` lacks.
-    waiting: Waiting,
+    waiting: WriteBuffer,
     /// Frozen views of this cell.
-    views: Vec<Weak<Mutex<Past>>>,
+    views: Vec<Weak<Mutex<UndoBuffer>>>,
 }
 
 impl Live {
     fn new(cell: Arc<Cell>, meta: StateMeta) -> Self {
-        Self { cell, meta: Arc::new(meta), waiting: Waiting::default(), views: Vec::new() }
+        Self { cell, meta: Arc::new(meta), waiting: WriteBuffer::default(), views: Vec::new() }
     }
 }
 
@@ -204,7 +204,7 @@ impl SealedState {
     }
 
     /// Gives the engine what waits. The caller holds `applies`.
-    fn settle(&self) -> Result<(), Error> {
+    fn flush_write_buffer(&self) -> Result<(), Error> {
         let writes = {
             let live = self.live.read().unwrap_or_else(PoisonError::into_inner);
             if !live.waiting.is_due() {
@@ -290,7 +290,7 @@ impl StateStore for SealedState {
             live.views.retain(|view| view.strong_count() > 0);
             for view in live.views.iter().filter_map(Weak::upgrade) {
                 let mut view = view.lock().unwrap_or_else(PoisonError::into_inner);
-                changes.iter().for_each(|Change { key, old, .. }| view.keep(key, old.as_deref()));
+                changes.iter().for_each(|Change { key, old, .. }| view.save_old_value(key, old.as_deref()));
             }
             if !planted(Bug::WindowCacheStale) {
                 self.windows.write(changes.iter().map(|Change { key, value, .. }| (key, value)));
@@ -302,7 +302,7 @@ impl StateStore for SealedState {
             live.meta = Arc::new(next);
             live.waiting.bytes() >= live.cell.engine().waiting_bytes()
         };
-        if is_full { self.settle() } else { Ok(()) }
+        if is_full { self.flush_write_buffer() } else { Ok(()) }
     }
 
     fn meta(&self) -> Arc<StateMeta> {
@@ -323,7 +323,7 @@ impl StateStore for SealedState {
         let _turn = self.checkpoints.lock().unwrap_or_else(PoisonError::into_inner);
         let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
-        self.settle()?;
+        self.flush_write_buffer()?;
         let (cell, meta) = self.live();
         drop(applies);
         if !planted(Bug::CheckpointUnsynced) {
@@ -342,9 +342,9 @@ impl StateStore for SealedState {
         self.poison.check()?;
         // No apply in between: the view has to be told of each change that its first look does not see.
         let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
-        self.settle()?;
+        self.flush_write_buffer()?;
         let (cell, meta) = self.live();
-        let past = self.poison.note(Past::begin(cell.engine(), &*self.seal, KEPT_BYTES_MAX))?;
+        let past = self.poison.note(UndoBuffer::begin(cell.engine(), &*self.seal, KEPT_BYTES_MAX))?;
         let past = Arc::new(Mutex::new(past));
         self.live.write().unwrap_or_else(PoisonError::into_inner).views.push(Arc::downgrade(&past));
         let (live, seal, poison) = (Arc::clone(&self.live), Arc::clone(&self.seal), Arc::clone(&self.poison));
@@ -367,7 +367,7 @@ impl StateStore for SealedState {
 impl Drop for SealedState {
     fn drop(&mut self) {
         if self.poison.check().is_ok() {
-            let _ = self.settle();
+            let _ = self.flush_write_buffer();
         }
     }
 }
@@ -415,7 +415,7 @@ impl View for GuardedView<'_> {
 }
 
 struct FrozenState {
-    past: Arc<Mutex<Past>>,
+    past: Arc<Mutex<UndoBuffer>>,
     /// Held shared for a step: no apply writes meanwhile.
     live: Arc<RwLock<Live>>,
     cell: Arc<Cell>,

@@ -19,7 +19,7 @@ use std::collections::btree_map::Entry;
 
 /// See the module. Nothing in it is sealed.
 #[derive(Default)]
-pub(super) struct Waiting {
+pub(super) struct WriteBuffer {
     rows: Changes,
     /// Lengths of the engine's values that have parts, for rows that wait.
     long: BTreeMap<Vec<u8>, usize>,
@@ -46,7 +46,7 @@ fn first(key: &[u8]) -> u8 {
     key.first().copied().unwrap_or_default()
 }
 
-impl Waiting {
+impl WriteBuffer {
     /// The row, or that there is none; `None` if that is not known here.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
         if let Some(known) = self.rows.get(key).or_else(|| self.given.get(key)) {
@@ -174,7 +174,7 @@ mod tests {
         for seed in 0..60 {
             let mut random = Random(seed);
             let seal = TestSeal::shared(1);
-            let (mut raw, mut model, mut waiting) = (Raw::default(), MemView::default(), Waiting::default());
+            let (mut raw, mut model, mut waiting) = (Raw::default(), MemView::default(), WriteBuffer::default());
             for round in 0..60_u32 {
                 let key = |random: &mut Random| {
                     let number =
@@ -202,7 +202,7 @@ mod tests {
                     waiting.give();
                     assert!(!waiting.is_due() && waiting.bytes() == 0);
                     if round < 8 {
-                        waiting = Waiting::default();
+                        waiting = WriteBuffer::default();
                     }
                 }
                 for _ in 0..20 {

@@ -54,7 +54,7 @@ pub(super) struct Shared {
     /// `None` once the log is closed.
     pub(super) engine: RwLock<Option<Engine>>,
     pub(super) seal: Arc<dyn PayloadSeal>,
-    pub(super) marker: Marker,
+    pub(super) marker: WatermarkWriter,
     /// Jobs that are queued, written or synced just now. It goes up with the image's lock held.
     pub(super) unfinished: AtomicUsize,
     /// The first failure, for good.
@@ -216,7 +216,7 @@ impl Job {
 
 /// What the watermark is to say next. The file has a lock of its own, taken first, so that noting a sync never waits
 /// for the watermark's.
-pub(super) struct Marker {
+pub(super) struct WatermarkWriter {
     file: Mutex<Watermark>,
     pending: Mutex<Pending>,
     wake: Condvar,
@@ -229,7 +229,7 @@ struct Pending {
     closing: bool,
 }
 
-impl Marker {
+impl WatermarkWriter {
     pub(super) fn new(watermark: Watermark) -> Self {
         let pending = Pending { mark: watermark.mark(), ..Pending::default() };
         Self { file: Mutex::new(watermark), pending: Mutex::new(pending), wake: Condvar::new() }

@@ -14,13 +14,13 @@ const AGE_MAX: Duration = Duration::from_secs(15);
 const NODES_MAX: usize = 64;
 
 /// What is known on one node.
-pub(super) struct Starts {
+pub(super) struct RowVerification {
     own: Trust,
     /// Rows that others had verified, of a hundred, and when they said so.
     peers: Mutex<BTreeMap<u64, (u32, Instant)>>,
 }
 
-impl Starts {
+impl RowVerification {
     /// `own` is what is known of this node's rows.
     pub(super) fn new(own: Trust) -> Self {
         Self { own, peers: Mutex::default() }
@@ -61,7 +61,7 @@ impl Consensus {
         self.0.starts.of_peer(node, Instant::now())
     }
 
-    pub(super) fn starts(&self) -> &Starts {
+    pub(super) fn starts(&self) -> &RowVerification {
         &self.0.starts
     }
 }
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn a_node_is_starting_until_it_says_otherwise_or_says_nothing_more() {
-        let (starts, now) = (Starts::new(Trust::given()), Instant::now());
+        let (starts, now) = (RowVerification::new(Trust::given()), Instant::now());
         starts.note(2, Some(40), now);
         starts.note(3, Some(4_000), now);
         assert_eq!([1, 2, 3].map(|peer| starts.of_peer(peer, now)), [None, Some(40), Some(100)]);

@@ -43,12 +43,12 @@ struct Waiting {
 }
 
 /// The task that calls one node.
-pub(super) struct Convoy {
+pub(super) struct ProposalBatcher {
     queue: mpsc::Sender<Waiting>,
     task: AbortHandle,
 }
 
-impl Convoy {
+impl ProposalBatcher {
     /// Calls with `call`, which must end by itself. Must be called on a runtime.
     pub(super) fn start(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
@@ -67,7 +67,7 @@ impl Convoy {
     }
 }
 
-impl Drop for Convoy {
+impl Drop for ProposalBatcher {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -128,10 +128,10 @@ mod tests {
     type Groups = Arc<Mutex<Vec<Vec<Bytes>>>>;
 
     /// A node that answers each proposal with its own bytes, call by call as permits are given.
-    fn echo(gate: &Arc<Semaphore>) -> (Arc<Convoy>, Groups) {
+    fn echo(gate: &Arc<Semaphore>) -> (Arc<ProposalBatcher>, Groups) {
         let groups = Groups::default();
         let (seen, gate) = (Arc::clone(&groups), Arc::clone(gate));
-        let convoy = Convoy::start(move |envelopes| {
+        let batcher = ProposalBatcher::start(move |envelopes| {
             seen.lock().unwrap().push(envelopes.clone());
             let gate = Arc::clone(&gate);
             Box::pin(async move {
@@ -139,7 +139,7 @@ mod tests {
                 Ok(envelopes.into_iter().map(|outcome| Ok(Applied { outcome, index: 7 })).collect())
             })
         });
-        (Arc::new(convoy), groups)
+        (Arc::new(batcher), groups)
     }
 
     fn number(number: usize) -> Bytes {
@@ -149,10 +149,10 @@ mod tests {
     #[tokio::test]
     async fn what_waits_shares_a_call_and_each_gets_its_own_answer() {
         let gate = Arc::new(Semaphore::new(0));
-        let (convoy, groups) = echo(&gate);
+        let (batcher, groups) = echo(&gate);
         let propose = |nth: usize| {
-            let convoy = Arc::clone(&convoy);
-            tokio::spawn(async move { convoy.propose(number(nth)).await })
+            let batcher = Arc::clone(&batcher);
+            tokio::spawn(async move { batcher.propose(number(nth)).await })
         };
         let mut proposals = Vec::new();
         // As many calls as there may be, one proposal each.
@@ -164,7 +164,7 @@ mod tests {
         }
         let late = GROUP_MAX + 8;
         proposals.extend((CALLS_MAX..CALLS_MAX + late).map(propose));
-        while convoy.queue.capacity() > WAITING_MAX - late {
+        while batcher.queue.capacity() > WAITING_MAX - late {
             tokio::task::yield_now().await;
         }
         assert_eq!(groups.lock().unwrap().len(), CALLS_MAX, "no further call starts");
@@ -181,10 +181,10 @@ mod tests {
     #[tokio::test]
     async fn what_nobody_waits_for_is_not_sent() {
         let gate = Arc::new(Semaphore::new(0));
-        let (convoy, groups) = echo(&gate);
+        let (batcher, groups) = echo(&gate);
         let propose = |nth: usize| {
-            let convoy = Arc::clone(&convoy);
-            tokio::spawn(async move { convoy.propose(number(nth)).await })
+            let batcher = Arc::clone(&batcher);
+            tokio::spawn(async move { batcher.propose(number(nth)).await })
         };
         let mut first = Vec::new();
         for nth in 0..CALLS_MAX {
@@ -194,13 +194,13 @@ mod tests {
             }
         }
         let given_up = propose(100);
-        while convoy.queue.capacity() == WAITING_MAX {
+        while batcher.queue.capacity() == WAITING_MAX {
             tokio::task::yield_now().await;
         }
         given_up.abort();
         assert!(given_up.await.unwrap_err().is_cancelled());
         let waited_for = propose(101);
-        while convoy.queue.capacity() > WAITING_MAX - 2 {
+        while batcher.queue.capacity() > WAITING_MAX - 2 {
             tokio::task::yield_now().await;
         }
         gate.add_permits(CALLS_MAX + 2);
@@ -212,23 +212,23 @@ mod tests {
     #[tokio::test]
     async fn a_call_without_an_answer_for_each_is_lost_for_all() {
         for (answers, maybe) in [(Ok(Vec::new()), true), (Err(Lost { maybe: false }), false)] {
-            let convoy = Convoy::start(move |_| {
+            let batcher = ProposalBatcher::start(move |_| {
                 let answers: Answers = answers.clone();
                 Box::pin(async move { answers })
             });
-            assert_eq!(convoy.propose(number(1)).await, Err(Lost { maybe }));
+            assert_eq!(batcher.propose(number(1)).await, Err(Lost { maybe }));
         }
     }
 
     #[tokio::test]
     async fn a_call_that_panics_is_lost_and_the_next_one_is_made() {
-        let convoy = Convoy::start(|envelopes: Vec<Bytes>| {
+        let batcher = ProposalBatcher::start(|envelopes: Vec<Bytes>| {
             Box::pin(async move {
                 assert_ne!(envelopes, [number(1)], "as the test wants");
                 Err(Lost { maybe: false })
             })
         });
-        assert_eq!(convoy.propose(number(1)).await, Err(Lost { maybe: true }));
-        assert_eq!(convoy.propose(number(2)).await, Err(Lost { maybe: false }));
+        assert_eq!(batcher.propose(number(1)).await, Err(Lost { maybe: true }));
+        assert_eq!(batcher.propose(number(2)).await, Err(Lost { maybe: false }));
     }
 }

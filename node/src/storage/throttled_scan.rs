@@ -7,21 +7,21 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Rests before each part for half as long as the one before took, whatever was done with it included, unless the view is pressed.
-pub(crate) struct Unhurried {
+pub(crate) struct ThrottledScan {
     view: Box<dyn Frozen>,
     /// When the last part was asked for.
     begun: Option<Instant>,
     rest: fn(Duration),
 }
 
-impl Unhurried {
+impl ThrottledScan {
     /// `rest` waits for so long.
     pub(crate) fn new(view: Box<dyn Frozen>, rest: fn(Duration)) -> Self {
         Self { view, begun: None, rest }
     }
 }
 
-impl Frozen for Unhurried {
+impl Frozen for ThrottledScan {
     fn meta(&self) -> &Arc<StateMeta> {
         self.view.meta()
     }
@@ -70,7 +70,7 @@ mod tests {
     #[test]
     fn it_rests_for_half_as_long_as_it_worked_unless_the_view_is_pressed() {
         let note = |rested| RESTED.set((RESTED.get().0 + 1, RESTED.get().1 + rested));
-        let mut view = Unhurried::new(Box::new(Slow(Arc::default(), 0)), note);
+        let mut view = ThrottledScan::new(Box::new(Slow(Arc::default(), 0)), note);
         for (parts, rests) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 2)] {
             view.part(1).unwrap();
             assert_eq!(RESTED.get().0, rests, "after {parts} parts");

@@ -2,7 +2,7 @@
 //! them as if they had been shown to it: chain, time, revocation. What only the handshake proves, that the caller has the key, the
 //! other node answers for.
 
-use super::acceptor::{PeerIdentity, Proof};
+use super::acceptor::{PeerIdentity, PresentedChain};
 use plantao_client::transport::{Leaf, LeafError};
 use rustls::pki_types::CertificateDer;
 use std::sync::atomic::AtomicU64;
@@ -32,7 +32,7 @@ impl PeerIdentity {
             fingerprint: leaf.fingerprint,
             leaf: Arc::new(leaf),
             remote_addr: self.remote_addr,
-            proof: Arc::new(Proof { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
+            proof: Arc::new(PresentedChain { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
             open: Weak::clone(&self.open),
         })
     }

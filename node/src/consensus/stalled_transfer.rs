@@ -22,40 +22,40 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::handle::Consensus;
 use super::membership::TransferError;
-use super::tenure::Moment;
+use super::tenure::TermInstant;
 use super::types::{LeaderId, LogId, Metrics, TypeConfig, Vote};
 
 /// What a node remembers of leads that did not end by silence.
 #[derive(Default, Debug)]
-pub(super) struct Vacancy {
+pub(super) struct TransferState {
     /// The newest term whose leader is known to have given its lead away; 0: none.
     open_in: AtomicU64,
     /// What happened lately to the lead of one term.
-    ends: Mutex<Ends>,
+    ends: Mutex<LeadEndEvents>,
 }
 
 /// How the lead of a term ended, as far as this node saw it; the last time for each.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub(super) struct Ends {
+pub(super) struct LeadEndEvents {
     /// Its leader asked this node to take over.
-    pub(super) asked: Option<Moment>,
+    pub(super) asked: Option<TermInstant>,
     /// This node led, and began to hand over.
-    pub(super) passed_on: Option<Moment>,
+    pub(super) passed_on: Option<TermInstant>,
     /// This node found that its leader's process had ended.
-    pub(super) found_dead: Option<Moment>,
+    pub(super) found_dead: Option<TermInstant>,
 }
 
-impl Vacancy {
+impl TransferState {
     /// The leader of this term does not go on with it.
     pub(super) fn open(&self, term: u64) {
         self.open_in.fetch_max(term, Ordering::Relaxed);
     }
 
-    pub(super) fn note(&self, change: impl FnOnce(&mut Ends)) {
+    pub(super) fn note(&self, change: impl FnOnce(&mut LeadEndEvents)) {
         change(&mut self.ends.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    pub(super) fn ends(&self) -> Ends {
+    pub(super) fn ends(&self) -> LeadEndEvents {
         *self.ends.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -84,25 +84,25 @@ impl Consensus {
         let metrics = metrics.borrow_watched();
         // After a start openraft takes a leader's own vote back in memory only; its metrics show the one on the disk.
         let has_led = metrics.vote.leader_id.node_id == metrics.id && metrics.state != ServerState::Leader;
-        has_led || is_open(&metrics.vote, self.0.vacancy.open_in.load(Ordering::Relaxed))
+        has_led || is_open(&metrics.vote, self.0.transfers.open_in.load(Ordering::Relaxed))
     }
 
     /// The leader of this term asks `to` to take over. It asks every voter, so that each knows.
     pub(super) fn note_transfer(&self, term: u64, to: u64) {
-        self.0.vacancy.open(term);
+        self.0.transfers.open(term);
         if to == self.node() {
-            self.0.vacancy.note(|ends| ends.asked = Some(Moment::now(term)));
+            self.0.transfers.note(|ends| ends.asked = Some(TermInstant::now(term)));
         }
     }
 
     /// The last request was not for this node after all.
     pub(super) fn forget_transfer(&self) {
-        self.0.vacancy.note(|ends| ends.asked = None);
+        self.0.transfers.note(|ends| ends.asked = None);
     }
 
     /// The log announces that the leader of this term hands over, and that leader is not heard any more.
     pub fn note_handover(&self, term: u64) {
-        self.0.vacancy.open(term);
+        self.0.transfers.open(term);
     }
 
     /// A voter would lead and lacks entries that this node has, while no leader is heard. In a pause nobody could be elected then,
@@ -110,7 +110,7 @@ impl Consensus {
     pub(super) fn note_pre_vote(&self, asked: Option<LogId>, answer: &VoteResponse<TypeConfig>) {
         let silent = || self.leader_heard().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
         if !answer.vote_granted && answer.last_log_id > asked && !self.leads() && silent() {
-            self.0.vacancy.open(answer.vote.leader_id.term);
+            self.0.transfers.open(answer.vote.leader_id.term);
         }
     }
 
@@ -148,8 +148,8 @@ impl Consensus {
     }
 
     async fn watch_transfer(&self, to: u64, term: u64) {
-        self.0.vacancy.open(term);
-        self.0.vacancy.note(|ends| ends.passed_on = Some(Moment::now(term)));
+        self.0.transfers.open(term);
+        self.0.transfers.note(|ends| ends.passed_on = Some(TermInstant::now(term)));
         if self.0.raft.trigger().transfer_leader(to).await.is_err() {
             return;
         }

@@ -10,7 +10,7 @@ use crate::storage::wal::{Ballot, EntryId, WalState};
 
 /// What a node tells of itself. Everything in it is on its disk: a power cut takes none of it back.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct Standing {
+pub(super) struct PeerProgress {
     /// How often its directory was started.
     pub(super) starts: u64,
     /// A random number for each start, the newest first.
@@ -27,7 +27,7 @@ pub(super) struct Standing {
     pub(super) peer_address: String,
 }
 
-impl Standing {
+impl PeerProgress {
     /// The random number of the running start.
     pub(super) fn start_id(&self) -> u32 {
         self.start_ids.first().copied().unwrap_or(0)
