@@ -1,5 +1,5 @@
-//! The contexts of a person or a program: which clusters there are, where, and with which certificate. A TOML file with
-//! paths and addresses, no secret; written with owner-only rights all the same, because it tells where the keys are.
+//! The contexts of a person or a program. A context names a cluster, its addresses and the certificate to use. The TOML
+//! file holds no secret, but only its owner may read it, because it shows where the keys are.
 //!
 //! ```toml
 //! current = "demo"
@@ -42,31 +42,31 @@ pub enum Error {
     /// Missing or unreadable.
     #[error("cannot read the contexts file {}", path.display())]
     Read {
-        /// Where.
+        /// The path of the contexts file.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         #[source]
         source: io::Error,
     },
     /// Not written; the old file is whole.
     #[error("cannot write the contexts file {}", path.display())]
     Write {
-        /// Where.
+        /// The path of the contexts file.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         #[source]
         source: io::Error,
     },
     /// More than 1 MiB.
     #[error("the contexts file {} is larger than {FILE_BYTES_MAX} bytes", path.display())]
     TooLarge {
-        /// Where.
+        /// The path of the contexts file.
         path: PathBuf,
     },
     /// No TOML, an unknown key, a missing one, or a value of another type; the source says where.
     #[error("the contexts file {} is not valid", path.display())]
     Syntax {
-        /// Where.
+        /// The path of the contexts file.
         path: PathBuf,
         /// What and where in it.
         #[source]

@@ -1,4 +1,4 @@
-//! A cluster as a program sees it: several nodes that all take requests, one of them used until it fails.
+//! A client's view of a cluster. Every node accepts requests, and the client uses one of them until it fails.
 //!
 //! A [`Cluster`] is cheap to clone; clones share connections and the choice of the endpoint. The choice moves on when a
 //! call fails and does not move back by itself: going back would break the next call again while a node is half dead.
@@ -51,7 +51,8 @@ impl Default for ConnectOptions {
     }
 }
 
-/// Why there is nothing to talk through. Nothing is connected yet: a node that is down shows at the first call.
+/// Why a [`Cluster`] could not be opened. Opening makes no connection, so a node that is down shows only at the first
+/// call.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The context cannot be right.
@@ -62,7 +63,7 @@ pub enum OpenError {
     Credentials {
         /// `public` or `admin`.
         plane: &'static str,
-        /// Why.
+        /// The reason why the credentials did not load.
         #[source]
         source: CredentialsError,
     },
@@ -79,7 +80,7 @@ pub enum OpenError {
     Channel {
         /// As it was given.
         address: String,
-        /// Why.
+        /// The reason why no channel was made.
         #[source]
         source: ChannelError,
     },

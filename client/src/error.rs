@@ -1,5 +1,5 @@
-//! What can become of a call, split by what a caller can decide: a refusal is an answer, *unknown* is never taken for
-//! "did not happen".
+//! The errors of a call, grouped by what the caller can do next. A refusal is a definite answer. An *unknown* outcome
+//! never means that the write did not happen.
 
 use crate::id::Id;
 use crate::transport::ClockFault;
@@ -17,7 +17,7 @@ pub(crate) const CODE_LIFETIME_TOO_LONG: u32 = 1103;
 /// The number of "the slot is taken".
 pub const CODE_SLOT_TAKEN: u32 = 1204;
 
-/// What a status said.
+/// The content of a gRPC error status.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Answer {
     /// Its gRPC code.
@@ -79,7 +79,7 @@ impl fmt::Display for Answer {
 pub struct Held {
     /// What kind of thing.
     pub kind: v1::ResourceKind,
-    /// Which.
+    /// The id of the occupied resource.
     pub id: Id,
     /// The booking that holds it.
     pub holder: Id,

@@ -8,7 +8,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::SystemTime;
 
-/// 16 bytes; which kind of thing it names follows from where it stands.
+/// An identifier of 16 bytes. The field that holds it determines what kind of object it names.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Id([u8; 16]);
 

@@ -5,9 +5,10 @@
 //! spiffe://<cluster>/node/new/<name>             a node that has no number yet: it may only ask to join
 //! spiffe://<cluster>/unit/<unit>/<kind>/<name>   a person or a program of a unit, or of the whole network (`rede`)
 //! ```
-//! Each part is a slug: `[a-z0-9-]`, 1 to 64 characters. Whoever issues certificates chooses them and puts no personal
-//! datum in one, because identities appear in logs, file names and the audit trail. What an identity may *do* is not
-//! decided here: the planes are in the node's transport, the rights of each kind in `domain::access`.
+//! Each part is a slug: `[a-z0-9-]`, 1 to 64 characters. The issuer of a certificate chooses the slugs and must put no
+//! personal data in them, because identities appear in logs, file names and the audit trail. This module does not
+//! decide what an identity may *do*: the node's transport controls the planes, and `domain::access` has the rights of
+//! each kind.
 
 use std::fmt;
 use std::str::FromStr;
@@ -106,7 +107,7 @@ impl fmt::Debug for Slug {
     }
 }
 
-/// What a person or a program is; the role its rights follow from.
+/// The role of a person or a program, which determines its rights.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Kind {
     /// Books and registers.

@@ -1,6 +1,6 @@
-//! This computer's clock, corrected by the network's. Time limits of writes are judged by the network, so a reception whose
-//! clock is ten minutes off would never get one through: the refusal tells the network's clock, and the client dates the
-//! request again.
+//! This computer's clock, corrected by the network's. The network judges the time limit of each write, so a client
+//! whose clock is ten minutes off could never write. The refusal carries the network's time, and the client retries
+//! with a corrected limit.
 
 use crate::connect::Cluster;
 use crate::error::{CODE_LIFETIME_TOO_LONG, Error, Refusal};
@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::SystemTime;
 
-/// Cheap to clone; all clones are the same. Until a refusal says otherwise, the computer's clock is right.
+/// The corrected clock. It equals the computer's clock until a refusal shows an offset. Clones share their state.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct NetworkClock {
     behind_ms: Arc<AtomicI64>,

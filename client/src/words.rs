@@ -1,4 +1,4 @@
-//! Words as people compare them.
+//! Normalises text for searches that ignore case and accents.
 
 /// Lower case without the accents of Portuguese and its neighbours: `Antônio` and `ANTONIO` are found alike.
 pub fn fold(text: &str) -> String {

@@ -1,4 +1,4 @@
-//! Work that blocks, where it may: on a thread made for it, or, in a simulation, as a task that takes no time.
+//! Runs blocking work on a dedicated thread. In a simulation it runs as an ordinary task that takes no simulated time.
 
 use futures_util::FutureExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};

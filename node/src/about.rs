@@ -8,19 +8,15 @@ use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::watch;
 
-/// What the node is, for status.
+/// The facts about this node that `status` reports.
 #[derive(Clone)]
 pub struct About {
-    /// Its identity.
     pub node: Arc<NodeIdentity>,
     /// `fjall` or `sled`.
     pub engine: &'static str,
     /// When the process started.
     pub started: Instant,
-    /// Its certificate.
     pub certificate: watch::Receiver<ReloadStatus>,
-    /// Its background tasks.
     pub tasks: TaskReport,
-    /// Its archive.
     pub archiver: Archiver,
 }

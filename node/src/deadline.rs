@@ -1,15 +1,15 @@
-//! How long the caller of a request waits. Whatever works for the request reads it here, and so gives its answer, with number and
-//! remedy, before the caller gives up.
+//! The deadline of the current request. Code that works for a request reads the deadline here, so that it can return
+//! its own error, with code and remedy, before the caller times out.
 //!
 //! ```text
-//! grpc-timeout, limit of the port ─► Patience ─► left(…) for the request layer ─► the handler's own answer
-//!                                            └─► end of patience           ─► DEADLINE_EXCEEDED
+//! grpc-timeout, limit of the port ─► CallerTimeout ─► bounded(…) in the request layer ─► the handler's own answer
+//!                                                 └─► the timeout expires             ─► DEADLINE_EXCEEDED
 //! ```
 
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What the way back may take: the answer leaves so much before the caller gives up, or a fifth of a shorter time.
+/// The time reserved for the answer to reach the caller. A short timeout reserves a fifth of its length instead.
 const WAY_BACK: Duration = Duration::from_millis(200);
 
 tokio::task_local! {
@@ -22,13 +22,13 @@ tokio::task_local! {
 pub(crate) struct CallerTimeout(Duration);
 
 impl CallerTimeout {
-    /// Of a caller who sent these headers to a port that answers within `limit`. `None`: without end.
+    /// The shorter of the `grpc-timeout` header and the port's `limit`. `None` if there is neither.
     pub(crate) fn of(headers: &http::HeaderMap, limit: Option<Duration>) -> Option<Self> {
         let told = headers.get("grpc-timeout").and_then(|value| parse(value.to_str().ok()?));
         told.into_iter().chain(limit).min().map(Self)
     }
 
-    /// Runs `request`, which finds in [`bounded`] how long it has. `None`: it took longer.
+    /// Runs `request` with a deadline that [`bounded`] can read. Returns `None` if the request times out.
     pub(crate) async fn wait<T>(self, request: impl Future<Output = T>) -> Option<T> {
         let (now, way_back) = (Instant::now(), WAY_BACK.min(self.0 / 5));
         let by = now + (self.0 - way_back);
@@ -36,13 +36,13 @@ impl CallerTimeout {
     }
 }
 
-/// The instant until which something may be waited for: `at_most` from now, and not longer than the caller waits.
+/// The instant `at_most` from now, or the deadline of the current request if that is earlier.
 pub(crate) fn bounded(at_most: Duration) -> Instant {
     let most = Instant::now() + at_most;
     ANSWER_BY.try_with(|by| most.min(*by)).unwrap_or(most)
 }
 
-/// Tells another node, to which the request that runs here is passed on, how long it has: its answer is to leave here in time.
+/// Sets `grpc-timeout` to the time that remains, for a request that this node forwards to another node.
 pub(crate) fn propagate(headers: &mut http::HeaderMap) {
     let Ok(by) = ANSWER_BY.try_with(|by| *by) else { return };
     let left = by.saturating_duration_since(Instant::now()).as_millis().clamp(1, 99_999_999);

@@ -4,6 +4,7 @@
 //! `members`, `survivor`, `upgrade` → `requests` → `consensus` → `chunks`, `journal`, `storage`, `transport`, `crypto` →
 //! `telemetry`, `clock`, `entropy`, `work`. Only `app` wires components. Each component names its settings, with the words of
 //! `config`, which lists them all.
+#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 mod about;
 pub mod admin;

@@ -48,7 +48,7 @@ const LOOK_PAUSE: Duration = Duration::from_millis(25);
 /// The context that [`LocalNetwork::create`] writes.
 pub const CONTEXT: &str = "demo";
 
-/// What to make.
+/// The description of a network to create.
 #[derive(Clone, Debug)]
 pub struct NetworkOptions {
     /// `plantaod` itself, e.g. [`std::env::current_exe`].

@@ -1,6 +1,6 @@
-//! A majority of the voters is gone for good, and this node, which runs, is told to go on alone
-//! (docs/decisions/members-and-recovery.md). Here it is found out whether that is so; what is done to the directory
-//! then is `plantaod quorum recover`'s, once this node has stopped.
+//! Quorum recovery on a running node. A majority of the voters is permanently lost, and an operator tells this node to
+//! continue alone (docs/decisions/members-and-recovery.md). This module checks that the majority is really lost. After
+//! the node has stopped, the code of `plantaod quorum recover` rewrites the data directory.
 //!
 //! ```text
 //! operator ─► name, reason ─► voters asked, again and again ─► order ─► this node stops ─► directory ─► starts itself again
@@ -17,14 +17,14 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
-/// How often the others are asked before they are given up: who answers once in all of it counts as there.
+/// How many times this node asks the other voters. A voter that answers once counts as alive.
 const ROUNDS: u32 = 3;
-/// Between two rounds, each of which waits three seconds for whoever is slow.
+/// The pause between two rounds. Each round waits three seconds for slow voters.
 const PAUSE: Duration = Duration::from_secs(2);
 /// As for the offline command: a sentence, of which the digest goes into the log.
 pub(crate) const REASON_BYTES_MAX: usize = 400;
 
-/// What this node is to do once it has stopped.
+/// The recovery that this node carries out once it has stopped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Order {
     /// Who asked: the trail of the new incarnation begins with him.
@@ -33,7 +33,7 @@ pub struct Order {
     pub reason: String,
 }
 
-/// What an operator asks for.
+/// An operator's request for a quorum recovery.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Wanted {
     /// The node that is to go on.
@@ -42,18 +42,16 @@ pub struct Wanted {
     pub network: String,
     /// Who asks, and was found to be an operator.
     pub by: ActorId,
-    /// Why.
     pub reason: String,
     /// Only say whether it would be accepted.
     pub trial: bool,
 }
 
-/// One voter, as it was found.
+/// One voter, and how far it has applied the log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct VoterProgress {
     /// Its number.
     pub node: u64,
-    /// Its name.
     pub name: String,
     /// How far it has applied; `None`: it did not answer once.
     pub applied: Option<u64>,
@@ -63,7 +61,7 @@ pub struct VoterProgress {
 #[doc(hidden)]
 pub use self::VoterProgress as Voice;
 
-/// What is kept, and so what may be lost.
+/// What a recovery would keep. Everything later may be lost.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Outlook {
     /// The incarnation that begins.
@@ -92,7 +90,6 @@ pub enum Refusal {
     Behind {
         /// Who has more.
         node: u64,
-        /// Its name.
         name: String,
         /// Up to where.
         applied: u64,
@@ -101,12 +98,7 @@ pub enum Refusal {
     },
     /// Another network or node was meant.
     #[error("this is node {node} of the network {network}, and another was confirmed")]
-    Other {
-        /// This node.
-        node: u64,
-        /// Its network.
-        network: String,
-    },
+    Other { node: u64, network: String },
     /// The order was given already.
     #[error("this node was told so already, and stops")]
     UnderWay,
@@ -141,7 +133,7 @@ impl Refusal {
     }
 }
 
-/// Cheap to clone.
+/// Checks and accepts requests for a quorum recovery. Cheap to clone.
 #[derive(Clone)]
 pub struct Survivors {
     requests: Requests,
@@ -152,7 +144,7 @@ pub struct Survivors {
 }
 
 impl Survivors {
-    /// The node `us` of `network`; what it is told to do goes to whoever holds the other end.
+    /// For the node `us` of `network`. An accepted [`Order`] goes to the receiver of the channel.
     pub fn new(
         requests: Requests,
         network: String,
@@ -231,7 +223,7 @@ impl Survivors {
 fn check(status: &Status, found: &BTreeMap<u64, u64>) -> Result<(), Refusal> {
     let voters: Vec<_> = status.members.iter().filter(|member| member.voter).collect();
     let answering = voters.iter().filter(|voter| voter.id == status.node || found.contains_key(&voter.id)).count();
-    // A leader that is heard has a majority, whoever answers here.
+    // A leader that this node hears has a majority, whichever voters answered here.
     if status.leader.is_some() || answering * 2 > voters.len() {
         return Err(Refusal::Majority { answering, voters: voters.len() });
     }

@@ -1,9 +1,9 @@
-//! The background tasks of a node: which there are, and what follows when one fails. Nothing else may run for as long as the
-//! node does without being in this list.
+//! Lists a node's background tasks and supervises them. Every task that runs for the node's whole life must be in this
+//! list.
 //!
 //! ```text
-//! Task::ALL ─► Supervisor::supervise(task, make) fails ─► error line, metric, warning ─► starts again after 1 s, 2 s … 1 min
-//!              Supervisor::once(task, future) fails ─► error line, metric, warning ─► the node stops, or goes on without it
+//! Task::ALL ─► Supervisor::supervise(task, make) fails ─► log, metric, warning ─► restarts after 1 s, 2 s … 1 min
+//!              Supervisor::once(task, future)    fails ─► log, metric, warning ─► the node stops, or runs without it
 //! ```
 //! A task fails when it panics, and when it ends although it should run on.
 
@@ -38,12 +38,12 @@ const CALM_AFTER: Duration = Duration::from_secs(10 * 60);
 /// For how long after a failure the node warns of it.
 const WARN_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// What follows when a task fails.
+/// What the supervisor does when a task fails.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Policy {
     /// It starts again, after a pause that grows.
     Restart,
-    /// The node cannot do its work without it: the process ends, and whoever supervises it starts it anew.
+    /// The node cannot work without the task. The process exits, and its service manager restarts it.
     StopNode,
     /// It may end by itself. After a panic the node goes on without it.
     Report,
@@ -121,7 +121,7 @@ pub(crate) struct Failed {
     last: Instant,
 }
 
-/// What is known of a node's tasks. Cheap to clone; all clones are the same.
+/// The failures of a node's tasks. Clones share their state.
 #[derive(Clone)]
 pub struct TaskReport(Arc<Report>);
 
@@ -168,7 +168,7 @@ impl TaskReport {
     }
 }
 
-/// Runs tasks, none longer than itself.
+/// Runs tasks. No task outlives its supervisor.
 pub(crate) struct Supervisor {
     running: JoinSet<()>,
     report: TaskReport,
@@ -181,7 +181,7 @@ impl Supervisor {
         Self { running: JoinSet::new(), report, stopping }
     }
 
-    /// Runs what `make` gives, and what it gives then when that fails. The first is made before this returns.
+    /// Runs the future from `make`, and a new one after each failure. The first future is made before this returns.
     pub(crate) fn supervise<F>(&mut self, task: Task, mut make: impl FnMut() -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,

@@ -1,11 +1,12 @@
-//! What every node's program reads and writes, and the end of an upgrade: the network's format level rises once all of them
-//! read the new one (docs/decisions/formats.md).
+//! Finishes an upgrade. It asks which formats each node's program reads and writes, and raises the network's format
+//! level once all of them read the new one (docs/decisions/formats.md).
 //!
 //! ```text
 //! rows: who is a member, or is to be one ─► Hello to each ─► every one reads it? ─► RaiseLevel with what was found ─► rules
 //! ```
-//! Asked anew each time: a program that was replaced a minute ago is not what it was. The rules hold what was found against
-//! the rows once more when it is applied, so that nobody who joins meanwhile is left out.
+//! The node asks again for each request, because a program may have been replaced a minute ago. When the entry is
+//! applied, the rules compare the answers with the rows once more, so that a node that joined meanwhile is not
+//! overlooked.
 
 use crate::consensus::{Affiliation, Program, ask_programs};
 use crate::members::peer_address;
@@ -22,7 +23,6 @@ use plantao_domain::{Actor, Command, NodeId, Outcome, Rejection, rows};
 pub struct NodeProgram {
     /// Its number.
     pub node: NodeId,
-    /// Its name.
     pub name: String,
     /// Whether it votes, or is to.
     pub voter: bool,
@@ -30,7 +30,7 @@ pub struct NodeProgram {
     pub program: Option<Program>,
 }
 
-/// The level and all programs.
+/// The network's format level, and the program of each node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UpgradeStatus {
     /// What log and rows are written in.
@@ -53,18 +53,11 @@ pub enum Refusal {
     Rules(Rejection),
     /// It is not known what it runs, and what cannot be asked cannot be relied on.
     #[error("{name} (node {node}) does not answer, so it is not known what its program reads")]
-    Silent {
-        /// Which.
-        node: NodeId,
-        /// Its name.
-        name: String,
-    },
+    Silent { node: NodeId, name: String },
     /// It would stop at the first entry of the new level.
     #[error("{name} (node {node}) runs plantaod {version}, which reads up to format level {newest}, not {to}")]
     TooOld {
-        /// Which.
         node: NodeId,
-        /// Its name.
         name: String,
         /// What it runs.
         version: String,
@@ -102,7 +95,7 @@ impl Refusal {
     }
 }
 
-/// Cheap to clone.
+/// Reports and raises the format level. Cheap to clone.
 #[derive(Clone)]
 pub struct Upgrades {
     requests: Requests,

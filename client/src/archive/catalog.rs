@@ -61,7 +61,7 @@ pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64)
     periods
 }
 
-/// One state of a series, verified up to the network key that its head names.
+/// One version of a series: a head and its files, verified up to the network key that the head names.
 #[derive(Clone, Debug)]
 pub struct Catalog {
     /// Its head.
@@ -188,7 +188,7 @@ pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
     (path.starts_with("heads/") && path.ends_with(".sha256")).then_some((series, path))
 }
 
-/// The series of a place.
+/// The series that were found in a place.
 #[derive(Debug, Default)]
 pub struct Survey {
     /// The newest readable catalog of each series; the most recent one is the last.

@@ -23,7 +23,7 @@ const TRANSFERS_MAX: usize = 4;
 /// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
 const HEADS_MIN: usize = 2;
 
-/// What happens to files that a copy has already.
+/// How to check the files that a copy already has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Recheck {
     /// They count by their names.

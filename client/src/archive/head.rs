@@ -1,5 +1,5 @@
-//! The head of a series, and the chain of trust that ends in it. No certificate is part of that chain, so it holds after the
-//! authority burned.
+//! The head of a series, and the chain of trust that ends in it. The chain contains no certificate, so it stays valid
+//! after the certificate authority is lost.
 //!
 //! ```text
 //! paper ─► recovery slot ─► root key ─► network key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
@@ -14,7 +14,7 @@ use data_encoding::HEXLOWER;
 
 const FIRST_LINE: &str = "# plantao archive 1\n";
 
-/// A network lets a node write its archive.
+/// A network's permission for a node to write its archive.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Grant {
     /// The network's name.

@@ -1,4 +1,4 @@
-//! The files of an archive, as anyone can check and copy them without a key. What is inside them is the node's subject.
+//! The files of an archive, which anyone can verify and copy without a key. The node defines their content.
 //!
 //! ```text
 //! PLACE/archive/node-1-3fa9c2d1/       a series: what one node archived
@@ -82,7 +82,7 @@ pub enum Error {
     Unfit {
         /// Directory or bucket.
         place: String,
-        /// What.
+        /// The reason why the place cannot hold a copy.
         #[source]
         why: Unfit,
     },

@@ -1,5 +1,5 @@
-//! Calls of the image service that are not like those of the others: an answer that tells more than an outcome, and tries
-//! that may take longer.
+//! The calls of the image service that need special handling, because their answer holds more than an outcome or an
+//! attempt may take longer than usual.
 
 use crate::connect::Cluster;
 use crate::error::Error;

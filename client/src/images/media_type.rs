@@ -1,5 +1,5 @@
-//! Media types by first bytes, by name and by file ending: to fill in what a caller left out. What an image is, the
-//! node decides.
+//! Maps between media types, leading bytes, names and file extensions, to fill in what a caller left out. The node
+//! makes the final decision about an image's type.
 
 use plantao_proto::public::v1::MediaType;
 

@@ -1,5 +1,5 @@
-//! Images in and out, through whichever node answers: cut, resumed and checked here, so that a caller gives a file and
-//! gets an acknowledgement, or asks for an image and gets a file.
+//! Uploads and downloads images through any node that answers. This module splits, resumes and verifies the transfers,
+//! so a caller only passes a file and gets an acknowledgement, or names an image and gets a file.
 //!
 //! ```text
 //! put    source ─► [read, SHA-256] ─► PutImage (small, first try)        ─┐
@@ -8,8 +8,8 @@
 //! read   ReadImage ─► writer; a cut ─► ReadImage from where it stopped, elsewhere
 //! save   read ─► temporary file ─► SHA-256 right? ─► its name
 //! ```
-//! Never here: rules about consents and types (the node decides), and names of people: ids come from what the cluster
-//! holds in clear anyway.
+//! The node enforces the rules about consents and types. No id is derived from a person's name: ids use only data that
+//! the cluster stores unencrypted anyway.
 
 mod calls;
 mod media_type;

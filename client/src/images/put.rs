@@ -1,12 +1,13 @@
-//! Bringing an image in: whatever is cut, and wherever, the same upload goes on until it is acknowledged or refused.
+//! Uploads an image. After any interruption the client resumes the same upload, until a node acknowledges or refuses
+//! it.
 //!
 //! ```text
 //! begin ─► send from `next` ─► … ─► finish ─┬► committed: done
 //!   ▲           │ cut                 │     └► waiting: say so, ask again
 //!   └ closed ── status ◄──────────────┘
 //! ```
-//! Nothing here takes silence for an answer: a put ends with the node's acknowledgement, with a refusal, or with an error
-//! that says whether the image may be there all the same.
+//! The client never treats silence as an answer. An upload ends with the node's acknowledgement, a refusal, or an error
+//! that says whether the image may have been stored.
 
 use super::calls::client;
 use super::source::{ImageSource, Reading, SourceError};
@@ -55,7 +56,7 @@ const CODE_EXISTS: u32 = 1202;
 /// Codes that mean: ask where it stands and go on.
 const CODES_RESUME: [u32; 5] = [CODE_UPLOAD_CLOSED, CODE_LEASE_OVER, 1620, 1626, 1627];
 
-/// What is to be sent. Ids are the caller's: the same again is the same image.
+/// An image to upload. The caller chooses the ids, and the same ids mean the same image.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewImage {
     /// This try; never used for another image. When it was closed, the next one follows from it.
@@ -82,7 +83,7 @@ pub struct NewImage {
     pub remarks: String,
 }
 
-/// How to put.
+/// The options of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PutOptions {
     /// How long to go on without any progress, also while it waits for another site.
@@ -100,17 +101,17 @@ impl Default for PutOptions {
     }
 }
 
-/// What happens on the way.
+/// A progress report of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Progress {
     /// So many bytes of the image are on their way to a node.
     Sent {
-        /// Bytes.
+        /// The number of bytes sent so far.
         bytes: u64,
     },
     /// It goes on from here: after a cut, or where another program was.
     Resumed {
-        /// Bytes.
+        /// The offset at which the upload resumes.
         bytes: u64,
     },
     /// All is there, and not safe yet; what it waits for.
@@ -129,7 +130,7 @@ pub enum PutError {
     /// Above [`IMAGE_BYTES_MAX`].
     #[error("the image has {bytes} bytes, {IMAGE_BYTES_MAX} are allowed")]
     TooLarge {
-        /// It has.
+        /// The size of the image in bytes.
         bytes: u64,
     },
     /// No type was given, and the first bytes are of none that is taken.

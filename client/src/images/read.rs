@@ -1,5 +1,5 @@
-//! Giving an image out: bytes in order into a sink, gone on with elsewhere after a cut, and into a file only once they are
-//! known to be right.
+//! Downloads an image into a sink or a file. After an interruption the download resumes on another node. A file gets
+//! its name only after its bytes are verified.
 
 use super::calls::client;
 use crate::connect::Cluster;

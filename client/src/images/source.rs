@@ -1,4 +1,5 @@
-//! What is sent: anything that can be read from any place, cut into chunks, with the SHA-256 of the whole as a by-product.
+//! The source of an upload: bytes that can be read at any offset. Reading them in chunks also computes the SHA-256 of
+//! the whole.
 
 use super::{CHUNK_BYTES, HEAD_BYTES, chunk_count};
 use bytes::Bytes;
@@ -8,7 +9,7 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
-/// Bytes that can be read again from any place.
+/// Bytes that can be read repeatedly, at any offset.
 pub trait ImageSource: Send + Sync + 'static {
     /// How many there are.
     fn bytes(&self) -> u64;

@@ -9,25 +9,25 @@ pub enum Error {
     /// A file of the authority or of a leaf.
     #[error("cannot read {}", path.display())]
     Read {
-        /// Which.
+        /// The file that could not be read.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         #[source]
         source: io::Error,
     },
     /// A file or directory that has to be written.
     #[error("cannot write {}", path.display())]
     Write {
-        /// Which.
+        /// The file or directory that could not be written.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         #[source]
         source: io::Error,
     },
     /// Nothing is overwritten but by a renewal.
     #[error("{} exists already", path.display())]
     AlreadyExists {
-        /// Which.
+        /// The path that already exists.
         path: PathBuf,
     },
     /// `authority.json` is not what this program writes.
@@ -81,19 +81,19 @@ pub enum Error {
     /// The file to renew is no leaf of a cluster.
     #[error("{} is not the certificate of a cluster", path.display())]
     NotACertificate {
-        /// Which.
+        /// The file that was to be renewed.
         path: PathBuf,
     },
     /// A key that others could have copied.
     #[error("{} can be read by others: chmod 600, and better make a new one", path.display())]
     KeyReadable {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
     },
     /// Not a key that signs reports.
     #[error("{} is no Ed25519 key in PEM", path.display())]
     ReportKey {
-        /// Which.
+        /// The path of the key file.
         path: PathBuf,
     },
     /// Neither a serial number nor an identity of a certificate that is not past its end.
@@ -102,7 +102,7 @@ pub enum Error {
     /// More than one serial number begins like this.
     #[error("{count} serial numbers begin like this: give more digits")]
     AmbiguousSerial {
-        /// How many.
+        /// The number of serial numbers that match.
         count: usize,
     },
     /// Below an hour or above [`super::LIST_LIFETIME_MAX`].

@@ -1,5 +1,5 @@
-//! `authority.json`: what the authority is, every certificate that it issued and which of them it took back. Replaced
-//! whole at each change.
+//! `authority.json`, which describes the authority and lists every certificate that it issued or revoked. Each change
+//! replaces the whole file.
 
 use super::error::Error;
 use super::revocation::RevokedRecord;
@@ -20,7 +20,7 @@ const ISSUED_MAX: usize = 100_000;
 /// About 400 bytes an entry.
 const BYTES_MAX: u64 = 64 << 20;
 
-/// An expired certificate stays in the list this long, in seconds: two years, for whoever has to look back.
+/// How long an expired certificate stays in the list, in seconds: two years, for later investigations.
 const KEPT_AFTER_EXPIRY: i64 = 2 * 365 * 24 * 60 * 60;
 
 /// One certificate that was issued.

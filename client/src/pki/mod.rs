@@ -8,7 +8,7 @@
 //! <directory of a node or person>
 //!   <name>.crt  <name>.key  ca.crt                                                       key 0600
 //! ```
-//! Root and leaves are ECDSA P-256. File names are slugs that whoever issues chooses, never a personal datum. Keys of
+//! Root and leaves are ECDSA P-256. The issuer chooses slugs as file names, and never personal data. Keys of
 //! leaves are made here and handed over with the files; they are not kept. No node ever opens an authority directory,
 //! and nothing here opens a socket. In this crate only this folder names rcgen.
 //!
@@ -131,7 +131,7 @@ pub struct Request {
     pub terms: Terms,
 }
 
-/// What the issuer decides.
+/// The lifetime and the marks that the issuer gives a certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Terms {
     /// `None`: [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate ends with its root instead.
@@ -221,7 +221,7 @@ pub enum Signer {
     Itself,
 }
 
-/// A leaf as it is to be, whatever that is: no rule of [`Authority::issue`] is applied.
+/// The description of a leaf to sign without the checks of [`Authority::issue`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UncheckedLeaf {
     /// URIs among its names.

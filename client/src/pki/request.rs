@@ -1,6 +1,5 @@
-//! Certificates whose keys are made where they are used: a key with a request (PKCS #10) for it, and the authority's
-//! answer. The key never leaves the machine that made it; the request carries its public half and proves that whoever
-//! asks has the other.
+//! Certificate requests (PKCS #10) and the authority's answers to them. The private key never leaves the machine that
+//! made it. The request carries the public key and proves that the requester has the private one.
 
 use super::Issued;
 use super::index::IssuedRecord;

@@ -1,5 +1,6 @@
-//! What the authority took back: its ledger, and the signed lists that nodes read. One list for each root whose key is
-//! here, all of one number, in one file; an entry leaves the list when its certificate is past its end.
+//! Revokes certificates in the authority's ledger, and signs the revocation lists that nodes read. One file holds a
+//! list for each root whose key is present, and all of them have the same number. An entry leaves the list when its
+//! certificate expires.
 
 use super::index::{Index, IssuedRecord};
 use super::{
@@ -14,7 +15,7 @@ use std::time::{Duration, SystemTime};
 /// How long a list is good when nothing else is said: with a new one at half of it, an absent operator has two weeks.
 pub const LIST_LIFETIME: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
-/// Longest life of a list: whoever hides newer ones from a node gains no more than that.
+/// The longest lifetime of a list. An attacker who hides newer lists from a node gains no more time than this.
 pub const LIST_LIFETIME_MAX: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
 /// Digits of a serial number that name a certificate.
@@ -30,7 +31,7 @@ pub enum RevocationReason {
     Superseded,
     /// The machine or program is not used any more.
     CessationOfOperation,
-    /// Whoever it spoke for has left or changed places.
+    /// The certificate's holder has left or changed places.
     AffiliationChanged,
     /// A right was taken away.
     PrivilegeWithdrawn,
@@ -87,7 +88,7 @@ impl FromStr for RevocationReason {
 pub struct RevokedRecord {
     /// Unix seconds.
     pub at: i64,
-    /// Why.
+    /// The reason that was given for the revocation.
     pub reason: RevocationReason,
 }
 

@@ -178,7 +178,7 @@ fn issuing_side_by_side_loses_no_entry() {
     assert_eq!(Authority::open(&pki).unwrap().list().unwrap().len(), 16);
 }
 
-/// RFC 5280, 5.2: whoever does not know a critical extension must not use the list.
+/// RFC 5280, 5.2: a reader that does not know a critical extension must not use the list.
 #[test]
 fn a_list_that_says_only_a_part_brings_nobody_back() {
     let directory = tempfile::tempdir().unwrap();

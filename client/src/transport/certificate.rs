@@ -1,5 +1,4 @@
-//! What a leaf certificate says: whom it speaks for and until when. It is read only after, or together with, a check of
-//! its chain; reading it proves nothing.
+//! Parses a leaf certificate's identity and validity. Parsing proves nothing, so callers must also verify the chain.
 
 use super::marks::{DESCRIPTION, Marks};
 use crate::identity::{Identity, ParseIdentityError};
@@ -8,7 +7,7 @@ use std::fmt;
 use std::str::FromStr;
 use x509_parser::extensions::GeneralName;
 
-/// Why a leaf certificate says nothing we understand.
+/// Why a leaf certificate could not be parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum LeafError {
     /// Not one X.509 certificate in DER.
@@ -83,7 +82,7 @@ impl fmt::Debug for Fingerprint {
     }
 }
 
-/// What a leaf says of itself.
+/// The parsed fields of a leaf certificate.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Leaf {
     /// Whom it speaks for.

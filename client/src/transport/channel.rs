@@ -192,8 +192,8 @@ pub enum ConnectError {
     Timeout(Duration),
 }
 
-/// Makes a channel to `target`; nothing is connected yet. Clones share one connection: whoever must not wait behind
-/// another's bytes makes a channel of its own. Needs a Tokio runtime.
+/// Makes a channel to `target` without connecting yet. Clones share one connection, so a caller that must not wait
+/// behind other traffic needs its own channel. Needs a Tokio runtime.
 pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Result<Channel, ChannelError> {
     let authority: Authority = target.address.parse().map_err(|_| ChannelError::Address)?;
     if authority.port_u16().is_none() || authority.as_str().contains('@') || authority.host().is_empty() {

@@ -1,5 +1,5 @@
-//! Certificates that are refused because of a clock. Most of the time nothing is wrong with the certificate: the battery of a
-//! computer is empty, and it believes to be in another year.
+//! Recognises certificates that were refused because of a wrong clock. Usually the certificate is fine, and a computer
+//! with an empty clock battery has the wrong year.
 
 use crate::time::format_rfc3339;
 use rustls::pki_types::UnixTime;

@@ -1,6 +1,6 @@
-//! A certificate, its key and the roots to trust, read from three PEM files and checked against each other before
-//! anything uses them. What loads is good: parsed, in its validity, with the key of that very certificate, and signed
-//! under one of the roots beside it. Whoever holds `Credentials` need not check again.
+//! Loads a certificate, its key and the trusted roots from three PEM files, and checks them against each other. Loaded
+//! `Credentials` need no further check: the certificate is well-formed, within its validity, matches the key and is
+//! signed under one of the roots.
 
 use super::certificate::{Fingerprint, Leaf, LeafError};
 use super::clock::moment;
@@ -56,18 +56,18 @@ pub enum CredentialsError {
     /// Missing, unreadable, or no plain file.
     #[error("cannot read the {file} file {}", path.display())]
     Read {
-        /// Which.
+        /// The role of the file that could not be read.
         file: CredentialsFile,
-        /// Where.
+        /// The path of that file.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         #[source]
         source: io::Error,
     },
     /// The key's mode lets the group or everybody in.
     #[error("the key file {} can be reached by others: its mode is {mode:o}, 600 is needed", path.display())]
     KeyReadableByOthers {
-        /// Where.
+        /// The path of the key file.
         path: PathBuf,
         /// Its permission bits.
         mode: u32,

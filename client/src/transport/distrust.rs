@@ -5,7 +5,7 @@ use rustls::{AlertDescription as Alert, CertificateError, Error as TlsError};
 use std::time::Duration;
 use tokio::io::AsyncReadExt as _;
 
-/// One variant for each remedy.
+/// The reason for a certificate failure. Each variant has its own remedy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Distrust {
     /// Our certificate has expired.

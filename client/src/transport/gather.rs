@@ -1,13 +1,13 @@
-//! Small writes of a connection that leave together. HTTP/2 flushes the head of a request, its body and its end one by one, and
-//! each flush would be a TLS record, a system call, and a packet that wakes the other end
+//! Coalesces the small writes of a connection. HTTP/2 flushes the headers, the body and the end of a request
+//! separately, and each flush would cost a TLS record, a system call and a packet that wakes the peer
 //! (docs/decisions/consensus.md).
 //!
 //! ```text
 //! write, flush ─► gathered; the connection's task is woken once more
 //! next turn:      more was written ─► gathered, too          nothing new ─► all of it leaves
 //! ```
-//! HTTP/2 flushes at every turn of an open connection, so nothing stays here. Before the other end was heard it does not, and
-//! nothing is gathered.
+//! HTTP/2 flushes each time it polls an open connection, so no bytes stay in the buffer. It does not do so before the
+//! peer has sent something, and until then writes are not coalesced.
 
 use bytes::{Buf, BytesMut};
 use std::fmt;
@@ -21,7 +21,7 @@ const BYTES_MAX: usize = 16 * 1024;
 /// How often in a row a flush is put off: head, body, end, and one more.
 const PUT_OFF_MAX: u32 = 4;
 
-/// `S`, given few large writes where it would get many small ones.
+/// Wraps a stream and combines its small writes into few large ones.
 pub struct Gathered<S> {
     stream: S,
     waiting: BytesMut,

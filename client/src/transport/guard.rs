@@ -1,5 +1,5 @@
-//! A connection that ends as soon as the certificate at its other end is revoked. Everything else about a connection is
-//! somebody else's: age, silence, roots that were withdrawn.
+//! Closes a connection as soon as the peer's certificate is revoked. Other code handles a connection's age, its idle
+//! time and withdrawn roots.
 
 use super::revocation::{CertificateId, Revocations};
 use rustls::pki_types::CertificateDer;
@@ -10,7 +10,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// `S` for as long as the other end's certificate is good.
+/// Wraps a stream, and fails once the peer's certificate is revoked.
 pub struct Guarded<S> {
     stream: S,
     /// Polled with each read, of which HTTP/2 always has one waiting: so the end wakes the connection's own task.

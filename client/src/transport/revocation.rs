@@ -1,5 +1,5 @@
-//! Certificates that are taken back before their end: lists signed by the roots (X.509 CRLs in PEM), and the handle
-//! through which everything that checks a certificate sees the list of now.
+//! Certificate revocation. The roots sign the lists (X.509 CRLs in PEM), and every certificate check reads the current
+//! list through a shared handle.
 //!
 //! ```text
 //! file ─► RevocationList (signature of a trusted root, number, dates) ─► Revocations ─┬► verifiers: the next handshake
@@ -98,7 +98,7 @@ fn name(raw: &[u8]) -> [u8; 32] {
     Sha256::digest(raw).into()
 }
 
-/// What the roots took back, as one file says it. Checked: whoever holds one need not check it again.
+/// The revoked certificates from one file. Its signatures are already verified.
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct RevocationList {
     revoked: BTreeSet<CertificateId>,
@@ -238,8 +238,8 @@ impl RevocationList {
     }
 }
 
-/// Whether a list says all that it means to whoever does not know this extension: RFC 5280, 5.2. The mark of a delta list must be critical,
-/// and is refused where it is not, too.
+/// Whether a reader may ignore this extension and still understand the whole list (RFC 5280, 5.2). The mark of a delta
+/// list must be critical; such a list is refused even if it is not.
 fn is_known(extension: &Oid<'_>, is_critical: bool) -> bool {
     let known = [OID_X509_EXT_AUTHORITY_KEY_IDENTIFIER, OID_X509_EXT_CRL_NUMBER].contains(extension);
     known || (!is_critical && *extension != OID_X509_EXT_DELTA_CRL_INDICATOR)
@@ -251,7 +251,7 @@ fn trusts(roots: &[CertificateDer<'_>], issuer: &[u8; 32]) -> bool {
     })
 }
 
-/// The list of now, shared by all that check certificates. Clones are the same handle.
+/// The current revocation list, shared by all certificate checks. Clones are the same handle.
 #[derive(Clone)]
 pub struct Revocations(Arc<watch::Sender<Refused>>);
 

@@ -1,5 +1,5 @@
-//! Sockets: the machine's, or those of whoever brings others, as a simulation does. Everything above, TLS first, is the same
-//! on both; nothing but this file opens one.
+//! Sockets, from the operating system or from another provider such as a simulation. TLS and the layers above it work
+//! the same on both. No other file opens a socket.
 
 use std::fmt;
 use std::future::Future;
@@ -14,7 +14,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 /// A future on the heap, for what is behind a trait object.
 pub type Later<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// A connection that somebody else brings.
+/// A connection from another provider than the operating system.
 pub trait Socket: AsyncRead + AsyncWrite + Send + Unpin + 'static {
     /// Where its other end is.
     ///
@@ -23,7 +23,7 @@ pub trait Socket: AsyncRead + AsyncWrite + Send + Unpin + 'static {
     fn peer_addr(&self) -> io::Result<SocketAddr>;
 }
 
-/// A port that somebody else opened.
+/// A listening port from another provider than the operating system.
 pub trait Port: Send + Sync + 'static {
     /// Where it listens.
     ///
@@ -35,7 +35,7 @@ pub trait Port: Send + Sync + 'static {
     fn accept(&self) -> Later<'_, io::Result<(Box<dyn Socket>, SocketAddr)>>;
 }
 
-/// Connections and ports that somebody else brings.
+/// A provider of connections and ports, such as a simulation.
 pub trait Sockets: Send + Sync + 'static {
     /// Connects to `host:port`.
     fn connect<'a>(&'a self, address: &'a str) -> Later<'a, io::Result<Box<dyn Socket>>>;

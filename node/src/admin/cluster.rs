@@ -1,4 +1,4 @@
-//! Status, digests, the lead, tokens.
+//! The admin calls for status, state digests, leadership transfer and join tokens.
 
 use super::convert;
 use super::lead::{handover, policy, refused};
@@ -39,8 +39,8 @@ impl AdminServices {
         Self { requests, about, entropy, keeper, timeline }
     }
 
-    /// What needs attention now, as `GetStatus` has it. Asks nobody; empty when the state cannot be read, which stops the
-    /// node elsewhere.
+    /// The current warnings, as `GetStatus` reports them, without calling another node. Empty if the state cannot be
+    /// read; another task stops the node in that case.
     pub(crate) fn current_warnings(&self) -> Vec<v1::Warning> {
         let status = self.requests.consensus().status();
         let images = self.keeper.own_report();

@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for operators.
+//! Converts between the admin API's protobuf messages and domain types.
 
 use crate::api::convert::status;
 use crate::consensus::{Link, MemberStatus};
@@ -20,7 +20,7 @@ use tonic::{Code, Request};
 const TOKEN_LIFETIME_MS_DEFAULT: i64 = 3_600_000;
 const TOKEN_LIFETIME_MS_MAX: i64 = 7 * 24 * 3_600_000;
 
-/// A join token that is to be made: what its reader gets, and what the network keeps.
+/// A new join token: the text for the operator, and the command that registers it.
 pub(crate) struct NewToken {
     /// Shown once.
     pub(crate) token: String,
@@ -81,8 +81,8 @@ fn refusal(rejection: &Rejection) -> String {
     format!("{rejection} (PLT-{}): {}", rejection.code(), rejection.help())
 }
 
-/// A member as consensus sees it and as the replicated state describes it, which comes a moment later.
-/// `behind` is for how long it has lacked an entry, as the leader knows.
+/// Combines a member's Raft status with its row in the replicated state, which is written a moment later. `behind` is
+/// how long the member has lacked an entry, as the leader sees it.
 pub(crate) fn member(
     member: &MemberStatus,
     described: Option<&NodeDescription>,

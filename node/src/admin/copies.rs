@@ -1,4 +1,5 @@
-//! What operators are told of old copies and of two machines under one number. Who is refused is decided in `consensus`.
+//! Warnings about nodes that run on an old copy of their data, and about two machines with the same node number.
+//! `consensus` decides which of them to refuse.
 
 use crate::consensus::{Consensus, Objection, Status, Suspension};
 use crate::storage::identity::NodeIdentity;
@@ -13,7 +14,7 @@ fn warning(code: u32, message: String, help: String) -> Warning {
     Warning { code, message, help }
 }
 
-/// The way back of an old copy. `keep` has what it lacks.
+/// Tells the operator how to bring the node `old` back into the network. The node `keep` has the entries that it lacks.
 fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     if is_led {
         format!("it comes back as a new member: plantao member reinit {old} --reason \"old copy\" --confirm {old}")

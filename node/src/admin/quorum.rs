@@ -1,4 +1,4 @@
-//! A survivor is told to go on alone. When it may is decided in `survivor`.
+//! The admin service for quorum recovery. `survivor` decides whether this node may continue alone.
 
 use crate::api::convert::{error_status, status as status_of};
 use crate::requests::Requests;
@@ -7,7 +7,7 @@ use crate::transport::peer_identity;
 use plantao_proto::admin::v1;
 use tonic::{Code, Request, Response, Status};
 
-/// Serves operators.
+/// The quorum recovery service of one node.
 #[derive(Clone)]
 pub struct QuorumServices {
     requests: Requests,
@@ -15,7 +15,6 @@ pub struct QuorumServices {
 }
 
 impl QuorumServices {
-    /// On the request layer.
     pub fn new(requests: Requests, survivors: Survivors) -> Self {
         Self { requests, survivors }
     }

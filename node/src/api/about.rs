@@ -1,5 +1,5 @@
-//! What a port says of itself in the field's own services: which services it has (`grpc.reflection`, in the version of today and
-//! the one that older tools speak), and which of them do their work now (`grpc.health.v1`).
+//! The standard gRPC services of a port. `grpc.reflection` lists the services, in its current version and in the one
+//! that older tools use. `grpc.health.v1` reports which of them are serving.
 
 use crate::requests::Requests;
 use anyhow::Context;
@@ -15,11 +15,11 @@ use tracing::info;
 /// Between two looks.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// The whole server: what a load balancer asks for that was told no name.
+/// The service name that stands for the whole server. A load balancer asks for it by default.
 const ALL: &str = "";
 
-/// The public services, and whether a node without the root key does their work. It answers reads of the agenda too, and refuses
-/// every booking: so programs are better served elsewhere.
+/// The public services, and whether each is reported as serving on a node without the root key. Such a node answers
+/// reads of the agenda but refuses every booking, so clients should use another node.
 const SERVICES: [(&str, bool); 8] = [
     (v1::agenda_service_server::SERVICE_NAME, false),
     (v1::audit_service_server::SERVICE_NAME, true),
@@ -48,7 +48,7 @@ pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyh
     Ok(())
 }
 
-/// What decides which services do their work.
+/// The facts that decide which services are reported as serving.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Condition {
     /// Programs are to go elsewhere: an operator drained this node, or it stops.
@@ -64,7 +64,7 @@ impl Condition {
     }
 }
 
-/// Tells health checks which services do their work. Cheap to clone; all clones are the same.
+/// Publishes the serving status for gRPC health checks. Clones share their state.
 #[derive(Clone)]
 pub struct Serving {
     reporter: HealthReporter,
@@ -113,7 +113,7 @@ impl Serving {
         self.publish(Condition { leaves: true, sealed: false }).await;
     }
 
-    /// Ends the streams of those who follow: an open one would hold up the stop of the server.
+    /// Ends the health watch streams, because an open stream would delay the server's shutdown.
     pub async fn end_streams(mut self) {
         for (service, _) in SERVICES {
             self.reporter.clear_service_status(service).await;

@@ -1,4 +1,4 @@
-//! The watch: the audit trail followed from an index, without gap or repetition.
+//! The watch service. It streams the audit trail from a log index on, without gaps or duplicates.
 
 use super::{PublicServices, caller, convert, refuse};
 use crate::requests::{Following, Requests};

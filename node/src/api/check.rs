@@ -1,4 +1,5 @@
-//! The form of what people type: bounds and alphabets, checked once at the edge. What passes is trusted inside.
+//! Validates the length and the characters of user input. The API checks each value once, and the layers below trust
+//! it.
 
 use crate::requests::Error;
 pub(super) use plantao_proto::limits::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX};

@@ -1,5 +1,6 @@
-//! Between the wire and the domain: the only place of the public services that names both. Here is what every call has (ids, times, pages,
-//! refusals, what became of a write); what each service says of its own is in the file of its name.
+//! Converts between protobuf messages and domain types, which no other part of the public services does. This file has
+//! what all calls share: ids, times, pages, errors and write outcomes. Each service has a submodule for its own
+//! messages.
 
 mod agenda;
 mod consents;

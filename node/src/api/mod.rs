@@ -1,4 +1,4 @@
-//! The public services: thin. Check the form, ask the request layer, answer.
+//! The public gRPC services. Each handler validates its input, calls the request layer and converts the answer.
 
 mod about;
 mod agenda;
@@ -31,12 +31,11 @@ use tonic::{Request, Status};
 pub struct PublicServices(Requests, CancellationToken);
 
 impl PublicServices {
-    /// On the request layer.
     pub fn new(requests: Requests) -> Self {
         Self(requests, CancellationToken::new())
     }
 
-    /// Ends the streams of those who follow changes with `stopping`: an open one would hold up the stop of the server.
+    /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
     #[must_use]
     pub fn until(self, stopping: CancellationToken) -> Self {
         Self(self.0, stopping)

@@ -1,5 +1,5 @@
-//! The task that archives, and its handle. It runs at an interval, before the log is purged, and when somebody asks.
-//! An archive that fails never stops the clinic: it lets go of the log, warns, and tries again.
+//! The archiving task and its handle. The task runs at an interval, before the log is purged, and on request. A failing
+//! archive never stops the clinic: the task releases its hold on the log, warns and retries.
 
 use super::error::WriteError;
 use super::peers::ArchivePeers;
@@ -62,13 +62,12 @@ pub struct Status {
     began: Option<Instant>,
 }
 
-/// What the archive is made from.
+/// The components that the archiver uses.
 pub struct Parts {
     /// Rows, keys and clock.
     pub requests: Requests,
     /// This node.
     pub identity: Arc<NodeIdentity>,
-    /// Its log.
     pub log: Log,
     /// Its snapshots, which wait for the archive.
     pub snapshots: Arc<Snapshots>,
@@ -76,11 +75,10 @@ pub struct Parts {
     pub signer: Signer,
     /// Gives the grant.
     pub peers: ArchivePeers,
-    /// Random bytes.
     pub entropy: SharedEntropy,
 }
 
-/// Cheap to clone.
+/// A handle to the archiving task. Cheap to clone.
 #[derive(Clone)]
 pub struct Archiver(Arc<Inner>);
 
@@ -111,7 +109,7 @@ struct Inner {
     wanted: Notify,
 }
 
-/// What others found out for the next run.
+/// What other tasks have reported for the next run.
 #[derive(Default)]
 struct PendingInput {
     /// This node has applied everything that was committed up to this time.

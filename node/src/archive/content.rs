@@ -1,4 +1,4 @@
-//! What is inside the files, as CBOR. The indexes are a format (docs/formats.md).
+//! The CBOR structures inside archive files. Their field indexes are part of the file format (docs/formats.md).
 
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};

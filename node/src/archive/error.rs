@@ -1,4 +1,4 @@
-//! Why an archive was not written, or gives no rows.
+//! Errors of writing an archive and of restoring rows from it.
 
 use crate::storage::state;
 use plantao_client::archive::{self, Period};
@@ -21,7 +21,7 @@ impl WriteError {
     }
 }
 
-/// Why archives give no rows.
+/// Why the rows could not be restored from the archives.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// A place cannot be read.

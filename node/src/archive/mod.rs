@@ -1,5 +1,6 @@
-//! The archive: snapshots and every log entry of the last 30 days, so that any second of them can be rebuilt. Names, lists and
-//! heads of its files are `plantao_client::archive`'s; what is inside them is here (docs/decisions/archive.md).
+//! The archive holds snapshots and every log entry of the last 30 days, so that a restore can rebuild any second of
+//! them. `plantao_client::archive` defines the names, lists and heads of the files. This module defines their content
+//! (docs/decisions/archive.md).
 //!
 //! ```text
 //! write   log, rows ─► patient_keys: taken out ─► content ─► series: sealed, listed, signed     archiver: when; retention: how long

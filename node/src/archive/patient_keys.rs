@@ -1,4 +1,5 @@
-//! Patients' data keys stay out of snapshots and entries, so that an erasure reaches files that can never change.
+//! Keeps patients' data keys out of archived snapshots and entries. Those files never change, so a key inside them
+//! could not be erased. A stand-in takes the place of each key.
 //!
 //! ```text
 //! stand-in = the wrapped key with the frame "PLTK" | digest of the key's row

@@ -124,7 +124,6 @@ pub struct PeerArchiveService {
 }
 
 impl PeerArchiveService {
-    /// Wires it.
     pub fn new(gate: Gate, peers: ArchivePeers, giver: ArchiveSender) -> Self {
         Self { gate, peers, giver }
     }

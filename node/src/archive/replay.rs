@@ -1,9 +1,10 @@
-//! The rows at any time: the newest whole snapshot before it, and then the entries through `domain::apply`.
+//! Rebuilds the rows at a given time. It installs the newest intact snapshot before that time, and then applies the log
+//! entries with `domain::apply`.
 //!
 //! ```text
 //! choose the period ─► install a snapshot ─► apply log files, compare with the node's totals ─► put patients' keys back
 //! ```
-//! Damage costs as little as possible: another node's file or an older snapshot takes the place of a damaged one.
+//! If a file is damaged, the replay uses another node's file or an older snapshot.
 
 use super::content::{LogFile, RowsFile, Totals};
 use super::error::ReadError;

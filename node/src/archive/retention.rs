@@ -1,4 +1,4 @@
-//! Which files may go. Pure.
+//! Decides which archive files may be deleted. The functions are pure.
 //!
 //! ```text
 //!  S───log───S───log─┊─S───log───S───log───S──log──► time
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Files with their lengths.
 pub(super) type Sizes = BTreeMap<FileName, u64>;
 
-/// What the settings ask for.
+/// The retention limits from the settings.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Policy {
     pub(super) days: u32,

@@ -1,4 +1,4 @@
-//! Gives archive files and chunks to a copy or to another node's drill, encrypted as they are.
+//! Sends archive files and chunks, still encrypted, to a backup copy or to another node's drill.
 
 use super::archiver::Archiver;
 use crate::images::Images;
@@ -14,7 +14,7 @@ use tonic::Status;
 /// Half a second of a line of 1 Mbit/s: what Raft may have to wait behind.
 const PIECE_BYTES: usize = 64 << 10;
 
-/// Cheap to clone.
+/// Reads archive files and chunks for a remote caller. Cheap to clone.
 #[derive(Clone)]
 pub struct ArchiveSender {
     archiver: Archiver,

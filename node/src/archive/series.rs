@@ -1,4 +1,5 @@
-//! This node's series on its disk: files are added one by one, and count once a head names them.
+//! This node's series of archive files on its disk. Files are added one by one, and belong to the series once a head
+//! lists them.
 //!
 //! ```text
 //! add … ─► publish: lists ─► signature ─► head ─► files that the head dropped are removed

@@ -1,5 +1,6 @@
-//! The copies that a restore reads, as one. A file counts only if the root key vouches for it; one that is damaged in one
-//! place comes from the next. Every call blocks, and needs a runtime on other threads.
+//! Presents all copies of an archive as one source for a restore. A file is used only if its chain of signatures leads
+//! to the root key. If a file is damaged in one copy, the next copy supplies it. Every call blocks, and needs a runtime
+//! on other threads.
 
 use super::content::RowsFile;
 use super::error::ReadError;
@@ -17,7 +18,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::runtime::Handle;
 
-/// What opens an archive.
+/// The secret that decrypts an archive.
 pub enum Secret {
     /// After a disaster.
     Paper(RecoveryPhrase),
@@ -25,7 +26,7 @@ pub enum Secret {
     Root(Box<RootKey>),
 }
 
-/// What happens when no copy has a good version of something.
+/// What a restore does when no copy has an intact version of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Loss {
     /// [`Sources::check_loss`] fails.

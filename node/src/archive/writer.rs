@@ -1,4 +1,4 @@
-//! One run of the archive: what the node applied since the last run goes into files.
+//! One run of the archive. It writes the entries that the node has applied since the last run into files.
 //!
 //! ```text
 //! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, daily ─► revoked certificates ─► head
@@ -32,7 +32,7 @@ const FILE_KEYS_MAX: usize = CONTENT_BYTES / 256;
 /// After a failed snapshot, the next one waits this many times as long as the failed one took.
 const SNAPSHOT_BACKOFF: u32 = 20;
 
-/// What is archived.
+/// The sources from which a run reads.
 #[derive(Clone)]
 pub(super) struct Input {
     pub(super) log: Log,

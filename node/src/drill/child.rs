@@ -1,4 +1,4 @@
-//! The sandbox as a process of its own, so that neither its memory nor its failure can hurt this node.
+//! Runs the sandbox in a child process, so that its memory use or its crash cannot harm this node.
 //!
 //! ```text
 //! stdin:  root key[36] | Order as a line of JSON | stays open; the child ends with it
@@ -15,7 +15,7 @@ use std::process::Stdio;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{Child, Command};
 
-/// What the sandbox is to do.
+/// The instructions for the sandbox.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Order {
     pub(crate) directory: PathBuf,

@@ -1,4 +1,5 @@
-//! What each disaster leaves to restore from. Nothing here changes an archive: damage is done to a copy in the sandbox.
+//! Prepares the files that would survive each kind of disaster. It never changes an archive: it damages only a copy in
+//! the sandbox.
 //!
 //! | scenario | rows | images |
 //! |---|---|---|

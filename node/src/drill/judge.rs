@@ -1,4 +1,4 @@
-//! Compares what the sandbox restored with the network, and works out RPO and RTO.
+//! Compares the data that the sandbox restored with the live data, and computes RPO and RTO.
 
 use super::DrillError;
 use super::child::Findings;

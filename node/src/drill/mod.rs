@@ -1,7 +1,8 @@
-//! Recovery drills: a real restore in a sandbox, with a stopwatch. A backup is what a drill restored.
+//! Recovery drills. A drill runs a real restore in a sandbox and times it, because only a restore proves that a backup
+//! works.
 //!
 //! ```text
-//! BeginDrill in the log ─► scene: what the disaster leaves ─► child process: restore, start a node, read samples
+//! BeginDrill in the log ─► disaster: the surviving files ─► child process: restore, start a node, read samples
 //!                       ─► judge: compare with the network ─► EndDrill in the log           schedule: monthly, by itself
 //! ```
 //! The log lets one drill run at a time. The clinic comes first: a drill stops when disk or memory run short.

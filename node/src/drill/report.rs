@@ -1,4 +1,5 @@
-//! The report of a drill, for an owner or an auditor. It follows from the drill's row, so every unit signs the same bytes.
+//! The report of a drill, for an owner or an auditor. It is derived from the drill's row, so every unit signs the same
+//! bytes.
 
 use crate::requests::{Error, Requests};
 use plantao_client::archive::PublicKey;

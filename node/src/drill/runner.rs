@@ -34,7 +34,7 @@ const MEMORY_PERCENT_MIN: u64 = 10;
 /// Ends well before the log lets the next drill begin.
 const TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 / 4);
 
-/// Cheap to clone.
+/// A handle to the drill task. Cheap to clone.
 #[derive(Clone)]
 pub struct Drills(Arc<Inner>);
 

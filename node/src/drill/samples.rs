@@ -1,4 +1,4 @@
-//! Items that the restored node must serve exactly as the network has them, drawn anew for each drill.
+//! Draws random items for each drill. The restored node must serve them exactly as the network has them.
 
 use crate::archive::chunks_of_image;
 use crate::crypto::Kind;

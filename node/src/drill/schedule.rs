@@ -1,4 +1,4 @@
-//! When a scenario is due, by the drills in the rows. Pure.
+//! Decides from the recorded drills when a scenario is due. The functions are pure.
 
 use plantao_client::archive::DAY_MS;
 use plantao_domain::ClusterTime;
@@ -15,7 +15,7 @@ const RETRY_MS: i64 = DAY_MS / 2;
 /// A new network gets a week for its first import.
 const FIRST_AFTER_MS: i64 = 7 * DAY_MS;
 
-/// How one scenario has fared.
+/// The latest results of one scenario.
 #[derive(Clone, Copy, Debug)]
 pub struct Record {
     /// When it last brought the data back.

@@ -1,7 +1,8 @@
-//! Every outcome of every check of `Diagnose`: its verdict, what it says, what to do. Which one holds is decided in
-//! `checks`; the tool has the same list in Portuguese, and `docs/operations/doctor.md` a paragraph for each check.
+//! The possible outcomes of each `Diagnose` check, each with its verdict, message and remedy. `checks` decides which
+//! one applies. The command-line tool has the same list in Portuguese, and `docs/operations/doctor.md` explains each
+//! check.
 
-/// How an outcome is meant.
+/// The severity of an outcome.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Verdict {
     /// As it should be.

@@ -1,4 +1,5 @@
-//! The checks of `Diagnose`: from facts to findings. Pure; each check gives at least one finding, the first case that holds.
+//! The checks of `Diagnose`, as pure functions from facts to findings. Each check returns at least one finding: the
+//! first case that applies.
 
 use super::cases::{self, Case};
 use super::encryption::Encryption;
@@ -23,7 +24,7 @@ const MEMORY_PERCENT_MIN: u64 = 5;
 const FILES_MIN: u64 = 4_096;
 const DAY_SECONDS: i64 = 86_400;
 
-/// One thing that was found.
+/// The result of one check.
 #[derive(Clone, Debug)]
 pub(super) struct Finding {
     /// Which outcome.

@@ -1,4 +1,4 @@
-//! Each usual fault, made once in facts that are otherwise good: it is found, and nothing else is.
+//! Injects each common fault into healthy facts, and expects the checks to find that fault and no other.
 #![allow(clippy::unwrap_used)]
 
 use super::*;

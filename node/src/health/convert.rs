@@ -1,4 +1,4 @@
-//! Between what a node says of itself and the wire.
+//! Converts findings and events to protobuf messages.
 
 use super::cases::Verdict;
 use super::checks::Finding;

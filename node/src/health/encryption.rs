@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 const DEPTH_MAX: usize = 16;
 const MOUNTS_BYTES_MAX: u64 = 4 << 20;
 
-/// What can be said of a directory's volume.
+/// Whether a directory's volume is encrypted.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Encryption {
     /// It names what encrypts.

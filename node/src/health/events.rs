@@ -1,5 +1,5 @@
-//! The last thousand events of this node, and the task that finds them. In memory only: a node that starts begins anew, and
-//! says so by the moment of its start.
+//! The last thousand events of this node, and the task that detects them. Events are kept in memory only. A restarted
+//! node numbers them from 1 again, and clients see that from its start time.
 
 use super::Timeline;
 use super::observation::{Event, Kind, Observation, ObservedMember, changes};
@@ -16,7 +16,7 @@ use tracing::{info, warn};
 
 /// Events that are kept.
 pub(crate) const EVENTS_MAX: usize = 1_000;
-/// Between two pictures.
+/// The interval between two observations.
 const PAUSE: Duration = Duration::from_secs(1);
 /// An event, but no warning in `status`: the network is in order.
 const EMERGENCY: u32 = 1804;
@@ -26,7 +26,7 @@ const SILENT_AFTER: Duration = Duration::from_secs(5);
 /// Asks for the warnings of now.
 pub type Warnings = Arc<dyn Fn() -> Vec<v1::Warning> + Send + Sync>;
 
-/// An event with its place.
+/// An event with its sequence number and time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Stored {
     /// From 1 on, without gap.
@@ -122,7 +122,8 @@ pub async fn watch_events(
     }
 }
 
-/// What nobody else tells the log: a line when a node falls silent and one when it is back, not one for every call that fails.
+/// Logs one line when a node stops answering and one when it is back. No other code logs this, and a line for each
+/// failed call would be too many.
 fn log(event: &Event) {
     match event.kind {
         Kind::NodeSilent => warn!(node = event.node.0, "a node does not answer"),

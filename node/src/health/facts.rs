@@ -1,5 +1,4 @@
-//! Everything that the checks of `Diagnose` are made from, as plain values. Nothing is decided here; where it comes from is
-//! `machine`'s and `service`'s.
+//! The inputs of the `Diagnose` checks, as plain values. `machine` and `service` collect them.
 
 use super::encryption::Encryption;
 use crate::consensus::{Ahead, Suspension};
@@ -8,7 +7,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// What of the configuration the checks look at.
+/// The settings that the checks examine.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// `node.data_dir`.
@@ -31,7 +30,6 @@ pub struct Setup {
     pub peer_address: String,
     /// Where the node listens for nodes, the real port.
     pub peer_listen: SocketAddr,
-    /// `tls.roots`.
     pub tls_roots: PathBuf,
     /// The sources of slots, by their key in the configuration.
     pub slots: Vec<(&'static str, SlotSource)>,
@@ -53,7 +51,7 @@ pub(super) struct Volume {
     pub(super) kind: VolumeKind,
 }
 
-/// What a file system promises of what is on it.
+/// The kind of a file system, which decides how durable its data is.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum VolumeKind {
     /// Lost with the power.
@@ -90,7 +88,7 @@ pub(super) struct ClockSeen {
     pub(super) uncertainty_ms: u64,
 }
 
-/// One direction of a link that is told about.
+/// The state of a link in one direction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct LinkSeen {
     pub(super) from: String,
@@ -103,7 +101,7 @@ pub(super) struct LinkSeen {
     pub(super) seconds: u64,
 }
 
-/// What the registered directories say of media.
+/// The storage media of the registered chunk directories.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Media {
     /// As registered for this node.
@@ -120,7 +118,7 @@ pub(super) struct Roots {
     pub(super) last_not_after: i64,
 }
 
-/// Everything.
+/// All inputs of the checks.
 #[derive(Clone, Debug)]
 pub(super) struct Facts {
     pub(super) now_seconds: i64,

@@ -1,5 +1,5 @@
-//! What the checks want to know of the computer: file systems, a synced write, key files, memory, limits. Blocking; nothing is
-//! decided here, and no key is read.
+//! Collects facts about the computer for the checks: file systems, sync latency, key files, memory and limits. The
+//! functions block. They judge nothing and read no key.
 
 use super::facts::{KeyFile, KeySource, Roots, Volume, VolumeKind};
 use crate::crypto::SlotSource;
@@ -59,7 +59,7 @@ pub(crate) enum DiskFault {
 }
 
 impl DiskFault {
-    /// For whoever reads the log of a node that ended.
+    /// The advice that a stopping node writes to its log.
     pub(crate) const fn remedy(self) -> &'static str {
         match self {
             Self::Full => {

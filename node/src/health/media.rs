@@ -1,4 +1,4 @@
-//! Which disks the registered directories of images are on, as the rows have it.
+//! Reads from the rows which disks hold the registered chunk directories.
 
 use super::facts::Media;
 use crate::storage::state::StateStore;

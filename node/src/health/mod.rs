@@ -1,9 +1,9 @@
-//! What this node says about its own well-being, for operators: whether it does its work, what around it goes wrong, what
-//! happened on it. Nothing here changes or steers anything.
+//! Health reports for operators: whether this node works, what is wrong in its environment, and which events it saw.
+//! This module only observes.
 //!
 //! ```text
 //! machine, configuration, consensus, images ─► Facts ─► checks (pure) ─► findings, each a case of `cases`
-//! every second: Picture ─► changes since the last one (pure) ─► ring of 1,000 ─► whoever follows
+//! every second: Observation ─► changes since the last one (pure) ─► ring of 1,000 ─► watching clients
 //! ```
 
 pub mod cases;

@@ -1,9 +1,9 @@
-//! What a node sees of its network at one moment, as far as events are made of it, and what happened between two such
-//! moments. Pure; where pictures come from is `events`'.
+//! Derives events from the difference between two observations of the network. The functions are pure; `events` makes
+//! the observations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What happened.
+/// The kind of an event.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) enum Kind {
     /// The node began to watch.
@@ -26,7 +26,7 @@ pub(super) enum Kind {
     CopiesBad,
 }
 
-/// One thing that happened. What does not belong to its kind is empty.
+/// One event. Fields that do not apply to its kind are empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Event {
     pub(super) kind: Kind,
@@ -53,7 +53,7 @@ pub(super) struct ObservedMember {
     pub(super) voter: bool,
 }
 
-/// One moment.
+/// What this node sees of the network at one moment.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Observation {
     /// This node.

@@ -1,4 +1,4 @@
-//! The services behind `plantao health`, `doctor` and `events`: thin; who may ask is whom the admin plane lets in.
+//! The services behind `plantao health`, `doctor` and `events`. Every caller that the admin plane admits may use them.
 
 use super::checks;
 use super::convert;
@@ -22,7 +22,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
-/// Who follows events at once.
+/// The number of clients that may watch events at once.
 const FOLLOWERS_MAX: usize = 16;
 /// Events that wait for a slow follower.
 const PAGE: usize = 64;
@@ -31,7 +31,7 @@ const QUIET: Duration = Duration::from_secs(10);
 /// A diagnosis that is younger is given again: two operators at once load no disk twice.
 const DIAGNOSIS_AGE_MAX: Duration = Duration::from_secs(2);
 
-/// What the services are made of.
+/// The components that the health services use.
 pub struct Parts {
     /// The node's request layer.
     pub requests: Requests,
@@ -45,7 +45,7 @@ pub struct Parts {
     pub ring: EventRing,
     /// Requests of programs, and of operators.
     pub request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
-    /// Ends whoever follows.
+    /// Ends the open event streams.
     pub stopping: CancellationToken,
 }
 
@@ -58,7 +58,6 @@ pub struct HealthServices {
 }
 
 impl HealthServices {
-    /// On these parts.
     pub fn new(parts: Parts) -> Self {
         let followers = Arc::new(Semaphore::new(FOLLOWERS_MAX));
         Self { parts: Arc::new(parts), diagnosis: Arc::default(), followers }

@@ -1,4 +1,5 @@
-//! How old an entry is, by when this node had it: for "what would be lost if only that member survived".
+//! Remembers when this node's log reached each index. That gives the age of an entry, and so how much time would be
+//! lost if only a lagging member survived.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};

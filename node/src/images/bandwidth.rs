@@ -1,18 +1,22 @@
-//! What chunks may take of the link to each node: the calendar of the configuration, one budget for both directions, and
-//! who goes first when several wait. Raft and records are never asked: they have connections of their own.
+//! Limits the bandwidth that chunks use on the link to each node. A calendar in the configuration sets the cap, both
+//! directions share one budget, and three lanes decide which waiting chunk goes first. Raft and records are not
+//! limited: they have their own connections.
 //!
 //! ```text
 //! awaited   somebody waits for the acknowledgement     passes at once, over the cap; those behind wait for the debt
 //! fresh     images of these days                       newest first  ┐ one at a time on a capped link, when the
 //! backlog   everything else                            newest first  ┘ bucket has paid for what passed before
 //! ```
-//! # What holds for Raft beside it
-//! A chunk that passes leaves as fast as the link takes it, and the pause comes after it: over any time that is long
-//! against one chunk the cap holds. What keeps heartbeats from waiting behind a whole chunk is the lane below: calls over
-//! a link that has a calendar use `transport::Lane::Thin`, whose windows and send buffer are 64 KiB, so that no more than
-//! 128 KiB of bulk lie between this node and the other at any moment: 1 s at 1 Mbit/s, below the shortest election time
-//! of a node that hears nothing, and the same for each heartbeat, so that their distance stays. Whoever caps a link
-//! does it at both ends: each end paces what it asks for and what it is asked for.
+//! # Effect on Raft
+//! A chunk that passes is sent at the full speed of the link, and the pause follows it. The cap therefore holds over
+//! any period that is long compared with one chunk.
+//!
+//! Heartbeats do not wait behind a whole chunk, because calls over a link with a calendar use `transport::Lane::Thin`.
+//! Its windows and send buffer are 64 KiB, so at most 128 KiB of bulk data are in flight between the two nodes. That is
+//! 1 s at 1 Mbit/s, which is below the shortest election timeout of a node that hears nothing. Each heartbeat has the
+//! same delay, so their interval stays the same.
+//!
+//! The operator must cap a link at both ends, because each end paces both what it requests and what it serves.
 
 use crate::chunks::bucket::TokenBucket;
 use crate::chunks::calendar::{Calendar, Cap, LinkCaps};
@@ -31,17 +35,17 @@ use tokio::time::timeout;
 pub const ARCHIVE_LINK: NodeId = NodeId(0);
 /// What may pass at once after a rest: small, because a chunk may go into debt anyway.
 const BURST_BYTES: u64 = 64 << 10;
-/// Whoever waits looks again after this at the latest: the hour may have changed.
+/// A waiting transfer checks again after this time at the latest, because the calendar's cap may have changed.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
 /// Over so much busy time a link's rate is measured; older chunks count half.
 const RATE_WINDOW: Duration = Duration::from_secs(60);
 /// Less busy time than this says nothing about a link.
 const RATE_TIME_MIN: Duration = Duration::from_millis(200);
 
-/// How long an answer waits for its turn: within the patience of whoever asked.
+/// How long an answer waits for its turn. It is shorter than the requesting node's timeout.
 const SERVE_TIME_MAX: Duration = Duration::from_secs(120);
 
-/// The place among those that wait for one link: lane, newest first, arrival.
+/// The position in a link's queue: by lane, then newest image first, then by arrival.
 type Rank = (Lane, i64, u64);
 /// How a node is called, which is how calendars name it.
 type NameOf = Box<dyn Fn(NodeId) -> Option<String> + Send + Sync>;
@@ -115,8 +119,9 @@ impl Bandwidth {
         link
     }
 
-    /// Waits until `bytes` may pass to or from a node, and counts them. `newest` orders those that wait in one lane:
-    /// the time of the image. An awaited one never waits. Cancel safe: whoever is dropped while it waits takes nothing.
+    /// Waits until `bytes` may pass to or from a node, and counts them. `newest` is the time of the image, which orders
+    /// the transfers within a lane. A transfer in the awaited lane never waits. Cancel safe: a transfer that is dropped
+    /// while it waits uses no budget.
     pub async fn pass(&self, node: NodeId, bytes: u64, lane: Lane, newest: ClusterTime) -> BulkPass {
         let link = self.link(node);
         let rank = match lane {
@@ -204,7 +209,7 @@ impl Gate {
         let rate = cap.bytes_per_second();
         self.bucket.set_rate(rate, now);
         if rate.is_some() {
-            // On a capped link one after the other: so little is on its way that whoever is awaited is not behind it.
+            // A capped link carries one chunk at a time, so that an awaited chunk never finds much data ahead of it.
             let is_next = self.waiting.first() == Some(&rank);
             // A closed link takes not even what was saved up.
             if !is_next || self.under_way > 0 || rate == Some(0) {

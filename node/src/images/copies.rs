@@ -1,11 +1,12 @@
-//! Which chunk of one upload is durable on which node: what is to be sent to whom next, what may be forgotten, and what
-//! may be acknowledged. No network, no disk and no clock is here.
+//! Tracks which chunk of one upload is durable on which node. From that it decides what to send next, which bytes to
+//! drop from memory, and what may be acknowledged. It uses no network, disk or clock.
 //!
 //! ```text
 //! add(place, entry, bytes) ─► next(node) ─► sent ─► record_receipt(node, place, receipt) ─► ready? parts and receipts
-//!                                 ▲            └► failed(node): others go on ─► no second site? the off-site node too
+//!                                 ▲           └► failed(node): others go on ─► no second site? the off-site node too
 //! ```
-//! A chunk's bytes stay in memory until every node that is fed now has it; whoever comes later gets it from a disk.
+//! A chunk's bytes stay in memory until every node that is currently being fed has them. A node that is fed later gets
+//! the chunk from a disk.
 
 use super::local::ChunkReceipt;
 use bytes::Bytes;
@@ -43,7 +44,7 @@ struct Target {
     told: BTreeSet<u32>,
 }
 
-/// What one node is to be given.
+/// One chunk to send to one node.
 pub(super) struct Job {
     pub(super) place: u32,
     pub(super) id: ChunkId,
@@ -94,7 +95,7 @@ impl Copies {
         self.targets.keys().copied().collect()
     }
 
-    /// A node says that it may have a chunk.
+    /// Notes that a node claims to have a chunk. The claim must be verified.
     pub(super) fn mark_unverified(&mut self, node: NodeId, place: u32) {
         if let Some(target) = self.targets.get_mut(&node) {
             target.maybe.insert(place);
@@ -292,7 +293,7 @@ impl Copies {
         self.receipts().into_iter().filter(|receipt| !told(receipt)).collect()
     }
 
-    /// The log has these.
+    /// Notes that the log has these receipts.
     pub(super) fn mark_logged(&mut self, receipts: &[Receipt]) {
         for receipt in receipts {
             if let Some(target) = self.targets.get_mut(&receipt.node)

@@ -1,11 +1,11 @@
-//! Why an image was not taken, or not given. Turned into a gRPC status in one place ([`crate::api`]).
+//! Errors of uploading and reading images. [`crate::api`] turns them into gRPC statuses.
 
 use crate::chunks::ContentType;
 use crate::chunks::content_type::describe;
 use crate::requests;
 use plantao_domain::{Rejection, ViewFault};
 
-/// Each variant is one thing that a caller can do about it.
+/// Why an upload or a read failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Rights, form, keys, the log: as everything else.
@@ -22,7 +22,6 @@ pub enum Error {
     /// Not a whole chunk.
     #[error("chunk {sequence} has {bytes} bytes instead of {expected}")]
     ChunkLength {
-        /// Which.
         sequence: u32,
         /// What came.
         bytes: usize,
@@ -31,10 +30,7 @@ pub enum Error {
     },
     /// It was sent before, with another content.
     #[error("chunk {sequence} was sent before with other bytes")]
-    OtherBytes {
-        /// Which.
-        sequence: u32,
-    },
+    OtherBytes { sequence: u32 },
     /// It begins like something else.
     #[error("the content was declared as {declared} and begins like {}", describe(*found))]
     OtherType {

@@ -1,10 +1,10 @@
-//! The chunks of this node as others may count on them: a receipt is given only by a directory that is registered, and
-//! names the deletions that were applied before the bytes were verified.
+//! This node's chunks, and the receipts on which other nodes rely. Only a registered directory issues receipts. A
+//! receipt carries the deletion epoch that the node had applied before it verified the bytes.
 //!
 //! ```text
 //! put: gc epoch of the own state ─► registered? ─► directory: verify, write, sync ─► still the same? ─► receipt
 //! ```
-//! No other node is asked here, and no chunk is opened.
+//! This module calls no other node and decrypts no chunk.
 
 use super::notes::{Note, Notes};
 use super::peer_wire::{HeldPartition, HeldReport, ListedChunk, page};
@@ -45,7 +45,7 @@ struct Inner {
     notes: Notes,
 }
 
-/// Cheap to clone.
+/// A handle to this node's chunk directory. Cheap to clone.
 #[derive(Clone)]
 pub struct LocalChunks(Arc<Inner>);
 
@@ -55,7 +55,6 @@ impl LocalChunks {
         Self(Arc::new(Inner { node, store, state, notes: Notes::default() }))
     }
 
-    /// This node.
     pub fn node(&self) -> NodeId {
         self.0.node
     }

@@ -1,15 +1,15 @@
-//! Images between programs and nodes: taken in, kept safe, given back.
+//! Receives images from clients, replicates them and serves them.
 //!
 //! ```text
 //! api ─► upload (begin, take, finish) ─► session ─► copies ─► feeders ─► local directory, peers
 //!                                          └► commit in the log, once two sites have each part ─► acknowledged
-//!        └► ahead (chunks before the intent is through), resume (earlier tries), sites (other nodes, further copies), thumbnails
+//!        └► single_call_upload, resume (earlier tries), sites (other nodes, further copies), thumbnails
 //! api ─► read, verify ─► local directory, else a node of this site, else others, hedged ─► verified, opened, healed
 //! peer plane ─► local (receipts of a registered directory only)
 //! ```
-//! What may be acknowledged when: a chunk to a sending program, nothing but "send the next"; an image, after its commit
-//! was applied with receipts of two sites for every part. Never here: what counts as an image (`domain::images`), files
-//! (`chunks`), the wire of programs (`api`).
+//! Acknowledging a chunk only tells the client to send the next one. The node acknowledges an image after it has
+//! applied the commit, which needs receipts from two sites for every part. Other modules define what an image is
+//! (`domain::images`), the chunk files (`chunks`) and the client protocol (`api`).
 
 pub mod bandwidth;
 mod copies;
@@ -66,7 +66,7 @@ const READERS_MAX: usize = 16;
 const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
 
-/// What it is made of.
+/// The components that [`Images`] uses.
 pub struct Parts {
     /// Rights, keys, the log.
     pub requests: Requests,
@@ -76,7 +76,6 @@ pub struct Parts {
     pub chunks: LocalChunks,
     /// Those of others.
     pub peers: ChunkPeers,
-    /// Random bytes.
     pub entropy: SharedEntropy,
 }
 
@@ -88,12 +87,11 @@ struct Inner {
     thumbnailer: Thumbnailer,
 }
 
-/// Cheap to clone.
+/// The entry point for uploading and reading images on this node. Cheap to clone.
 #[derive(Clone)]
 pub struct Images(Arc<Inner>);
 
 impl Images {
-    /// Wires it.
     pub fn new(parts: Parts) -> Self {
         Self(Arc::new(Inner {
             parts,

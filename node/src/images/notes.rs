@@ -1,5 +1,6 @@
-//! Which chunks of open uploads this node was given, in memory: what another node needs to go on with an upload whose
-//! node is gone. Nothing here is trusted: whoever asks verifies each chunk, and what is forgotten is sent again.
+//! Remembers in memory which chunks of open uploads this node has received. Another node uses these notes to resume an
+//! upload whose node is gone. The notes are only hints: the resuming node verifies each chunk, and the client resends
+//! what is missing.
 
 use plantao_domain::{ChunkId, UploadId};
 use std::collections::{BTreeMap, VecDeque};

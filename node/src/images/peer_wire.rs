@@ -1,5 +1,5 @@
-//! Between the wire of `plantao.peer.v1.ChunkService` and what nodes mean by it, in both directions. Total: what a peer
-//! sends may be anything.
+//! Converts the messages of `plantao.peer.v1.ChunkService` to and from the node's types. A peer may send anything, so
+//! every input yields a value or an error.
 
 use super::local::{ChunkReceipt, KeepError};
 use super::notes::{NOTES_MAX, Note};
@@ -20,7 +20,7 @@ pub const HAVE_MAX: usize = 512;
 /// Entries of one list.
 pub const LIST_MAX: usize = 4_096;
 
-/// A peer sent something that is not what it should be.
+/// A peer sent a malformed message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is not as it must be")]
 pub struct Malformed(pub(crate) &'static str);
@@ -79,7 +79,7 @@ pub struct HeldPartition {
     pub oldest_check_age: Duration,
 }
 
-/// A copy as another node tells of it.
+/// A copy of a chunk, as another node lists it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ListedChunk {
     /// The chunk.

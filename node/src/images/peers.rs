@@ -1,8 +1,8 @@
-//! Chunks of other nodes: typed calls of `ChunkService`, each with a deadline, over the bulk lane, so that no byte of
-//! them ever waits in front of Raft.
+//! The client of other nodes' `ChunkService`. Each call has a deadline and uses the bulk lane, so that chunks never
+//! delay Raft messages.
 //!
-//! What comes back is verified here: bytes that do not have their id are no chunk, whoever sent them. What an answer
-//! means for an image is the caller's business.
+//! The client checks the bytes of every received chunk against its id, whichever node sent them. The caller decides
+//! what an answer means for an image.
 
 use super::bandwidth::Bandwidth;
 use super::local::ChunkReceipt;
@@ -40,38 +40,27 @@ const READ_TIME_MAX: Duration = Duration::from_secs(30);
 pub enum PeerError {
     /// It is no member, its address is none, or it does not answer.
     #[error("node {node} does not answer")]
-    Unreachable {
-        /// Which.
-        node: NodeId,
-    },
+    Unreachable { node: NodeId },
     /// It answered: no.
     #[error("node {node} refused")]
     Refused {
-        /// Which.
         node: NodeId,
-        /// Why.
         #[source]
         refusal: Refusal,
     },
     /// It lets this node in no more, or does not know the call.
     #[error("node {node} does not serve this node")]
-    Denied {
-        /// Which.
-        node: NodeId,
-    },
+    Denied { node: NodeId },
     /// Its answer is not one.
     #[error("the answer of node {node} cannot be used")]
     Malformed {
-        /// Which.
         node: NodeId,
-        /// Why.
         #[source]
         source: Malformed,
     },
     /// The bytes that it sent are not the chunk: rot there, or on the way.
     #[error("node {node} sent other bytes than chunk {id}")]
     OtherBytes {
-        /// Which.
         node: NodeId,
         /// The chunk.
         id: ChunkId,
@@ -80,7 +69,7 @@ pub enum PeerError {
 
 type Permits = Arc<Mutex<BTreeMap<(NodeId, bool), Arc<Semaphore>>>>;
 
-/// The way to the chunks of other nodes. Cheap to clone.
+/// A client for the chunks of other nodes. Cheap to clone.
 #[derive(Clone)]
 pub struct ChunkPeers {
     us: Affiliation,
@@ -97,7 +86,7 @@ impl ChunkPeers {
         Self { us, consensus, channels, permits: Arc::default(), bandwidth }
     }
 
-    /// What chunks may take of each link: whoever moves one asks there first.
+    /// The bandwidth limits of the links. Callers must get a pass there before they move a chunk.
     pub fn bandwidth(&self) -> &Bandwidth {
         &self.bandwidth
     }
@@ -163,8 +152,8 @@ impl ChunkPeers {
         self.fetch(node, id, false, CHUNK_TIME_MAX).await
     }
 
-    /// The same for nobody who waits: the other node keeps to what its link to this one may be used for, which takes
-    /// time. Ask [`super::Bandwidth::pass`] of this node before.
+    /// Like [`Self::get`], for background work. The other node applies its bandwidth cap, which takes time. Call
+    /// [`super::Bandwidth::pass`] on this node first.
     ///
     /// # Errors
     /// See [`PeerError`].

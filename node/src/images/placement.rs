@@ -1,4 +1,5 @@
-//! Which nodes an image goes to: those with stores that count, as `chunks::placement` chooses among them.
+//! Chooses the nodes for an image. The candidates are the nodes with a registered store, and `chunks::placement` picks
+//! among them.
 
 use crate::chunks::placement::{CANDIDATES_MAX, Candidate, Rules, place};
 use plantao_domain::images::{Holders, PLACEMENT_NODES_MAX};

@@ -1,6 +1,6 @@
-//! Giving an image back: from this disk, else from a node of this site, else from others, each asked a little after the
-//! one before. Every chunk is verified against its id, opened, and only then given on; a copy that is missing or bad
-//! here is replaced by what another node gave.
+//! Reads an image. The node tries its own disk, then a node of the same site, then the others, and hedges by asking
+//! each a little after the previous one. It verifies every chunk against its id and decrypts it before passing it on. A
+//! missing or bad local copy is replaced with the bytes from another node.
 
 use super::error::Error;
 use super::{Images, content_type};
@@ -31,7 +31,7 @@ const AHEAD: usize = 4;
 /// Of one message: what is sealed, framed and sent while it is in a core's cache.
 const PIECE_BYTES: usize = 128 << 10;
 
-/// What of an image.
+/// The variant of an image to read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Variant {
     /// The sender's bytes.
@@ -40,9 +40,8 @@ pub enum Variant {
     Thumbnail,
 }
 
-/// What a read gives: first what it is, then its bytes.
+/// An open read: the image's metadata and the stream of its bytes.
 pub struct Reader {
-    /// Its row.
     pub row: ImageRow,
     /// What describes it.
     pub content: ImageContent,
@@ -168,8 +167,8 @@ impl Images {
         Ok(self.in_order(nodes))
     }
 
-    /// This node first, then its site, then units before off-site nodes, whoever does not answer last. Among equals the
-    /// given order stays.
+    /// Sorts nodes by preference: this node, then its site, then units before off-site nodes, and unreachable nodes
+    /// last. The sort is stable.
     pub(super) fn in_order(&self, mut nodes: Vec<NodeId>) -> Vec<NodeId> {
         let holders = Holders::read(&**self.requests().state()).unwrap_or_default();
         let here = holders.0.get(&self.node()).map(|holder| holder.site.clone());

@@ -1,5 +1,5 @@
-//! Says through the log which chunk directory of this node counts, before it gives a receipt; and again when it was
-//! lost or moved.
+//! Registers this node's chunk directory in the log, which must happen before the node issues a receipt. The node
+//! registers again if the directory was lost or moved.
 
 use super::local::LocalChunks;
 use crate::chunks::disk_identity;

@@ -1,10 +1,10 @@
-//! Where an upload goes on: its session on this node, and what nodes were given in an earlier try.
+//! Finds or rebuilds the session of an upload, including the chunks that nodes received in an earlier attempt.
 //!
 //! ```text
 //! upload ─► known here? ─► session
 //!             └ no: of its row ─► notes of all placed nodes ─► chunks without a gap, each read, opened and hashed ─► next
 //! ```
-//! Notes only say where to look: the bytes decide what is taken up.
+//! Notes only say where to look. The node reuses a chunk only after it has verified the bytes.
 
 use super::Images;
 use super::copies::Copies;
@@ -24,7 +24,7 @@ use tokio::time::{Instant, timeout};
 /// How long the copies of an earlier try are looked at.
 const RESUME_TIME_MAX: Duration = Duration::from_secs(15);
 
-/// When what came through other nodes is looked for.
+/// When to search other nodes for chunks of the upload.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Look {
     /// When the session begins.

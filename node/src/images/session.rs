@@ -1,12 +1,13 @@
-//! One upload on the node that takes it: what came, what is sealed, and the tasks that bring each chunk to the nodes
-//! that are to hold it.
+//! The state of one upload on the node that receives it: the chunks received and sealed so far, and the tasks that send
+//! each chunk to its holders.
 //!
 //! ```text
 //! take(sequence, bytes) ─► [intake, one call at a time] cut, hash, seal ─► copies ─┬► feeder of this node ─► directory
 //!                                                                                 └► feeder of each other ─► PutChunk
 //! ```
-//! A session is memory only. It ends with the commit and its last copies, when nobody comes back for it, or with the
-//! process; whoever goes on begins a new one, here or elsewhere, from what nodes were given ([`super::notes`]).
+//! A session exists only in memory. It ends after the commit and the last copies, when the client does not return, or
+//! with the process. A client that resumes gets a new session, on this node or another, built from the chunks that
+//! nodes have received ([`super::notes`]).
 
 use super::Images;
 use super::copies::{Copies, Job, Site, THUMBNAIL};
@@ -40,7 +41,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(100);
 /// … up to here.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 
-/// What came so far.
+/// The part of the image that has arrived.
 pub(super) struct Intake {
     /// `None` once all of it came, or after a refusal.
     cutter: Option<Cutter>,
@@ -125,12 +126,12 @@ impl Session {
         u32::try_from(chunk_count(self.row.bytes)).unwrap_or(u32::MAX)
     }
 
-    /// Looks at the copies.
+    /// Calls `look` with the copies locked.
     pub(super) fn with_copies<T>(&self, look: impl FnOnce(&Copies) -> T) -> T {
         look(&self.copies.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Changes the copies, and tells whoever waits for a change.
+    /// Changes the copies, and wakes the tasks that wait for a change.
     pub(super) fn change<T>(&self, change: impl FnOnce(&mut Copies) -> T) -> T {
         let done = change(&mut self.copies.lock().unwrap_or_else(PoisonError::into_inner));
         self.ticks.send_modify(|tick| *tick = tick.wrapping_add(1));

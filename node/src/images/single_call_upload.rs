@@ -1,11 +1,12 @@
-//! An image that comes in one call: its chunks are sealed and written while its intent is on its way through the log.
+//! Uploads an image that arrives in a single call. The node seals and writes the chunks while the upload's intent is
+//! still being committed.
 //!
 //! ```text
 //! begin ─► would the rules take it, by the rows here? ─ yes ─► session ─► chunks, receipts ─┐
 //!        └► intent in the log ───────────────────────────────────────────────── opened ─────┴► finish, as ever
 //! ```
-//! Nothing is promised earlier: a commit finds the intent, and receipts of two sites, or is refused. What was written for an
-//! intent that the log refuses after all is named by nothing, and goes as such chunks go.
+//! The node acknowledges nothing earlier than usual: the commit still needs the intent and receipts from two sites. If
+//! the log rejects the intent, no row refers to the chunks, and garbage collection removes them as orphans.
 
 use super::Images;
 use super::error::Error;
@@ -17,7 +18,7 @@ use plantao_domain::command::Envelope;
 use plantao_domain::{Outcome, Overlay, UploadId, rows};
 use std::sync::Arc;
 
-/// An intent on its way.
+/// An upload intent that was proposed and has no outcome yet.
 pub struct Announced {
     images: Images,
     upload: UploadId,
@@ -38,8 +39,8 @@ impl Announced {
 }
 
 impl Images {
-    /// Announces an image as [`Images::begin`] does, without waiting for it; with it the right to bring its chunks now, where
-    /// nothing is known that speaks against the intent.
+    /// Proposes an upload's intent like [`Images::begin`], but does not wait for the outcome. Also returns the right to
+    /// send chunks at once, unless this node expects the intent to be rejected.
     pub async fn begin_ahead(
         &self,
         caller: &Caller,
@@ -70,8 +71,9 @@ impl Images {
         (Announced { images: self.clone(), upload, writing }, taking)
     }
 
-    /// The right to bring chunks of an upload that its intent will have opened; `None` where the rules would refuse that by the
-    /// rows of this node, or know it, or where it had to wait. No other call finds its session before the intent is through.
+    /// The right to send chunks before the intent is committed. `None` if this node's rows would reject the intent or
+    /// already have it, or if the call would have to wait. Other calls do not see the session until the intent is
+    /// committed.
     async fn take_ahead(&self, upload: UploadId, intent: &Envelope) -> Option<Taking> {
         if self.known_session(upload).is_some() {
             return None;

@@ -1,5 +1,5 @@
-//! Enough sites for an upload: two before its commit, with other nodes for those that take nothing, and the further copies
-//! after it, of which the log is told.
+//! Gets an upload onto enough sites. The commit needs two, and a node that accepts no chunks is replaced by another.
+//! After the commit, this module sends the remaining copies and logs their receipts.
 
 use super::copies::{Copies, Site};
 use super::error::Error;

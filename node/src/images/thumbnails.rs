@@ -1,5 +1,5 @@
-//! The small picture of an image that just came: made beside the upload, from its chunks, sealed as one of them. What a
-//! picture is and how it is made small is `chunks::thumbnail`'s.
+//! Makes the thumbnail of a new image. It runs beside the upload, reads the upload's chunks, and seals the result as
+//! one more chunk. `chunks::thumbnail` does the decoding and scaling.
 
 use super::copies::THUMBNAIL;
 use super::session::{Intake, Session};

@@ -1,11 +1,11 @@
-//! Bringing an image in: announced, taken, made safe, committed, acknowledged.
+//! The steps of an upload: log the intent, receive the chunks, replicate them, commit and acknowledge.
 //!
 //! ```text
 //! begin ─► intent in the log ─► session ─► take, take, … ─► finish: size, SHA-256, two sites? ─► commit in the log
 //!                                                                        └ not yet: `waiting`     └ applied: answer
 //! ```
-//! The only place that proposes a commit. It does so with receipts of two sites for each part, and answers after the
-//! commit was applied; everything else is an answer that promises nothing.
+//! Only this module proposes the commit of an image. It does so with receipts from two sites for each part, and answers
+//! after the commit is applied. No other answer promises that the image is stored.
 
 use super::copies::Copies;
 use super::error::Error;
@@ -34,7 +34,8 @@ use tokio::time::{Instant, timeout};
 const LEASE_MS: u32 = 15 * 60 * 1_000;
 /// Progress renews it this often.
 const RENEW_EVERY: Duration = Duration::from_secs(3 * 60);
-/// How long one call takes chunks, below the server's limit of 30 s: whoever has more goes on with another call.
+/// How long one call accepts chunks; below the server's limit of 30 s. A client with more chunks continues in another
+/// call.
 pub const CALL_TIME_MAX: Duration = Duration::from_secs(20);
 /// How long a finish waits for the second site before it says that it waits.
 const FINISH_TIME_MAX: Duration = Duration::from_secs(15);
@@ -47,7 +48,7 @@ pub(super) const TURN_TIME_MAX: Duration = Duration::from_secs(10);
 /// How long a call waits at its end until what came is durable: with [`CALL_TIME_MAX`] still below the server's limit.
 const SETTLE_TIME_MAX: Duration = Duration::from_secs(8);
 
-/// What a sender announces. Content is in clear here, in memory, and nowhere else.
+/// The client's description of a new image. The content is plaintext here, in memory, and nowhere else.
 pub struct Begin {
     /// This try.
     pub upload: UploadId,
@@ -57,10 +58,9 @@ pub struct Begin {
     pub content: ImageContent,
 }
 
-/// Where an upload is.
+/// The progress of an upload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct UploadView {
-    /// Which.
     pub upload: UploadId,
     /// What it becomes.
     pub image: ImageId,
@@ -78,13 +78,12 @@ pub struct UploadView {
     pub waits_for_off_site: bool,
 }
 
-/// What became of a finish.
+/// The result of finishing an upload.
 pub enum Finished {
     /// The image is there.
     Committed {
         /// Of the commit.
         written: Written,
-        /// Which image.
         id: ImageId,
         /// Its row, as applied here.
         row: Box<ImageRow>,
@@ -99,7 +98,7 @@ pub enum Finished {
     Rejected(Rejection),
 }
 
-/// One call's right to bring chunks of one upload.
+/// The right of one call to send chunks of one upload.
 pub struct Taking {
     images: Images,
     session: Arc<Session>,
@@ -169,7 +168,7 @@ impl Taking {
     }
 }
 
-/// What the log made of an intent.
+/// The outcome of an intent.
 pub(super) struct Answer {
     pub(super) written: Written,
     /// The nodes that were chosen instead of those in the intent.
@@ -483,7 +482,7 @@ impl Images {
         if sha256.is_some_and(|said| said.as_slice() != found.sha256) {
             return Err(Error::OtherDigest);
         }
-        // The digest was just said; name and remarks are for whoever reads them, which is noted.
+        // Return only the digest, which the client has just sent. Reading name and remarks would need an audit entry.
         let content = ImageContent { sha256: found.sha256, ..ImageContent::default() };
         let progress = requests.consensus().progress();
         let reading = Reading {

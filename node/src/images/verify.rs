@@ -1,5 +1,5 @@
-//! Is an image whole, and is each copy of it there? All of it is read here, its SHA-256 compared, and every node that
-//! should have it must prove each chunk with a nonce that it cannot have seen before (`chunks::challenge`).
+//! Verifies an image and each of its copies. This node reads the whole image and compares its SHA-256. Every holder
+//! must then prove each chunk with a fresh nonce (`chunks::challenge`).
 
 use super::error::Error;
 use super::read::Opened;
@@ -23,7 +23,6 @@ const TURN_TIME_MAX: Duration = Duration::from_secs(10);
 /// What a node has of an image, the thumbnail included.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CopyReport {
-    /// Which node.
     pub node: NodeId,
     /// Where it stands.
     pub site: String,
@@ -47,9 +46,8 @@ pub struct CopyReport {
     pub unknown: u32,
 }
 
-/// What was found.
+/// The result of verifying an image.
 pub struct Verified {
-    /// Its row.
     pub row: ImageRow,
     /// What describes it.
     pub content: ImageContent,

@@ -1,11 +1,12 @@
-//! Whether the network reaches a node that wants to join, asked before its token is spent. Nothing that is secret flows: the new
-//! node says a random word to whoever calls its peer port, and a member that heard the word there was at the right door.
+//! Checks that the network can reach a new node, before the node spends its join token. The new node sends a random
+//! word to any caller of its peer port. A member that reads the same word there has reached the right machine. No
+//! secret is exchanged.
 //!
 //! ```text
 //! new node: listens on listen.peer ─► CallBack(peer_address, word) ─► member: connects there, reads ─► the same word?
 //! ```
-//! Asking needs a token or an invitation, because the member connects to wherever the question says. Older members do not know the
-//! question, and then the node joins as before.
+//! The request needs a token or an invitation, because the member connects to any address that the request names. Older
+//! members do not implement the call, and the node then joins without the check.
 
 use crate::config::address;
 use crate::entropy::{Entropy, random};
@@ -27,26 +28,17 @@ const ASK_TIME_MAX: Duration = Duration::from_secs(8);
 /// Bytes of a word.
 pub(super) const WORD_BYTES: usize = 32;
 
-/// What a member found.
+/// What the member found at the new node's address.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Found {
     /// This node.
     Us,
     /// Its computer knows no address for the name; it may be one that appears with the node, as a container's.
-    NoName {
-        /// In words.
-        why: String,
-    },
+    NoName { why: String },
     /// Nobody, or somebody else.
-    NotUs {
-        /// In words.
-        why: String,
-    },
+    NotUs { why: String },
     /// It was not tried.
-    Unknown {
-        /// In words.
-        why: String,
-    },
+    Unknown { why: String },
 }
 
 /// Listens on `listen`, and asks the member at `target` to call this node at `peer_address`.

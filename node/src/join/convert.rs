@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for nodes that join, on both sides.
+//! Converts join messages to and from domain types, for the new node and for the member that admits it.
 
 use crate::api::convert::error_status;
 use crate::config::{NodeSettings, address};

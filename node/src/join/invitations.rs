@@ -1,4 +1,4 @@
-//! Open invitations: where the operator's tool and a new machine leave messages for each other. Both keep asking.
+//! Open invitations. An invitation is a mailbox on this node, which the operator's tool and the new machine both poll.
 //!
 //! ```text
 //! tool: Invite(key) ─►│◄─ machine: Apply(request for a certificate)          both show a code; the operator compares

@@ -1,5 +1,6 @@
-//! The members that a new node was told of when it joined. A member calls it at the address that it gave then; if that is no
-//! longer right when it first starts, it has to call the others itself, and knows nobody else.
+//! The addresses of the members that a new node learned when it joined. Normally a member calls the new node at the
+//! address that it gave. If that address has changed by its first start, the node has to call the members, and it knows
+//! only these.
 
 use crate::storage::fs::{DataDir, FsError, read_bounded, write_durably};
 use plantao_proto::peer::v1::join_response::Seed;

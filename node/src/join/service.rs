@@ -45,7 +45,6 @@ impl JoinServer {
         Ok(())
     }
 
-    /// On the request layer.
     pub fn new(
         gate: Gate,
         requests: Requests,

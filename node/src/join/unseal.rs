@@ -17,7 +17,7 @@ use tracing::{error, info, warn};
 const PAUSE: Duration = Duration::from_millis(500);
 const CALL_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// What is needed to keep the key once it is here.
+/// What the node needs to store the root key once it arrives.
 pub struct Unseal {
     /// Whose slot it is.
     pub place: SlotPlace,
@@ -27,7 +27,6 @@ pub struct Unseal {
     pub secret: SlotSecret,
     /// How hard a passphrase is stretched.
     pub cost: PassphraseCost,
-    /// Random bytes.
     pub entropy: SharedEntropy,
 }
 

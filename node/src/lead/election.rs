@@ -1,5 +1,5 @@
-//! A failover by an operator's hand: this node stands for election because it is told to. Safe whatever the operator
-//! believes: a majority must vote for it, and none votes for a node that lacks an acknowledged entry.
+//! A manual failover: an operator makes this node stand for election. This is safe even if the operator is mistaken,
+//! because the node needs the votes of a majority, and it cannot get them if it lacks an acknowledged entry.
 
 use super::{Error, ForcedElection};
 use crate::consensus::{Consensus, Status, TransferError};
@@ -11,10 +11,9 @@ use tokio::time::{Instant, sleep};
 /// Between two looks whether it was elected.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
 
-/// What came of it.
+/// The result of a forced election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ElectionOutcome {
-    /// Its term.
     pub term: u64,
     /// Whether it did not lead before.
     pub changed: bool,
@@ -36,7 +35,7 @@ fn unelected(consensus: &Consensus, status: &Status) -> Error {
     match (status.leader, majority(consensus, status)) {
         (Some(leader), _) => Error::LeaderHeard { leader },
         (None, Err(few)) => few,
-        // Each voter that answers votes for whoever has all that it has.
+        // Each voter that answers votes for a candidate whose log is at least as complete as its own.
         (None, Ok(())) => Error::NotElected { node: status.node },
     }
 }

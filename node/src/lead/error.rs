@@ -1,10 +1,10 @@
-//! Why the lead stays as it is. Each with its number and what to do.
+//! Errors of leadership changes, each with its code and remedy.
 
 use crate::consensus::TransferError;
 use crate::requests;
 use plantao_domain::Rejection;
 
-/// Each variant is one thing that an operator can do about it.
+/// Why the leader did not change. Each variant calls for a different reaction from the operator.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// This node cannot hand over, or not to that one. Nothing was tried, unless it ran out of time.
@@ -20,16 +20,10 @@ pub enum Error {
     },
     /// Nobody would be left to lead.
     #[error("node {node} is the last voter that is not drained")]
-    LastVoter {
-        /// Which.
-        node: u64,
-    },
+    LastVoter { node: u64 },
     /// A leader that is heard hands over; an election against it would not be won.
     #[error("node {leader} leads and is heard")]
-    LeaderHeard {
-        /// Who.
-        leader: u64,
-    },
+    LeaderHeard { leader: u64 },
     /// Too few voters are reached to be elected.
     #[error("{reached} of {voters} voters are reached: a majority is needed")]
     NoMajority {
@@ -40,10 +34,7 @@ pub enum Error {
     },
     /// It stood, and was not elected in time.
     #[error("node {node} was not elected: another voter has more of the log")]
-    NotElected {
-        /// Which.
-        node: u64,
-    },
+    NotElected { node: u64 },
     /// An operator meant another node than the one that was asked.
     #[error("this is node {node}, not node {wanted}")]
     OtherNode {

@@ -1,5 +1,6 @@
-//! A planned change of leader: checked, announced in the log, done, measured. The announcement is written while writes
-//! still flow, so the interruption is that of the transfer alone.
+//! A switchover, which is a planned change of leader. The leader checks the request, announces it in the log, transfers
+//! leadership and measures the interruption. Writes continue during the announcement, so only the transfer interrupts
+//! them.
 //!
 //! ```text
 //! leads? expected? ─► to whom ─► could it? ─► BeginHandover in the log ─► transfer: writes wait ─► the new leader is seen
@@ -13,20 +14,18 @@ use plantao_domain::{Actor, Command, NodeId, Outcome};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What is asked for.
+/// A request for a switchover.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Handover {
     /// To whom; `None`: to the voter that should and can.
     pub to: Option<NodeId>,
     /// Refuse unless this node leads.
     pub expect_leader: Option<NodeId>,
-    /// Why.
     pub cause: LeadCause,
-    /// In words.
     pub reason: String,
 }
 
-/// What was done.
+/// The result of a switchover.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HandoverOutcome {
     /// Who led.

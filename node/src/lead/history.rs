@@ -1,5 +1,5 @@
-//! Each change of leader becomes a fact in the log, told by the new leader. It is written after the term's first entry is
-//! committed, so nothing waits for it.
+//! Records each change of leader in the log. The new leader proposes the entry after the first entry of its term is
+//! committed, so no request waits for it.
 
 use crate::consensus::{Tenure, Tenures};
 use crate::requests::{Requests, propose_as_node};
@@ -16,7 +16,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// Tries for one term: with the request layer's own patience, more than half an hour.
 const TRIES_MAX: u32 = 200;
 
-/// What an operator had this node stand for election for, until it leads. Cheap to clone; all clones are the same.
+/// The operator and the reason behind a forced election, kept until this node leads. Clones share their state.
 #[derive(Clone, Default)]
 pub struct ForcedElection(Arc<Mutex<Option<(Actor, String)>>>);
 
@@ -69,7 +69,7 @@ async fn announce(requests: &Requests, actor: Actor, told: &Leadership, reason: 
     }
 }
 
-/// Another node may lead by now: the note goes to whoever does, for it is about the past.
+/// Another node may lead by now. The entry describes the past, so any leader can take it.
 async fn note(requests: &Requests, identity: &Identity, told: Leadership) {
     for _ in 0..TRIES_MAX {
         match propose_as_node(requests, identity, Command::NoteLeadership(told)).await.map(|written| written.outcome) {

@@ -1,5 +1,5 @@
-//! The lead from the node's side: what is noted of its changes, how an operator moves it, and why it may not be moved. Who
-//! leads is decided by Raft (`consensus`) alone; the rules of what is kept are `domain::lead`'s.
+//! The node's part in leadership: it records changes of leader, and carries out or refuses operators' requests to move
+//! it. Raft (`consensus`) alone elects the leader, and `domain::lead` defines what the rows store.
 
 mod election;
 mod error;

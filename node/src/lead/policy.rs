@@ -1,4 +1,5 @@
-//! What operators want of the lead, on its way into the log. Bounds are the rule's; here is what only the membership tells.
+//! Proposes an operator's change of the leadership policy. The domain rules check the bounds. This module makes the
+//! checks that need Raft's membership.
 
 use super::Error;
 use crate::requests::Requests;

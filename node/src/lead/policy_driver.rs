@@ -1,14 +1,14 @@
-//! What operators want of the lead, carried from the rows to this node: wishes and elections to Raft, orders to the leader's
-//! tasks.
+//! Applies the leadership policy in the rows to this node. It gives Raft the preferred and drained nodes and switches
+//! elections on or off. It gives the leader's tasks their handover plan.
 //!
 //! ```text
-//! policy row ─► wishes: preferred, drained ─► consensus          (each node, twice a second)
+//! policy row ─► preferred, drained ─► consensus                  (each node, twice a second)
 //!            ─► paused: stands for no election by itself
-//!            ─► paused, maintenance, schedule ─► orders ─► LeaderTasks ─► hand_over
+//!            ─► paused, maintenance, schedule ─► handover plan ─► LeaderTasks ─► hand_over
 //! ```
-//! A pause ends by this node's clock, or by its own count of the pause's length, whichever comes first: no node waits for a
-//! leader in order to learn that it may elect one. And it keeps a lead where it is, not a network without one: once a leader began
-//! to hand over, nodes stand until somebody leads.
+//! A pause ends when this node's clock reaches its end, or when the node has known of it for its full length, whichever
+//! comes first. A node therefore needs no leader to learn that it may elect one. A pause must not leave the network
+//! without a leader either: once a leader has begun a handover, nodes stand for election until one of them leads.
 
 use super::{Error, Handover, hand_over};
 use crate::consensus::{HandoverDriver, HandoverPlan, LeaderPreference, TransferError};
@@ -22,7 +22,7 @@ use tokio::time::Instant;
 /// How much later than its announcement a transfer begins at most: it needs nothing more.
 const HANDOVER_BEGINS_WITHIN: Duration = Duration::from_secs(2);
 
-/// Steers the lead of one node as the policy says.
+/// Applies the leadership policy to one node.
 pub struct LeadPolicyDriver {
     requests: Requests,
     identity: Identity,

@@ -1,5 +1,5 @@
-//! What is looked for after the faults: every acknowledged write on each node that opens content, and no professional,
-//! room or patient booked twice. Reads through the client only, as any program does.
+//! The checks that run after faults were injected. Each node with keys must have every acknowledged write, and no
+//! professional, room or patient may be booked twice. The checks read only through the client, as any program does.
 
 use super::load::{Ledger, Object, Stage, document};
 use futures_util::TryStreamExt;
@@ -94,7 +94,7 @@ async fn agenda_of(cluster: &Cluster, unit: Id) -> Result<Vec<v1::Appointment>, 
     cluster.appointments(request).try_collect().await
 }
 
-/// Who is booked twice.
+/// The double bookings that a check found.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct OverlapReport {
     /// Units whose agenda was read.

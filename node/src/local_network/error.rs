@@ -14,30 +14,20 @@ pub enum Error {
     File {
         /// What was tried.
         what: &'static str,
-        /// Where.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
     /// Names of files go into configurations, which are text.
     #[error("the path {} is not UTF-8", path.display())]
-    PathNotText {
-        /// Which.
-        path: PathBuf,
-    },
+    PathNotText { path: PathBuf },
     /// Something else is there.
     #[error("{} is neither empty nor a finished network", path.display())]
-    NotANetwork {
-        /// Where.
-        path: PathBuf,
-    },
+    NotANetwork { path: PathBuf },
     /// `network.json` was not written by this version.
     #[error("cannot understand {}", path.display())]
     Description {
-        /// Where.
         path: PathBuf,
-        /// Why.
         #[source]
         source: serde_json::Error,
     },
@@ -62,20 +52,16 @@ pub enum Error {
     /// The program.
     #[error("cannot start a process of {}", program.display())]
     Spawn {
-        /// Which.
         program: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
     /// It ended instead of doing what it was started for.
     #[error("`plantaod {command}` of {node} ended with {status}:\n{tail}")]
     Ended {
-        /// Its node.
         node: String,
         /// `run`, `init` or `join`.
         command: &'static str,
-        /// How.
         status: ExitStatus,
         /// The end of what it logged.
         tail: String,
@@ -83,7 +69,6 @@ pub enum Error {
     /// It said something else than it should.
     #[error("`plantaod {command}` of {node} did not say what it should: {line:?}")]
     Said {
-        /// Its node.
         node: String,
         /// `run` or `join`.
         command: &'static str,
@@ -92,13 +77,7 @@ pub enum Error {
     },
     /// Out of time.
     #[error("waited {} s in vain: {what}", waited.as_secs())]
-    TimedOut {
-        /// For what.
-        what: String,
-        /// How long.
-        waited: Duration,
-    },
-    /// A call.
+    TimedOut { what: String, waited: Duration },
     #[error("the network did not do as asked")]
     Call(#[source] plantao_client::Error),
 }

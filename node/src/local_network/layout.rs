@@ -56,7 +56,7 @@ impl Engine {
     }
 }
 
-/// What a node is to be.
+/// The description of a node to create.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeSpec {
@@ -112,8 +112,9 @@ pub struct Endpoints {
     pub called_at: SocketAddr,
 }
 
-/// Four free ports on 127.0.0.1 for each of `count` nodes, and none of `taken`, whose nodes may not run. They are held until all are
-/// found, and free again afterwards: whoever is quicker than the node's start takes one, and the node says so.
+/// Picks four free ports on 127.0.0.1 for each of `count` nodes. It avoids the ports in `taken`, whose nodes may be
+/// stopped. The ports stay bound until all are found, and are then released. If another process takes one before the
+/// node starts, the node reports that.
 pub(super) fn pick_endpoints(count: usize, taken: &[u16]) -> Result<Vec<Endpoints>, Error> {
     let mut seed = [0; 2];
     getrandom::fill(&mut seed).map_err(Error::Randomness)?;

@@ -1,5 +1,5 @@
-//! A steady load with a memory: bookings and records are sent at a fixed rate, whatever becomes of the nodes, and every
-//! acknowledged one is remembered, so that it can be looked for afterwards ([`super::checks`]).
+//! A steady test load. It sends bookings and records at a fixed rate, whatever happens to the nodes, and remembers
+//! every acknowledged write so that [`super::checks`] can look for it afterwards.
 //!
 //! ```text
 //! nth           0        1                    2        3        4 ...
@@ -29,7 +29,7 @@ const WRITE_LIFETIME: Duration = Duration::from_secs(300);
 /// Most writes of one load; bounds what is remembered.
 const WRITES_MAX: u64 = 1_000_000;
 
-/// What is written.
+/// The mix of writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Work {
     /// Pairs of bookings that want the same slot, and as many records: looks for what must never happen.
@@ -38,10 +38,9 @@ pub enum Work {
     Ordinary,
 }
 
-/// How much load, and of what.
+/// The rate and the mix of a load.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LoadOptions {
-    /// What.
     pub work: Work,
     /// A write begins each time this has passed.
     pub every: Duration,
@@ -56,7 +55,7 @@ impl Default for LoadOptions {
     }
 }
 
-/// What the load works on: one unit of its own, so that no clinic's data is touched.
+/// The unit, professionals, rooms and patients that the load creates for itself, so that it touches no clinic's data.
 #[derive(Clone, Debug)]
 pub struct Stage {
     work: Work,
@@ -67,18 +66,16 @@ pub struct Stage {
 }
 
 impl Stage {
-    /// Its unit.
     pub fn unit(&self) -> Id {
         self.unit
     }
 
-    /// Its patients.
     pub fn patients(&self) -> &[Id] {
         &self.patients
     }
 }
 
-/// What was written.
+/// The kind of object that a write created.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Object {
     /// A booking; its slot follows from the number.
@@ -131,7 +128,6 @@ pub struct Interruption {
 }
 
 impl Interruption {
-    /// How long.
     pub fn length(&self) -> Duration {
         self.to.saturating_duration_since(self.from)
     }

@@ -106,7 +106,7 @@ impl LocalNetwork {
         if !self.nodes[at].files.tls.join("new.crt").exists() {
             self.issue_node(at, Identity::NewNode { cluster: self.cluster.clone(), name }, "new")?;
         }
-        // Whoever comes back under its old place is not there to let itself in.
+        // A node that rejoins in its old position cannot admit itself.
         let mut others = self.nodes.iter().enumerate().filter(|(other, node)| *other != at && node.running.is_some());
         let peer = others.next().ok_or(Error::NoSuchNode)?.1.endpoints.called_at.to_string();
         let program = self.program_of(at)?;

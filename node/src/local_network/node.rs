@@ -22,7 +22,6 @@ impl Node {
         self.id
     }
 
-    /// Its name.
     pub fn name(&self) -> &str {
         &self.spec.name
     }

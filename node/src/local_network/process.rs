@@ -65,7 +65,7 @@ pub(super) struct Running {
     started: Instant,
 }
 
-/// What is started for a node.
+/// The program that runs a node.
 #[derive(Clone, Debug)]
 pub(super) struct Program {
     pub(super) path: PathBuf,
@@ -279,7 +279,7 @@ mod tests {
         (Program { path: program, through: vec!["sh".to_owned()] }, files)
     }
 
-    // Whoever puts a node elsewhere does it with words before the program; signals must reach the node all the same.
+    // A wrapper command can run a node elsewhere, such as in a network namespace. Signals must still reach the node.
     #[tokio::test]
     async fn words_before_the_program_become_it() {
         let dir = tempfile::tempdir().unwrap();

@@ -1,5 +1,5 @@
-//! Whether a change that an operator asks for is safe now. The rules know how many nodes are to vote; the leader knows which
-//! of them answer.
+//! Decides whether a membership change is safe now. The domain rules know how many nodes will vote, and the leader
+//! knows which of them answer.
 
 use super::plan::{Plan, Wait, answers, has_quorum, ready};
 use crate::consensus::Status;
@@ -8,7 +8,7 @@ use plantao_domain::layout::{self, MemberChange, Preview, Standing, Standings};
 use plantao_domain::{Rejection, View, ViewFault};
 use std::collections::BTreeSet;
 
-/// What a change comes to.
+/// The expected effect of a change on the quorum.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Forecast {
     /// The layout's version before.
@@ -32,7 +32,6 @@ pub enum Refusal {
     NoQuorum {
         /// That would be left.
         voters: usize,
-        /// Of them.
         answering: usize,
     },
     /// One step at a time.
@@ -40,10 +39,7 @@ pub enum Refusal {
     UnderWay,
     /// Its vote would count against a majority.
     #[error("node {node} does not answer, so it gets no vote")]
-    Silent {
-        /// Which.
-        node: u64,
-    },
+    Silent { node: u64 },
     /// Somebody must lead.
     #[error("node {node} leads, and no other voter that stays could take the lead now")]
     NoSuccessor {

@@ -1,11 +1,13 @@
-//! Who is a member: what operators decided is in rows, and the leader makes Raft's membership so, one step at a time.
+//! Membership. The rows hold what operators decided, and the leader changes Raft's membership to match, one step at a
+//! time.
 //!
 //! ```text
 //! rows (domain::layout) ─┐
 //! Raft's membership ─────┴─► plan (pure) ─► one step ─► waited for ─► plan again        a new leader plans from the same rows
 //! ```
-//! A change that was half done when its leader fell is finished by the next one. What cannot be done safely now waits, and
-//! `GetMembers` says for what. Nothing here decides what members should be, but for a voter that is silent for too long.
+//! If a leader fails during a change, the next leader finishes it. A step that is not safe yet waits, and `GetMembers`
+//! gives the reason. This module makes only one decision by itself: it replaces a voter that has been silent for too
+//! long.
 
 mod check;
 mod plan;

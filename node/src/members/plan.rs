@@ -1,13 +1,15 @@
-//! The next step from the membership as it is to the one that was decided: a pure function of rows and of what the leader
-//! sees. In this order, one at a time:
+//! Computes the next step from the current membership towards the desired one, as a pure function of the rows and the
+//! leader's status. Steps are taken one at a time, in this order:
 //!
 //! ```text
-//! 1 who joined becomes a learner        2 a replacement that has caught up is told to the log
-//! 3 votes: with somebody who comes and somebody who goes, both in one joint change; else the one that is due
-//! 4 who was removed and has no vote leaves        5 a voter that is silent for too long gets a stand-in
+//! 1 add a node that joined as a learner
+//! 2 log that a replacement has caught up
+//! 3 change votes: a promotion and a demotion in one joint change if both are due, else the one that is due
+//! 4 remove a node that was removed in the rows and has no vote
+//! 5 replace a voter that has been silent for too long
 //! ```
-//! A vote is only taken when a majority of those that would vote answers now, and never so that fewer would vote than was
-//! decided. A leader that is to go hands over first; the next one goes on.
+//! The leader removes a vote only if a majority of the remaining voters answers now, and never leaves fewer voters than
+//! the operators decided. A leader that has to go hands over first, and the next leader continues.
 
 use crate::consensus::membership::LAG_MAX;
 use crate::consensus::types::Member;
@@ -21,7 +23,7 @@ use std::time::Duration;
 /// A node that answered a heartbeat so lately counts as one that answers: eight heartbeats of the slow timers.
 const ANSWERS: Duration = Duration::from_secs(2);
 
-/// What one node is to be.
+/// The desired state of one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct DesiredMember {
     pub(super) standing: Standing,
@@ -29,7 +31,7 @@ pub(super) struct DesiredMember {
     pub(super) member: Member,
 }
 
-/// What every node that ever joined is to be.
+/// The desired state of every node that ever joined.
 pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
 
 /// Reads it from the rows.
@@ -51,21 +53,14 @@ pub(super) fn wanted(view: &dyn View) -> Result<DesiredMembership, ViewFault> {
 pub enum Step {
     /// A node that joined becomes a learner.
     Add {
-        /// Which.
         node: u64,
         /// What the membership says of it.
         member: Member,
     },
     /// A learner gets a vote.
-    Promote {
-        /// Which.
-        node: u64,
-    },
+    Promote { node: u64 },
     /// A voter loses its vote and stays.
-    Demote {
-        /// Which.
-        node: u64,
-    },
+    Demote { node: u64 },
     /// A learner gets the vote of another.
     Swap {
         /// Who comes.
@@ -74,10 +69,7 @@ pub enum Step {
         goes: u64,
     },
     /// A learner leaves.
-    Remove {
-        /// Which.
-        node: u64,
-    },
+    Remove { node: u64 },
     /// This leader is to go: one of these leads first.
     HandOver {
         /// Voters that stay and could lead now.
@@ -94,16 +86,13 @@ pub enum Step {
     },
 }
 
-/// What a decision still waits for.
+/// What a pending change waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Wait {
     /// Nothing: it is the next step.
     Next,
     /// The node lacks so many entries.
-    CatchingUp {
-        /// How many.
-        lag: u64,
-    },
+    CatchingUp { lag: u64 },
     /// The node does not answer.
     Silent,
     /// Too few of those that would vote answer.
@@ -114,18 +103,16 @@ pub enum Wait {
     NoSuccessor,
 }
 
-/// One decision that is not yet so.
+/// A decided change that Raft's membership does not show yet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Pending {
-    /// Which node.
     pub node: u64,
     /// What it is to be.
     pub to: Standing,
-    /// What for.
     pub wait: Wait,
 }
 
-/// What is to be done.
+/// The next step and all pending changes.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Plan {
     /// Now; `None`: nothing, or nothing that is safe.
@@ -144,7 +131,7 @@ impl Plan {
     }
 }
 
-/// When a silent voter gets a stand-in.
+/// When a learner replaces a silent voter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct SilentVoterPolicy {
     /// After so long; `None`: never.
@@ -229,7 +216,7 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     let come: Vec<u64> = come.map(|member| member.id).collect();
     let go = status.members.iter().filter(|member| member.voter && to_vote(member) == Some(false));
     let mut go: Vec<u64> = go.map(|member| member.id).collect();
-    // The leader last, and first whoever helps nobody by voting.
+    // Demote the leader last, and silent voters first.
     go.sort_by_key(|id| (*id == status.node, answers(status, *id), *id));
     let standing = |id: &u64| wanted.get(id).map_or(Standing::Learner, |want| want.standing);
     let comes = come.iter().find(|id| ready(status, **id) == Wait::Next).copied();

@@ -283,7 +283,8 @@ impl Simulated {
     }
 }
 
-/// From any membership to any other, whoever leads meanwhile: no step leaves a membership that could not go on.
+/// From any membership to any other, and under any sequence of leaders, no step leaves a membership that cannot make
+/// progress.
 #[test]
 fn of_fifty_nodes_every_membership_on_the_way_is_safe() {
     for seed in 0..400 {

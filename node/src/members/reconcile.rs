@@ -1,5 +1,5 @@
-//! The task that makes Raft's membership what the rows say. Runs on every node, acts on the leader: another leader goes on
-//! where one stopped, because both read the same rows.
+//! The task that reconciles Raft's membership with the rows. It runs on every node and acts only on the leader. A new
+//! leader continues where the old one stopped, because both read the same rows.
 
 use super::check::{Forecast, Refusal, forecast};
 use super::plan::{Plan, SilentVoterPolicy, Step, plan, wanted};
@@ -21,7 +21,7 @@ const CHANGE_TIME_MAX: Duration = Duration::from_secs(10);
 /// Looks of which the log's end is remembered, for lags in time: five minutes.
 const ENDS_MAX: usize = 1_000;
 
-/// Keeps the membership as decided, and says what is still to be done. Cheap to clone.
+/// Reconciles the membership, and reports the pending steps. Cheap to clone.
 #[derive(Clone)]
 pub struct Members {
     requests: Requests,

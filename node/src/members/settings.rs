@@ -1,4 +1,4 @@
-//! Settings of what the network does about its members by itself.
+//! Settings for automatic membership changes.
 
 use crate::config::forms::{YEAR, duration};
 use crate::config::settings;

@@ -1,4 +1,4 @@
-//! What is worth an e-mail. The leader watches the network, and each node watches itself.
+//! Finds the problems that deserve an e-mail. The leader watches the network, and each node watches itself.
 
 use crate::requests::{Error, Requests};
 use plantao_proto::admin::v1::Warning;

@@ -1,7 +1,7 @@
-//! Notices without a majority, when no row can say who has sent what.
+//! Sends notices while there is no majority, when no row can record what was sent.
 //!
-//! Among the nodes that reach each other one speaks: the off-site node, or else the one with the lowest number. A unit that is cut
-//! off cannot tell whether a leader reports it already, so it leaves the first quarter of an hour to the off-site node.
+//! One of the nodes that reach each other sends: the off-site node, or else the one with the lowest number. A unit that
+//! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
 
 use super::Notices;
 use crate::outages::earlier;

@@ -1,5 +1,5 @@
-//! Who can prove what he says. All holders of a chunk are asked for the same proof; where they agree, and there are two
-//! of them, that is it. Where they do not, or one is alone, the bytes decide.
+//! Challenges nodes to prove that they hold chunks. All holders of a chunk get the same challenge. If at least two
+//! answer and all agree, their proof is accepted. Otherwise this node fetches the chunk and computes the proof itself.
 
 use super::copy_source::CopySource;
 use crate::chunks::challenge::{CHALLENGE_CHUNKS_MAX, Possession, proof};
@@ -71,10 +71,9 @@ pub(super) async fn challenge(
     judge(&answers, &truths)
 }
 
-/// What is true of a chunk.
+/// The correct proof for a chunk, if it could be established.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReferenceProof {
-    /// This proof.
     Proof([u8; 32]),
     /// Nobody who claims to have it could give its bytes.
     NoBytes,
@@ -120,7 +119,7 @@ fn agreed(of: &BTreeMap<NodeId, Possession>) -> Option<[u8; 32]> {
     (second == first && proofs.all(|other| other == first)).then_some(first)
 }
 
-/// The proof that the bytes make, from whoever has them.
+/// Fetches the chunk from any node that claims it, and computes the proof from its bytes.
 async fn fetched(witness: &dyn CopySource, nonce: &[u8; 32], id: ChunkId, claims: &[NodeId]) -> ReferenceProof {
     let mut truth = ReferenceProof::NoBytes;
     for node in claims {

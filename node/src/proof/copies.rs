@@ -1,4 +1,4 @@
-//! The copies of single objects, as their holders tell of them now. Nobody is challenged here: that is the proof's.
+//! Lists the copies of single objects, as their holders report them now. Unlike a proof, it challenges no node.
 
 use super::copy_source::CopySource;
 use super::evidence::States;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
 
-/// Which objects.
+/// The objects whose copies to list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CopiesOf {
     /// One image.
@@ -32,7 +32,6 @@ pub enum CopiesOf {
 /// A copy of an object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CopyOf {
-    /// Where.
     pub place: Place,
     /// The node's name.
     pub name: String,
@@ -67,7 +66,7 @@ pub struct ObjectCopies {
     pub verdict: Verdict,
 }
 
-/// Some objects.
+/// One page of objects with their copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CopiesPage {
     /// Log index of the expectation.

@@ -1,4 +1,4 @@
-//! Asking nodes about their chunks, this one included.
+//! Queries nodes about their chunks, including this node.
 
 use crate::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX, Possession};
 use crate::clock::SharedClock;
@@ -7,7 +7,7 @@ use crate::images::{ChunkPeers, LocalChunks, PeerError};
 use bytes::Bytes;
 use plantao_domain::{ChunkId, NodeId};
 
-/// What a node can be asked. The network's nodes are [`ClusterCopySource`]; a test may ask one that lies.
+/// The queries that a proof sends to nodes. [`ClusterCopySource`] asks the real nodes; tests use a source that lies.
 #[tonic::async_trait]
 pub trait CopySource: Send + Sync {
     /// What it says that it holds.
@@ -22,7 +22,7 @@ pub trait CopySource: Send + Sync {
     async fn have(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError>;
 }
 
-/// The nodes of the network. Cheap to clone.
+/// Queries the local directory and the other nodes of the network. Cheap to clone.
 #[derive(Clone)]
 pub struct ClusterCopySource {
     own: LocalChunks,

@@ -1,4 +1,4 @@
-//! What nodes have of the replicated state, and whether it is the same.
+//! Compares the digests of the replicated state across nodes.
 
 use crate::chunks::disk_identity;
 use crate::consensus::{Affiliation, Consensus};
@@ -21,7 +21,7 @@ const COMPARE_TIME_MAX: Duration = Duration::from_secs(5);
 /// Between two rounds.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What a node has of the state.
+/// A node's report on its replicated state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StateEvidence {
     /// Log index of the digests.
@@ -42,7 +42,7 @@ pub struct StateEvidence {
     pub check_age: Duration,
 }
 
-/// What this node tells of itself. Cheap to clone.
+/// Produces this node's [`StateEvidence`]. Cheap to clone.
 #[derive(Clone)]
 pub struct OwnEvidence {
     state: Arc<dyn StateStore>,
@@ -84,7 +84,7 @@ pub struct EvidencePeers {
     channels: PeerChannels,
 }
 
-/// What was heard of the states of all nodes.
+/// The result of comparing the states of all nodes.
 #[derive(Default)]
 pub(super) struct States {
     /// The last answer of each.
@@ -95,7 +95,7 @@ pub(super) struct States {
 
 type Digests = ([u8; 32], [u8; 32], u64);
 
-/// At which index which node said what.
+/// The digests that each node reported, by log index.
 #[derive(Default)]
 struct DigestsByIndex(BTreeMap<u64, BTreeMap<NodeId, Digests>>);
 

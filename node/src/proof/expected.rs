@@ -1,4 +1,4 @@
-//! What should be held, from the rows, in one pass over chunks and one over images.
+//! Computes from the rows what each node should hold, in one pass over the chunks and one over the images.
 
 use crate::chunks::challenge::Sample;
 use crate::chunks::{PARTITIONS, SetDigest, partition_of};
@@ -93,7 +93,7 @@ pub(super) fn of_partition(view: &dyn View, node: NodeId, partition: u8) -> Resu
     Ok(ids)
 }
 
-/// What a chunk that a node has not means.
+/// The consequences of one chunk that a node lacks.
 pub(super) struct Gap {
     /// Whether it gave a receipt for it once, with the directory that it has now.
     pub(super) lost: bool,

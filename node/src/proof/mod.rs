@@ -2,15 +2,15 @@
 //!
 //! ```text
 //! rows ─► expected: chunks per node (set digests, a sample), images per placement        one pass each
-//! nodes ─► witness: what each says it holds, by partition; what its state is
+//! nodes ─► copy_source: what each says it holds, by partition; what its state is
 //!          │ equal digests: nothing to list      different: list that partition, and name what is missing
 //!          └► challenge: the sample, which nobody could foresee; compared with what others, or the bytes, prove
 //!                                          all of it ─► report ─► verdict
 //! ```
-//! What a node says is believed only as far as it can prove it: whoever fails a challenge counts for nothing. Copies on one
-//! disk, by what the node finds and not by what it was told, are one copy.
+//! A node's claim counts only as far as the node can prove it, and a node that fails a challenge counts as holding
+//! nothing. Copies on the same disk count as one. The disk that the node detects decides this, not its configuration.
 //!
-//! No image is opened and nothing is changed here. No name of a person can be in a report: ids, counts, places.
+//! A proof decrypts no image and changes nothing. A report holds ids, counts and places, and never a person's name.
 
 mod challenge;
 mod copies;

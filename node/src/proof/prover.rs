@@ -1,4 +1,4 @@
-//! From what is expected and what is told to a report.
+//! Compares what nodes should hold with what they report and prove, and builds the report.
 
 use super::challenge::{Challenged, challenge};
 use super::copies::{CopiesOf, CopiesPage};
@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
 
-/// What is asked for.
+/// The parameters of a proof.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Options {
     /// Chunks that each holder must prove to have.
@@ -27,7 +27,7 @@ pub struct Options {
     pub check_age_max: Duration,
 }
 
-/// What is being done.
+/// The current phase of a proof.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
     /// What should be held is read; counted in chunks.
@@ -38,10 +38,9 @@ pub enum Step {
     Challenge,
 }
 
-/// How far it is.
+/// The progress of a proof.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Progress {
-    /// What.
     pub step: Step,
     /// How much of it.
     pub done: u64,
@@ -60,14 +59,14 @@ pub enum ProveError {
     CutOff,
 }
 
-/// A node that counts, as the rows have it.
+/// A node that should hold copies, as the rows describe it.
 #[derive(Clone)]
 pub(super) struct KnownNode {
     pub(super) description: NodeDescription,
     pub(super) store: Option<StoreRow>,
 }
 
-/// What is known before anybody is asked.
+/// What the rows say about the nodes, before any of them is asked.
 #[derive(Clone, Default)]
 pub struct Facts {
     pub(super) nodes: BTreeMap<NodeId, KnownNode>,
@@ -111,14 +110,14 @@ pub struct Prover {
     pub(super) evidence: EvidencePeers,
 }
 
-/// The half that looks at images.
+/// The part of the prover that checks images.
 #[derive(Clone)]
 pub(super) struct ImageProver {
     pub(super) state: Arc<dyn StateStore>,
     pub(super) witness: Arc<dyn CopySource>,
 }
 
-/// What a node said of its chunks, and what of that is not as it should be.
+/// A node's report on its chunks, and how it differs from what is expected.
 #[derive(Default)]
 struct HolderInventory {
     held: Option<HeldReport>,
@@ -341,7 +340,7 @@ impl ImageProver {
     }
 }
 
-/// An image that some node has not all of.
+/// An image of which some node lacks chunks.
 struct IncompleteImage {
     placement: Vec<NodeId>,
     bytes: u64,

@@ -1,4 +1,4 @@
-//! What a proof says. Plain facts; the wire is `admin::proof::convert`'s.
+//! The result of a proof, as plain values. `admin::proof::convert` turns it into protobuf messages.
 
 use super::safety::{Place, Safety, Verdict};
 use plantao_domain::{ChunkId, ImageId, NodeId};
@@ -7,7 +7,7 @@ use std::time::Duration;
 /// Findings that a report names; all are counted.
 pub(super) const FINDINGS_MAX: usize = 1_000;
 
-/// What a node had to say.
+/// How a node responded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// It answered.
@@ -20,7 +20,7 @@ pub enum Answer {
     Refuted,
 }
 
-/// What is wrong somewhere.
+/// The kind of a finding.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum FindingKind {
     /// A node has not what it gave a receipt for.
@@ -42,9 +42,7 @@ pub enum FindingKind {
 /// One thing that is wrong.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Finding {
-    /// What.
     pub kind: FindingKind,
-    /// Where.
     pub node: NodeId,
     /// With which image.
     pub image: Option<ImageId>,
@@ -57,7 +55,6 @@ pub struct Finding {
 pub struct HolderReport {
     /// Where its copies lie.
     pub place: Place,
-    /// Its name.
     pub name: String,
     /// Where it stands.
     pub site: String,
@@ -98,7 +95,6 @@ pub struct HolderReport {
 pub struct ObjectsReport {
     /// `images` or `state`.
     pub kind: &'static str,
-    /// How many.
     pub objects: u64,
     /// Their size; 0 where that is not known.
     pub bytes: u64,
@@ -151,7 +147,7 @@ impl ObjectsReport {
     }
 }
 
-/// A proof, or the lack of one.
+/// The result of a proof, whether or not 3-2-1 holds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Report {
     /// Log index that the expectation is of.
@@ -176,7 +172,7 @@ impl Report {
     }
 }
 
-/// Findings under way: counted, and the first of them kept.
+/// Collects findings. It counts all of them and keeps the first ones.
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) first: Vec<Finding>,

@@ -1,4 +1,4 @@
-//! What copies come to: 3, 2 and 1. Pure.
+//! Judges a set of copies by the 3-2-1 rule. The functions are pure.
 
 use plantao_domain::{DiskId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,6 @@ const OFF_SITE: u32 = 1;
 /// Where a copy lies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Place {
-    /// The node.
     pub node: NodeId,
     /// The disk below, as the node found it.
     pub disk: DiskId,
@@ -96,7 +95,7 @@ impl Safety {
     }
 }
 
-/// What it comes to.
+/// Whether the 3-2-1 rule holds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Verdict {
     /// 3, 2, 1 and no error.

@@ -1,4 +1,4 @@
-//! Who saw or changed what of one patient, by name.
+//! Lists by name the people who read or changed one patient's data.
 
 use super::{Error, Requests};
 use plantao_client::identity::Identity;

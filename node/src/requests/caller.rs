@@ -1,4 +1,4 @@
-//! From a certificate, and the person that a call names, to the actor whose rights apply.
+//! Determines the actor whose rights apply to a call, from the certificate and from the person that the call names.
 
 use super::people::{PROFILE, Profile};
 use super::sessions::Token;

@@ -1,6 +1,7 @@
-//! Writes while network time is ahead of the clocks: nodes started with clocks that were hours ahead, and time never goes back.
-//! Programs date their requests by the time of day, so each would be refused as expired until that has caught up. The node
-//! that takes a request says in network time until when it may be applied.
+//! Keeps writes working while network time is ahead of the clocks. That happens after nodes ran with clocks that were
+//! hours ahead, because network time never goes back. Clients set a request's time limit by the time of day, so every
+//! request would be rejected as expired until the clocks catch up. The node that receives a request therefore
+//! translates its limit into network time.
 //!
 //! ```text
 //! not_after ≥ network time                      as it came
@@ -45,7 +46,7 @@ const PAGE: usize = 1_000;
 /// How long what was read is used at least, should network time move on meanwhile.
 const READ_AGAIN_AFTER: Duration = Duration::from_secs(10);
 
-/// Both times as one node knows them.
+/// Network time and the time of day, as one node knows them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Times {
     /// Of the last entry that is applied here.
@@ -54,7 +55,7 @@ pub(super) struct Times {
     pub(super) day: ClusterTime,
 }
 
-/// What the limit of a request means in network time.
+/// A request's time limit, translated into network time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Limit {
     /// What it says.
@@ -94,7 +95,7 @@ pub(super) fn limit(
     Ok(if is_forgotten { Limit::Doubtful } else { Limit::NotAfter(translated(times)) })
 }
 
-/// The requests that were decided before network time reached what it is now.
+/// The requests that were decided before network time reached its current value.
 struct DecidedRequests {
     network: ClusterTime,
     /// No request of a program whose limit is this or later is missing, if `is_whole`.
@@ -154,7 +155,7 @@ pub(super) fn is_decision(refusal: u16) -> bool {
     !at_the_door.iter().any(|rejection| rejection.code() == refusal)
 }
 
-/// What the request layer remembers of earlier requests; empty where network time is not ahead.
+/// Caches [`DecidedRequests`]. It is empty unless network time is ahead.
 #[derive(Default)]
 pub(super) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
 

@@ -1,4 +1,5 @@
-//! What is inside the seals: small CBOR structures around the sender's own bytes. The indexes are a format.
+//! The plaintext inside sealed frames: small CBOR structures around the client's own bytes. Their field indexes are
+//! part of the stored format.
 
 use minicbor::{Decode, Encode};
 
@@ -8,7 +9,6 @@ pub(super) const SCHEMA: u16 = 1;
 /// A unit, a professional or a room.
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub struct DirectoryContent {
-    /// Its name.
     #[n(0)]
     pub name: String,
     /// The label by which a clinic knows it; may be empty.

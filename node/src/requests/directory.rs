@@ -1,4 +1,4 @@
-//! Units, professionals and rooms, opened, a page at a time.
+//! Lists units, professionals and rooms with their decrypted names, one page at a time.
 
 use super::{DirectoryContent, Error, Requests};
 use plantao_domain::audit::{Module, Object};

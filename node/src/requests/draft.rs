@@ -6,11 +6,10 @@ use plantao_domain::command::{AppointmentState, Purpose, Slot};
 use plantao_domain::*;
 use plantao_domain::{agenda, people};
 
-/// What a caller asks for. Content is in clear here, in memory, and nowhere else.
+/// A validated write request. Its content is plaintext here, in memory, and nowhere else.
 pub enum Draft {
     /// A clinic.
     Unit {
-        /// Its id.
         id: UnitId,
         /// Its short name.
         slug: String,
@@ -19,16 +18,13 @@ pub enum Draft {
     },
     /// A professional.
     Practitioner {
-        /// Their id.
         id: PractitionerId,
         /// Where they work.
         unit: UnitId,
         /// What describes them.
         content: DirectoryContent,
     },
-    /// A room.
     Room {
-        /// Its id.
         id: RoomId,
         /// Where it is.
         unit: UnitId,
@@ -37,31 +33,24 @@ pub enum Draft {
     },
     /// A new patient.
     Patient {
-        /// Their id.
         id: PatientId,
         /// Who registers them.
         unit: UnitId,
-        /// Who they are.
         content: DemographicsContent,
     },
     /// New demographics.
     AmendPatient {
-        /// Whose.
         id: PatientId,
         /// The version that the author saw.
         seen_version: u32,
-        /// Who they are.
         content: DemographicsContent,
         /// Why; may be empty.
         reason: String,
     },
     /// A booking.
     Book {
-        /// Its id.
         id: AppointmentId,
-        /// For whom.
         patient: PatientId,
-        /// Where and when.
         slot: Slot,
         /// For an encaixe.
         encaixe_reason: Option<String>,
@@ -70,18 +59,15 @@ pub enum Draft {
     },
     /// Another slot for a booking.
     Move {
-        /// Which.
         id: AppointmentId,
         /// The version that the caller saw.
         seen_version: u32,
-        /// Where and when.
         slot: Slot,
         /// For an encaixe.
         encaixe_reason: Option<String>,
     },
     /// The next state of a booking.
     State {
-        /// Which.
         id: AppointmentId,
         /// The version that the caller saw.
         seen_version: u32,
@@ -92,13 +78,10 @@ pub enum Draft {
     },
     /// A document about a patient.
     Record {
-        /// Its id.
         id: RecordId,
-        /// About whom.
         patient: PatientId,
         /// Who keeps it.
         unit: UnitId,
-        /// Its kind.
         kind: String,
         /// When it was written.
         authored_at: ClusterTime,
@@ -107,35 +90,28 @@ pub enum Draft {
     },
     /// A correction of one.
     AmendRecord {
-        /// Which.
         id: RecordId,
         /// The version that the author saw.
         seen_version: u32,
-        /// Why.
         reason: String,
         /// The sender's bytes.
         document: Vec<u8>,
     },
     /// A patient agrees.
     Consent {
-        /// Its id.
         id: ConsentId,
         /// Who agrees.
         patient: PatientId,
         /// Who asked.
         unit: UnitId,
-        /// To what.
         purposes: Vec<Purpose>,
-        /// Since when.
         valid_from: ClusterTime,
-        /// Until when.
         valid_until: Option<ClusterTime>,
         /// The sender's bytes.
         document: Vec<u8>,
     },
     /// A patient takes a consent back.
     RevokeConsent {
-        /// Which.
         id: ConsentId,
         /// The version that the caller saw.
         seen_version: u32,

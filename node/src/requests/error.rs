@@ -4,7 +4,7 @@ use crate::journal::NoteError;
 use plantao_client::time::format_rfc3339;
 use plantao_domain::{ClusterTime, Rejection, ViewFault};
 
-/// Each variant is one thing that a caller can do about it.
+/// Why a request failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The form of the request is wrong.
@@ -52,7 +52,6 @@ pub enum Error {
     DisksFull {
         /// Voters that are low on room.
         low: usize,
-        /// Voters.
         voters: usize,
     },
     /// A time to restore that lies ahead.

@@ -1,5 +1,5 @@
-//! Images, as far as rights, keys, sealing and the trail go. Their bytes are elsewhere (`crate::images`): what is opened
-//! here is what describes them.
+//! Access checks, keys, sealing and audit entries for images. This module opens only an image's metadata;
+//! `crate::images` handles its bytes.
 
 use super::content::{self, ImageContent, ImageFound};
 use super::seal::Binding;
@@ -91,7 +91,7 @@ impl Requests {
         self.propose(request).await
     }
 
-    /// What the rules would make of a request by the rows of this node. The log may decide otherwise.
+    /// Applies a request to this node's rows without writing anything. The log may decide otherwise.
     ///
     /// # Errors
     /// The rows cannot be read.

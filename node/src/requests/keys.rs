@@ -1,4 +1,4 @@
-//! Data keys from the rows: fetched wrapped, opened by the keyring.
+//! Reads wrapped data keys from the rows and unwraps them with the keyring.
 
 use super::{Error, Requests};
 use crate::crypto::{DataKey, KeyError};

@@ -1,5 +1,5 @@
-//! Requests that are refused for their time limit although nothing is late but the clock of the computer that sent them. The
-//! answer names both times, and the network's clock where the request may be sent again under the same id.
+//! Recognises requests that were rejected for their time limit only because the client's clock is wrong. The answer
+//! names both times. It also gives the network's clock if the client may resend the request under the same id.
 
 use super::Requests;
 use crate::deadline;
@@ -47,8 +47,8 @@ impl Requests {
     }
 }
 
-/// Whether no entry of the trail says that the rules decided the request. One that was done before is not older than the limit
-/// of this copy allows.
+/// Whether the audit trail has no decision on the request. The search stops early, because an earlier decision cannot
+/// be older than this copy's time limit allows.
 pub(super) fn was_never_decided(
     view: &dyn View,
     request: RequestId,

@@ -1,4 +1,5 @@
-//! Between the services and the log: who may, what is sealed, what is noted.
+//! The request layer, between the services and the log. It checks rights, seals and opens content, and records reads
+//! for the audit trail.
 //!
 //! ```text
 //! write: Draft ─► rights ─► seal ─► Envelope ─► forward to the leader ─► Outcome
@@ -62,7 +63,7 @@ use tokio::sync::Semaphore;
 /// How long one request may take inside this node.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// What the request layer is made of.
+/// The components that the request layer uses.
 pub struct Parts {
     /// This node's number.
     pub node: NodeId,
@@ -76,9 +77,7 @@ pub struct Parts {
     pub keyring: Arc<Keyring>,
     /// Notes of reads.
     pub journal: Journal,
-    /// Wall clock.
     pub clock: SharedClock,
-    /// Random bytes.
     pub entropy: SharedEntropy,
     /// Requests under way at once.
     pub requests_max: usize,
@@ -86,10 +85,10 @@ pub struct Parts {
     pub treats_within: Duration,
 }
 
-/// A question: who asks, and what the answer reflects.
+/// The actor of a read, and the log position that its answer reflects.
 pub type Asked = (Actor, Reading);
 
-/// Cheap to clone.
+/// A handle to the request layer. Cheap to clone.
 #[derive(Clone)]
 pub struct Requests(Arc<Inner>);
 
@@ -102,7 +101,6 @@ struct Inner {
 }
 
 impl Requests {
-    /// Wires it.
     pub fn new(parts: Parts) -> Self {
         let permits = Semaphore::new(parts.requests_max);
         Self(Arc::new(Inner {
@@ -114,7 +112,6 @@ impl Requests {
         }))
     }
 
-    /// This node.
     pub fn node(&self) -> NodeId {
         self.0.parts.node
     }
@@ -139,7 +136,6 @@ impl Requests {
         &self.0.parts.keyring
     }
 
-    /// Wall clock.
     pub fn clock(&self) -> &SharedClock {
         &self.0.parts.clock
     }

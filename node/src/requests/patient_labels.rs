@@ -1,5 +1,5 @@
-//! Ids of patients whom a source knows by labels of its own. Row keys stand in clear on every disk and hold ids, so an id
-//! must not reveal its label: a source may number its patients by CPF.
+//! Derives patient ids from the labels that a source system uses. Row keys contain ids and are stored unencrypted on
+//! every disk. An id must therefore not reveal its label, because a source may number its patients by CPF.
 //!
 //! ```text
 //! label ─► a UUID?                               ─► itself
@@ -7,8 +7,8 @@
 //!       ─► registered under the public hash?     ─► that        imports by programs that knew nothing else
 //!       ─► the secret id
 //! ```
-//! The secret id comes first: once a patient has it, a program of an earlier version that registers the label again
-//! under its public hash does not turn the label away from the chart.
+//! The secret id is tried first. If an older client later registers the same label under its public hash, the label
+//! still leads to the original chart.
 
 use super::{Error, Requests};
 use plantao_client::id::{Id, LabelKind, id_for_label};

@@ -1,4 +1,4 @@
-//! People and emergency accesses, sealed and opened.
+//! Seals and opens the data of people and of emergency accesses.
 
 use super::seal::Binding;
 use super::{Error, Requests, content};

@@ -1,5 +1,5 @@
-//! The content of any rows, opened without rights and without the trail: for `plantaod extract`, whose caller has the paper
-//! passphrase, and for drills, which show it to nobody.
+//! Opens the content of any row, without access checks and without audit entries. `plantaod extract` uses it, whose
+//! caller has the paper passphrase, and so do drills, which show the content to nobody.
 
 use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 use super::images::{CONTENT_VERSION, FOUND_VERSION};

@@ -1,4 +1,5 @@
-//! Reads: at the read index or as this node has it, with rights checked and content noted before it leaves.
+//! Linearizable and local reads. The node checks the caller's rights, and records a read for the audit trail before it
+//! returns content.
 
 use super::content::{DemographicsContent, DirectoryContent};
 use super::{Error, REQUEST_TIME_MAX, Requests};
@@ -27,7 +28,7 @@ pub enum Consistency {
     },
 }
 
-/// What an answer reflects.
+/// The log position that an answer reflects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reading {
     /// Applied up to here.
@@ -42,7 +43,6 @@ pub struct Reading {
 
 /// A patient, opened.
 pub struct OpenPatient {
-    /// Who.
     pub id: PatientId,
     /// Registered where.
     pub unit: UnitId,
@@ -56,7 +56,6 @@ pub struct OpenPatient {
 
 /// A version of a record, opened.
 pub struct OpenRecord {
-    /// Which.
     pub id: RecordId,
     /// Its head.
     pub row: rows::RecordRow,
@@ -64,7 +63,6 @@ pub struct OpenRecord {
     pub version: u32,
     /// When it was written.
     pub written_at: ClusterTime,
-    /// By whom.
     pub author: ActorId,
     /// Of an amendment.
     pub reason: String,

@@ -1,6 +1,6 @@
-//! Whether the network already has what a request brings. An object that is registered, added, granted or booked a second
-//! time under its id changes nothing, whatever its content is: the rules see sealed bytes, which never compare. Only a node
-//! with keys can tell a repetition from a correction that was not taken.
+//! Checks whether the stored content equals the content of a request. Creating an object a second time under the same
+//! id changes nothing, whatever its content is, because the rules see only sealed bytes and cannot compare them. Only a
+//! node with keys can tell a harmless repetition from a correction that was ignored.
 
 use super::{DirectoryContent, Draft, Error, REQUEST_TIME_MAX, Requests};
 use crate::crypto::Kind;

@@ -1,4 +1,4 @@
-//! From a draft to a command: what names or describes a person is sealed here, and opened here.
+//! Turns a draft into a command. This module seals and opens all content that names or describes a person.
 
 use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
 use super::people::{EMERGENCY_VERSION, PROFILE};

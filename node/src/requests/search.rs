@@ -15,7 +15,7 @@ const INDEXED_MAX: usize = 200_000;
 /// A number without its area code.
 const LOCAL_DIGITS: usize = 8;
 
-/// What somebody looks for.
+/// The criterion of a patient search.
 pub enum Search {
     /// All eleven digits.
     Cpf(String),

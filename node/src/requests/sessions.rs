@@ -23,7 +23,7 @@ const CHECKS_AT_ONCE: usize = 2;
 const ALONE_TRIES_MAX: u32 = 10;
 const ALONE_LOCKOUT: Duration = Duration::from_secs(15 * 60);
 
-/// What one node keeps in memory.
+/// The sign-in state that one node keeps in memory.
 pub(super) struct Local {
     checks: Arc<Semaphore>,
     confirmed_ms: AtomicI64,
@@ -67,7 +67,7 @@ pub(crate) enum Claim {
     Unlock(Token),
 }
 
-/// What makes a call safe to repeat.
+/// The parts of a call that make it safe to retry.
 #[derive(Clone, Copy)]
 pub(crate) struct Call<'a> {
     pub(crate) caller: &'a Caller,

@@ -1,4 +1,4 @@
-//! What a node proposes by itself: notes of reads, and steps of joining.
+//! Proposals that a node makes by itself: audit entries for reads, and the steps of joining.
 
 use super::write::{Header, Written, envelope};
 use super::{Error, Requests};

@@ -1,4 +1,4 @@
-//! The audit trail, read and followed by whoever may.
+//! Reads, verifies and watches the audit trail for callers who have the right.
 
 use super::{Consistency, Error, Requests};
 use plantao_domain::access::{Decision, decide};
@@ -26,14 +26,11 @@ const CHANGING: [Module; 8] = [
     Module::Images,
 ];
 
-/// What of the trail is wanted; `None` keeps everything.
+/// Selects audit entries. A field that is `None` matches every entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TrailFilter {
-    /// About whom.
     pub patient: Option<PatientId>,
-    /// By whom.
     pub by: Option<ActorId>,
-    /// About what.
     pub module: Option<Module>,
     /// Where; who belongs to a unit sees that one in any case, and no other.
     pub unit: Option<UnitId>,
@@ -57,7 +54,7 @@ pub struct TrailPage {
     pub next_sequence: u64,
 }
 
-/// What became of a check of the whole trail.
+/// The result of verifying the whole trail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TrailCheck {
     /// How many entries follow each other.
@@ -158,8 +155,7 @@ impl Requests {
     }
 }
 
-/// The changes that one caller follows: what was done, neither what was refused nor what was read, and nothing that he may
-/// not read himself.
+/// One caller's watch. It yields the changes that the caller may read, and omits rejected requests and reads.
 pub struct Following {
     requests: Requests,
     actor: Actor,

@@ -11,7 +11,7 @@ use plantao_domain::command::{Envelope, Tag};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Actor, ClusterTime, Command, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade};
 
-/// What makes a request safe to send twice.
+/// The id and time limit that make a request safe to retry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header {
     /// Made by the client.

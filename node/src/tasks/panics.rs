@@ -1,5 +1,5 @@
-//! Panics as log lines. What a panic says may hold what the code was looking at, so only text that stands in the program itself
-//! is written: a literal, and the place.
+//! Logs panics. A formatted panic message may contain the data that the code was processing, so the log gets only a
+//! literal message and the source location.
 
 use crate::telemetry::metrics;
 use futures_util::future::FutureExt;
@@ -8,7 +8,7 @@ use std::cell::Cell;
 use std::panic::{PanicHookInfo, UnwindSafe};
 use tracing::error;
 
-/// What may be said of a panic.
+/// The parts of a panic that are safe to log.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(super) struct Panic {
     /// File, line and column; empty where [`log_panics`] is not in force.

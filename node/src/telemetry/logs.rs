@@ -1,6 +1,6 @@
-//! Log lines to standard error: JSON for journald and collectors, text for a person.
+//! Writes log lines to standard error: JSON for journald and collectors, or text for a person.
 //!
-//! Spans of libraries are off unless asked for: their fields are not ours to vouch for.
+//! Spans of libraries are off by default, because we do not control what their fields contain.
 
 use super::LogFormat;
 use crate::tasks::log_panics;

@@ -1,4 +1,4 @@
-//! What the node says of itself: logs and metrics, without a single personal datum.
+//! The node's logs and metrics. They never contain personal data.
 
 mod logs;
 pub mod metrics;

@@ -1,5 +1,5 @@
-//! Counts requests and takes their time, by plane and gRPC code; nothing of a request itself. A request that its caller gives up is
-//! counted too.
+//! Counts and times requests by plane and gRPC code, including those that the caller cancels. It records nothing of
+//! their content.
 
 use super::metrics;
 use crate::deadline::CallerTimeout;
@@ -14,7 +14,7 @@ use tonic::Status;
 use tonic::body::Body;
 use tower::{Layer, Service};
 
-/// Requests of one plane since the start, for whoever asks the node itself.
+/// The request counts of one plane since the start, for the node's health service.
 #[derive(Debug, Default)]
 pub struct RequestCounts {
     total: AtomicU64,
@@ -125,7 +125,7 @@ where
     }
 }
 
-/// It may still be done: whoever worked for it was cut off.
+/// The request may still take effect, because its handler was cancelled midway.
 fn too_late() -> http::Response<Body> {
     Status::deadline_exceeded("this node could not answer in time; whether the request takes effect is not known")
         .into_http()

@@ -1,4 +1,4 @@
-//! Between the wire and the rows, for archive, copies and drills.
+//! Converts rows about the archive, its copies and drills to and from protobuf messages.
 
 use super::warnings::overdue_days;
 use crate::admin::About;
@@ -15,7 +15,7 @@ use plantao_proto::admin::v1;
 /// Longer than any election.
 const LEADER_SILENCE_MAX: std::time::Duration = std::time::Duration::from_secs(10);
 const PAGE_IMAGES_MAX: usize = 256;
-/// A page ends with the image that leads past this.
+/// A page ends with the first image that takes it past this number of chunks.
 const PAGE_CHUNKS: usize = 2_000;
 
 pub(super) const fn state(state: State) -> v1::ArchiveState {

@@ -18,7 +18,7 @@ use plantao_proto::admin::v1;
 use std::time::Duration;
 use tonic::{Request, Response, Status};
 
-/// Within the patience of the caller, who asks again while a snapshot is being written.
+/// Shorter than the caller's timeout. The caller retries while the node is still writing a snapshot.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(15);
 
 type Answer<T> = Result<Response<T>, Status>;
@@ -38,7 +38,6 @@ pub struct ArchiveServices {
 }
 
 impl ArchiveServices {
-    /// Wires it.
     pub fn new(requests: Requests, about: About, giver: ArchiveSender, drills: Drills, keeper: Keeper) -> Self {
         Self { requests, about, giver, drills, keeper }
     }

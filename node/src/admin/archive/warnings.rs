@@ -1,4 +1,5 @@
-//! What `status` says about the archive. Each node speaks of its own; the leader alone speaks of copies and drills.
+//! The archive warnings in `status`. Each node warns about its own archive. Only the leader warns about copies and
+//! drills.
 
 use crate::archive::{State, Status};
 use crate::drill::{DRILLS_READ_MAX, Record};

@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for leases.
+//! Converts certificate leases between protobuf messages and domain types.
 
 use crate::api::convert::time;
 use crate::leases::lease_of;

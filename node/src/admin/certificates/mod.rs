@@ -1,5 +1,6 @@
-//! Certificates on the admin plane: what a node shows and trusts, renewal with a key that stays here, roots and revocation
-//! lists, and what `status` warns of. What is good and how it is installed is `transport`'s; nothing here reads a file.
+//! The admin service for certificates. It shows a node's certificate and roots, renews the certificate with a key that
+//! stays on the node, installs roots and revocation lists, and supplies the certificate warnings in `status`.
+//! `transport` validates and installs certificates; this module reads no file.
 
 mod convert;
 
@@ -19,10 +20,10 @@ use tonic::{Code, Request, Response, Status};
 /// How long a request waits for its answer; then a new key is made.
 const REQUEST_LIFE: Duration = Duration::from_secs(3600);
 
-/// When it was made, and what.
+/// A pending certificate request and the time of its creation.
 type OpenRequest = (Instant, Arc<KeyRequest>);
 
-/// Serves one node.
+/// The certificate service of one node.
 #[derive(Clone)]
 pub struct CertificateServices {
     requests: Requests,
@@ -42,7 +43,7 @@ impl CertificateServices {
         self.requests.operator(&peer_identity(request)?.identity).map(|_| ()).map_err(|error| status_of(&error))
     }
 
-    /// Runs what waits for a disk where that holds up nobody.
+    /// Runs `work` on a blocking thread, because it waits for the disk.
     async fn install<T: Send + 'static>(
         &self,
         work: impl FnOnce(&TlsReloader) -> Result<T, InstallError> + Send + 'static,
@@ -240,7 +241,7 @@ mod tests {
     use super::*;
     use crate::clock::ScriptedClock;
 
-    /// Whoever is warned must still have time, and whoever has time must not be warned.
+    /// The warning must leave the operator time to renew, and must not come while there is plenty of time left.
     #[test]
     fn the_warning_comes_at_a_third_of_the_life() {
         const DAY: i64 = 86_400;

@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for the lead.
+//! Converts leadership requests and history between protobuf messages and domain types.
 
 use crate::api::convert::coming_time;
 use crate::lead::Handover;
@@ -119,7 +119,7 @@ fn cause(cause: LeadCause) -> v1::LeadCause {
     }
 }
 
-/// A reason that will be in the log once this node leads: the rule would refuse it when it is too late to say so.
+/// Checks the reason in advance. It enters the log only once this node leads, and a rejection then would come too late.
 pub(super) fn check_reason(reason: &str) -> Result<(), Error> {
     if reason.len() > REASON_BYTES_MAX || reason.chars().any(char::is_control) {
         return Err(Error::Invalid { field: "reason", why: "at most 200 bytes, no control characters" });
@@ -155,7 +155,7 @@ fn missing(field: &'static str) -> Error {
     Error::Invalid { field, why: "is missing, or outside its bounds" }
 }
 
-/// The policy as it is at a time: what is over is not told.
+/// The policy in force at `now`, without the parts that have expired.
 pub(crate) fn policy(policy: &LeadPolicy, now: ClusterTime, stands_for_election: bool) -> v1::LeadPolicy {
     let pause = |pause: &Option<Pause>| {
         pause.as_ref().filter(|pause| pause.holds(now)).map(|pause| v1::LeadPause {

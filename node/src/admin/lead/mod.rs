@@ -1,4 +1,4 @@
-//! The lead for operators: its history, and how it is moved. What may be done is `lead`'s to say.
+//! The admin service for leadership: its history, its policy and forced elections. `lead` decides what is allowed.
 
 mod convert;
 
@@ -19,7 +19,7 @@ const HISTORY_DEFAULT: u32 = 100;
 /// Longest elections that a node which was told to stand goes through.
 const ELECTIONS_MAX: u32 = 5;
 
-/// Serves one node.
+/// The leadership service of one node.
 #[derive(Clone)]
 pub struct LeadServices {
     requests: Requests,
@@ -27,7 +27,7 @@ pub struct LeadServices {
 }
 
 impl LeadServices {
-    /// On the request layer; `forced` is read by whoever notes changes of leader.
+    /// `forced` is shared with the task that records changes of leader.
     pub fn new(requests: Requests, forced: ForcedElection) -> Self {
         Self { requests, forced }
     }

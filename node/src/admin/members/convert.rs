@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for who is a member.
+//! Converts membership requests and plans between protobuf messages and domain types.
 
 use crate::admin::convert::{NewToken, join_token};
 use crate::api::convert::{error_status, status};

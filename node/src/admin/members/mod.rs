@@ -1,4 +1,4 @@
-//! Who is a member, and how that changes. What is safe is decided in `members` and in the rules.
+//! The admin service that lists and changes members. `members` and the domain rules decide which changes are safe.
 
 mod convert;
 
@@ -11,7 +11,7 @@ use crate::transport::peer_identity;
 use plantao_proto::admin::v1;
 use tonic::{Request, Response, Status};
 
-/// Serves operators.
+/// The membership service of one node.
 #[derive(Clone)]
 pub struct MembersServices {
     requests: Requests,
@@ -21,7 +21,6 @@ pub struct MembersServices {
 }
 
 impl MembersServices {
-    /// On the request layer.
     pub fn new(requests: Requests, members: Members, about: About, entropy: SharedEntropy) -> Self {
         Self { requests, members, about, entropy }
     }

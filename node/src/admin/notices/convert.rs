@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for e-mail.
+//! Converts e-mail settings between protobuf messages and domain types.
 
 use crate::requests::Error;
 use plantao_domain::notices::{Mail, Password, Security};

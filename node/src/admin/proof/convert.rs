@@ -1,4 +1,4 @@
-//! Between the wire and proofs.
+//! Converts proof requests and reports to and from protobuf messages.
 
 use crate::proof::{
     Answer, CopiesOf, CopiesPage, CopyOf, Finding, FindingKind, HolderReport, ObjectCopies, ObjectsReport, Options,

@@ -1,4 +1,5 @@
-//! Proofs and copies for operators and auditors. What is proven is `proof`'s; here are bounds, progress and the wire.
+//! The admin service with which operators and auditors prove and list copies. `proof` does the proving. This module
+//! limits the requests and streams the progress.
 
 mod convert;
 
@@ -25,12 +26,12 @@ const CHALLENGE_CHUNKS_MAX: usize = 4_096;
 const CHECK_AGE: Duration = Duration::from_secs(45 * 86_400);
 /// Lists of copies that are made at once.
 const LISTS_MAX: usize = 4;
-/// Between two words about progress.
+/// The interval between two progress messages.
 const TELL_EVERY: Duration = Duration::from_millis(100);
-/// Words that wait for a slow reader; more are left out.
+/// Progress messages that wait for a slow client. Further ones are dropped.
 const TOLD_MAX: usize = 16;
 
-/// Serves one node.
+/// The proof service of one node.
 #[derive(Clone)]
 pub struct ProofServices {
     requests: Requests,
@@ -71,7 +72,7 @@ impl ProofServices {
         let proving = self.prover.prove(options, random(&*self.entropy), linearizable, move |now| told(now));
         let report = tokio::select! {
             report = proving => report,
-            // Whoever asked is gone.
+            // The client has disconnected.
             () = answers.closed() => return,
         };
         let answer = match report {

@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for format levels.
+//! Converts format levels and program versions to protobuf messages.
 
 use crate::api::convert::{error_status, status};
 use crate::upgrade::{NodeProgram, Refusal, UpgradeStatus};

@@ -1,4 +1,5 @@
-//! The format level of the network. What it takes to raise it is decided in `upgrade` and in the rules.
+//! The admin service that shows and raises the network's format level. `upgrade` and the domain rules decide when it
+//! may rise.
 
 mod convert;
 
@@ -11,7 +12,7 @@ use crate::work;
 use plantao_proto::admin::v1;
 use tonic::{Request, Response, Status};
 
-/// Serves operators.
+/// The upgrade service of one node.
 #[derive(Clone)]
 pub struct UpgradeServices {
     requests: Requests,
@@ -20,7 +21,6 @@ pub struct UpgradeServices {
 }
 
 impl UpgradeServices {
-    /// On the request layer.
     pub fn new(requests: Requests, upgrades: Upgrades, about: About) -> Self {
         Self { requests, upgrades, about }
     }

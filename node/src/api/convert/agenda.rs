@@ -1,4 +1,4 @@
-//! Bookings, and whose agenda is asked for.
+//! Converts bookings and agenda queries.
 
 use super::*;
 use crate::requests::days::Days;

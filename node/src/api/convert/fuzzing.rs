@@ -1,4 +1,4 @@
-//! What [`crate::fuzzing`] asks of the readers here.
+//! Entry points through which [`crate::fuzzing`] reaches the request parsers.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! What a refusal says when the caller's clock explains it.
+//! Words the rejection of a request whose time limit is wrong because the client's clock is.
 
 use crate::requests::Late;
 use plantao_client::time::format_rfc3339;

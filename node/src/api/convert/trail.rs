@@ -1,4 +1,4 @@
-//! The trail and the changes that a watch tells.
+//! Converts audit entries and the changes that a watch streams.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! History and undo between the wire and the domain.
+//! Converts history and undo requests between protobuf messages and domain types.
 
 use crate::api::check::{REASON_CHARS_MAX, line};
 use crate::api::convert::{self as common, Checked, invalid, optional, wire};

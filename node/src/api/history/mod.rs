@@ -1,4 +1,4 @@
-//! How things were, and how they come back.
+//! The history service. It lists the earlier versions of a booking, and plans and applies an undo.
 
 mod convert;
 

@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for images.
+//! Converts image requests between protobuf messages and domain types.
 
 use crate::api::check::{NAME_CHARS_MAX, line};
 use crate::api::convert::{

@@ -1,4 +1,4 @@
-//! Between the wire and the rules, for people.
+//! Converts requests about people and sessions between protobuf messages and domain types.
 
 use crate::api::check::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
 pub(super) use crate::api::convert::is_unchanged;
@@ -19,7 +19,7 @@ use tonic::metadata::MetadataMap;
 
 const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 
-/// Half a person is refused: the call must not fall back to the program's own rights.
+/// Refuses a call that names a person incompletely: it must not fall back to the program's own rights.
 pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
     let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
     let name = metadata

@@ -1,10 +1,11 @@
-//! How much a node still lacks, and how long that takes: computed from one row and from what the link gives, kept nowhere.
+//! Estimates how much a node still has to fetch and how long that takes. The estimate comes from one row and the link's
+//! rate, and is not stored.
 
 use crate::chunks::calendar::{Calendar, Cap, DayMinute};
 use plantao_domain::rows::{Amount, StoreRow};
 use std::time::Duration;
 
-/// What a node should hold and has no receipt for.
+/// The chunks that a node should hold and has no receipt for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Backlog {
     /// Parts, chunks and bytes.
@@ -13,7 +14,7 @@ pub struct Backlog {
     pub time: Option<Duration>,
 }
 
-/// What a link gives.
+/// The cap and the measured rate of a link.
 #[derive(Clone, Copy, Debug)]
 pub struct LinkRate<'a> {
     /// What chunks may take of it, by the hour.

@@ -1,5 +1,5 @@
-//! What nobody names goes away: chunks under a tombstone are unlinked after days, and chunks that no part ever named get
-//! one. The only place of the node that unlinks a chunk, and the only one that may.
+//! Garbage collection of chunks. It unlinks a chunk some days after the chunk got a tombstone, and proposes tombstones
+//! for chunks that no part ever referred to. No other code in the node may unlink a chunk.
 //!
 //! ```text
 //! tombstone of epoch E, made at T, waits for this directory
@@ -10,8 +10,8 @@
 //!     may_unlink: same tombstone, no part names it, no open upload of the patient
 //! ─► unlink ─► FinishGc
 //! ```
-//! When this state came to E is known only for epochs that came while the process ran. For earlier ones the last put must lie
-//! further back than any upload can: puts before the start count as made at the start.
+//! The node knows when its state reached epoch E only if that happened while this process ran. For an earlier epoch,
+//! the last put must be older than any upload can be. Puts from before the start count as made at the start.
 
 use super::{Keeper, named};
 use crate::chunks::{ChunkStore, Presence, Removal};
@@ -46,7 +46,7 @@ const UPLOAD_TIME_MAX: Duration = Duration::from_millis(UPLOAD_MS_MAX.unsigned_a
 /// A leader that was heard longer ago may be none any more.
 const CONTACT_MAX: Duration = Duration::from_secs(10);
 
-/// Until when this node's state had which deletion epoch.
+/// The last instant at which this node's state had each deletion epoch.
 #[derive(Default)]
 struct Epochs(VecDeque<(u64, Instant)>);
 

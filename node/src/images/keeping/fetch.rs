@@ -1,5 +1,5 @@
-//! One chunk that should be here: verified if it lies here, else fetched from one node after the other, verified, put.
-//! Which chunk comes when is decided in [`super::repair`].
+//! Obtains one chunk that this node should hold. A local copy is verified. Otherwise the node asks one holder after
+//! another, verifies the bytes and stores them. [`super::repair`] decides the order of the chunks.
 
 use super::{Keeper, wanted};
 use crate::chunks::calendar::Cap;
@@ -37,7 +37,8 @@ pub(super) enum FetchError {
     State(#[from] ViewFault),
 }
 
-/// Which nodes failed lately, so that others are asked meanwhile. One entry for each node, shared by all that fetch.
+/// The nodes that failed recently, so that fetches prefer other nodes for a while. All fetches share one entry per
+/// node.
 #[derive(Clone, Default)]
 pub(super) struct PeerBackoff(Arc<Mutex<BTreeMap<NodeId, (u32, Instant)>>>);
 

@@ -1,5 +1,5 @@
-//! What keeps the images whole by itself, on every node: what should be here is brought here, what is here is read again,
-//! what nobody names goes away.
+//! Background maintenance of images, on every node. Repair fetches missing chunks, the scrub rereads stored ones, and
+//! garbage collection removes those that no image refers to.
 //!
 //! ```text
 //! rows: expected ──┐  not received: verify or fetch ─► put ─► PutReceipts      repair      newest first
@@ -9,8 +9,9 @@
 //! leader: ExpireIntents, DropPart                                              uploads
 //!         RePlace of images with fewer places than nodes could give            placing
 //! ```
-//! Each node looks after its own directory only and asks others for what it lacks; nobody pushes. Never here: which nodes an
-//! image is placed on, what a chunk file is (`chunks`), what counts as a receipt or allows an unlink (`domain::images`).
+//! Each node maintains only its own directory and pulls what it lacks; no node pushes. Other modules decide where an
+//! image is placed, what a chunk file looks like (`chunks`), and what makes a receipt valid or allows an unlink
+//! (`domain::images`).
 
 pub mod backlog;
 mod collect;
@@ -46,7 +47,7 @@ pub const FINDINGS_MAX: usize = 1_024;
 /// For so long a bad copy is worth a warning.
 const BAD_LATELY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// How patient the keeping of this node is.
+/// The intervals and delays of this node's maintenance tasks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeepingOptions {
     /// How fast and how often copies are read again.
@@ -102,7 +103,7 @@ impl KeepingFigures {
     }
 }
 
-/// What the tasks of this folder share. Cheap to clone.
+/// The state that the maintenance tasks share. Cheap to clone.
 #[derive(Clone)]
 pub struct Keeper {
     requests: Requests,

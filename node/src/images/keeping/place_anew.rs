@@ -1,8 +1,8 @@
-//! Images that stand on fewer nodes than the network could give them by now: committed before a node had joined, or placed on
-//! one whose directory was given up. The leader places them anew; each node then fetches what it should hold.
+//! Finds under-replicated images: those committed before a node joined, and those placed on a node whose directory was
+//! retired. The leader gives them a new placement, and each node then fetches what it should hold.
 //!
-//! All images are looked at when the directories that count change. An upload that was under way then commits later, with its old
-//! places, so the walk is repeated after pauses that double.
+//! The leader scans all images when the set of registered directories changes. An upload that was in progress commits
+//! later with its old placement, so the leader repeats the scan after pauses that double.
 
 use super::Keeper;
 use crate::images::placement::choose_nodes;

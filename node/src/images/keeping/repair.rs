@@ -1,12 +1,13 @@
-//! Brings here what should be here and is not: after a start, days away, a new directory, rot, a file that somebody removed.
+//! Fetches the chunks that this node should hold and lacks: after a restart, days offline, a new directory, bit rot or
+//! a deleted file.
 //!
 //! ```text
 //! every second: backlog in the store's row? ─► parts without a receipt, newest first ─┐
 //! now and then, and after each finding: chunks with a receipt that are gone ──────────┴─► lanes ─► 4 at once ─► here
 //!                                                       all chunks of a part are here ─► receipt ─► in batches, the log
 //! ```
-//! Nothing is remembered across a start: what is missing shows in the rows and in the directory. A receipt carries the
-//! smallest deletion epoch that was read before any of its chunks was verified, and one incarnation.
+//! Repair keeps no state across a restart, because the rows and the directory show what is missing. A receipt carries
+//! one incarnation, and the smallest deletion epoch that was read before any of its chunks was verified.
 
 use super::fetch::{FetchError, PeerBackoff, Source, pause};
 use super::wanted::{self, CompareError, WantedPart};
@@ -40,7 +41,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const GATHER: Duration = Duration::from_secs(1);
 /// A backlog that did not move is listed again after this.
 const LIST_EVERY: Duration = Duration::from_secs(10);
-/// Whoever takes an image gives every placed node its copy for a moment after the commit; then repair looks after it.
+/// The node that received an image keeps sending copies for a moment after the commit. Repair takes over after this
+/// time.
 const GRACE_MS: i64 = 10_000;
 /// Images of this age and less go ahead of the rest.
 const FRESH_MS: i64 = 48 * 60 * 60 * 1_000;
@@ -169,7 +171,7 @@ impl Repair {
         }
         let bad: u64 = self.keeper.chunks.store().map_or(0, |store| store.directory().bad_count());
         if bad != self.bad_seen {
-            // Whoever read it is served by another node; here it is missing now.
+            // Another node serves the reader that found the bad copy. This node now lacks the chunk.
             self.bad_seen = bad;
             self.keeper.figures.note_bad();
             self.compare_at = now;

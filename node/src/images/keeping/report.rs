@@ -1,5 +1,5 @@
-//! What an operator sees of the images' copies: by node, from the rows, with what each node says of its own directory where
-//! it answers at once.
+//! The report on image copies for operators. It has each node's totals from the rows, plus the node's own figures about
+//! its directory if the node answers at once.
 
 use super::Keeper;
 use super::backlog::{Backlog, LinkRate, backlog};
@@ -18,7 +18,6 @@ const ANSWER_TIME_MAX: Duration = Duration::from_millis(250);
 /// The copies of one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeCopies {
-    /// The node.
     pub node: NodeId,
     /// On what they rest, as registered.
     pub medium: String,
@@ -37,7 +36,6 @@ pub struct NodeCopies {
 pub struct DirectoryState {
     /// Files.
     pub chunks: u64,
-    /// Their bytes.
     pub bytes: u64,
     /// Since the oldest check of one of them.
     pub oldest_check_age: Duration,

@@ -1,4 +1,4 @@
-//! The scrub as a task of the node: what it finds is logged, counted and told to repair.
+//! Runs the scrub as a task of the node. The task logs and counts each bad copy, and passes it to repair.
 
 use super::{Keeper, named};
 use crate::chunks::Fault;

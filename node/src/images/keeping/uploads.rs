@@ -1,4 +1,5 @@
-//! What the leader ends: uploads that nobody goes on with, and parts of uploads that ended without an image.
+//! The leader's cleanup of uploads. It expires abandoned uploads, and drops the parts of uploads that ended without an
+//! image.
 //!
 //! Any node could propose these commands, and each is harmless when it comes twice; the leader does, because its view of
 //! the rows is the latest. A leader that is cut off proposes in vain.

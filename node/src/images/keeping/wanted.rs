@@ -1,5 +1,5 @@
-//! What this node should have and has not, by its own rows and its own list; and who else may have it. It reads; nothing is
-//! fetched, written or proposed here.
+//! Finds the chunks that this node should hold and lacks, and the nodes that may have them. It only reads the local
+//! rows and the local list of chunks; it fetches, writes and proposes nothing.
 
 use crate::chunks::ChunkDirectory;
 use plantao_domain::images::Holders;

@@ -1,10 +1,11 @@
-//! Writing a plan, and planning again until nothing is left to do.
+//! Applies a restore plan, and plans again until nothing is left to do.
 //!
 //! ```text
 //! plan ─► bookings, entry after entry ─► patients and records, several at once ─► plan ─► … ─► nothing to do: the end
 //! ```
-//! What others change after the restore began stays: nobody saw it in a plan. Another writer may be faster: the rules refuse what was planned on an old version, and the next plan has the new one. When
-//! three plans in a row bring nothing, what is left is the answer.
+//! Changes that others make after the restore began are kept, because the caller never saw them in a plan. If another
+//! writer is faster, the rules reject the write that was planned on the old version, and the next plan uses the new
+//! one. After three plans in a row without progress, the restore returns what is left.
 
 use super::bookings::returned;
 use super::history::reason_of;
@@ -27,22 +28,20 @@ const VAIN_MAX: u32 = 3;
 /// Patients and records that are written at once.
 const WRITES_AHEAD: usize = 16;
 
-/// What somebody wants back.
+/// A request to restore.
 #[derive(Clone, Debug)]
 pub struct Restore {
     /// Made by the caller; the same when he goes on.
     pub id: RestoreId,
-    /// What.
     pub scope: Scope,
     /// As it was then.
     pub at: ClusterTime,
-    /// Why.
     pub reason: String,
-    /// The plan that he saw ([`Plan::digest`]); `None`: whatever it is.
+    /// The digest of the plan that the caller saw ([`Plan::digest`]). `None` accepts any plan.
     pub seen: Option<[u8; 32]>,
 }
 
-/// What came back just now.
+/// The objects that one step has restored.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Restored {
     /// The area.

@@ -1,4 +1,5 @@
-//! Bookings of a plan: how each was, and in which entries of the log they go back. Reads rows and decides nothing of the rules.
+//! Plans the restore of bookings: the earlier state of each, and the log entries that restore them. It only reads rows,
+//! and the domain rules still decide.
 
 use super::cycles::{self, Move};
 use super::plan::{Found, Item, Obstacle, Place, Plan, Step, Subject, Target, Written, target};

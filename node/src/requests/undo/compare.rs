@@ -1,5 +1,5 @@
-//! From the objects that changed to a plan: each is compared with how it was, by content where content is sealed, and left alone
-//! where it is as it was.
+//! Builds a plan from the objects that changed. It compares each object with its earlier version, opening sealed
+//! content to do so, and skips objects that are the same.
 
 use super::bookings;
 use super::plan::{Denied, Found, Item, Obstacle, Plan, Step, Subject, Target, Written, target};

@@ -1,12 +1,13 @@
-//! In which order bookings take their old slots back, and which must do it in one entry of the log.
+//! Orders the bookings that return to their old slots. Bookings that wait for each other in a cycle must move in one
+//! log entry.
 //!
 //! ```text
 //! A waits for B      A's old slot is held by B now              A ─► B ─► C     C first, then B, then A
-//! a circle           A ─► B ─► A: neither can go first          one entry frees both slots, then takes both
+//! a cycle            A ─► B ─► A: neither can go first          one entry frees both slots, then takes both
 //! left               the old slot is held by one that stays,    and all that wait for it
-//!                    or the circle is larger than an entry
+//!                    or the cycle is larger than an entry
 //! ```
-//! Pure: what the rows say of others is in [`Move::holders`].
+//! The functions are pure. [`Move::holders`] carries what the rows say about other bookings.
 
 use super::plan::{Obstacle, Place};
 use plantao_domain::outcome::Resource;
@@ -24,7 +25,7 @@ pub(super) struct Move {
     pub(super) holders: Vec<AppointmentId>,
 }
 
-/// What goes into the log, by places in the list of moves.
+/// The moves grouped into log entries, as indexes into the list of moves.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Entries {
     /// One after the other. An entry frees all its slots first, then takes the old ones.
@@ -133,7 +134,7 @@ fn circles(arrows: &[Vec<usize>], left: &BTreeMap<usize, Obstacle>) -> Vec<Vec<u
     found
 }
 
-/// Who takes which resource when.
+/// The intervals in which moves want each resource.
 struct Wanted(BTreeMap<Resource, Vec<(ClusterTime, ClusterTime, usize)>>);
 
 impl Wanted {

@@ -15,7 +15,6 @@ const VERSIONS_MAX: usize = 500;
 
 /// One version of a booking.
 pub struct BookingVersion {
-    /// Which.
     pub version: u32,
     /// Where, when, by whom.
     pub row: AppointmentVersionRow,
@@ -23,9 +22,8 @@ pub struct BookingVersion {
     pub reason: String,
 }
 
-/// What is known of a booking.
+/// The stored versions of a booking.
 pub struct BookingHistory {
-    /// For whom.
     pub patient: PatientId,
     /// The newest first.
     pub versions: Vec<BookingVersion>,

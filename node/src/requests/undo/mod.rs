@@ -1,7 +1,7 @@
-//! Undo: how bookings, records and patients were at a time, and back to there (`docs/decisions/restore.md`).
+//! Undo: restores bookings, records and patients to their state at an earlier time (`docs/decisions/restore.md`).
 //!
 //! ```text
-//! Scope ─► trail: what changed since ─► compare: each with how it was ─► circles: in which order ─► Plan
+//! Scope ─► trail: what changed since ─► compare: each with how it was ─► cycles: in which order ──► Plan
 //!                                                   plan: one object                                 │
 //!                                    again, until nothing is left to do ◄── apply: new versions ◄────┘
 //! ```

@@ -1,4 +1,4 @@
-//! What a restore would do with each object, decided from the object's versions alone. Pure.
+//! Decides from an object's versions alone what a restore would do with it. The functions are pure.
 //!
 //! ```text
 //!              TIME │ since                            without an identity     with X
@@ -17,7 +17,6 @@ use std::collections::BTreeMap;
 /// Where a booking takes place, and whether it does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Place {
-    /// Where and when.
     pub slot: Slot,
     /// Where it is in its life.
     pub state: AppointmentState,
@@ -49,18 +48,14 @@ impl From<&AppointmentVersionRow> for Place {
 pub enum Subject {
     /// A booking.
     Appointment {
-        /// Which.
         id: AppointmentId,
         /// As it is.
         now: Place,
         /// As it was, if that is known and it was there.
         then: Option<Place>,
     },
-    /// A record.
     Record {
-        /// Which.
         id: RecordId,
-        /// Its kind.
         kind: String,
         /// When it was written, as its author says.
         authored_at: ClusterTime,
@@ -102,9 +97,7 @@ pub enum Step {
 /// One object that is not as it was.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Item {
-    /// What.
     pub subject: Subject,
-    /// Whose.
     pub patient: PatientId,
     /// Where it is now.
     pub unit: UnitId,
@@ -116,7 +109,6 @@ pub struct Item {
     pub step: Step,
     /// When it last changed.
     pub changed_at: ClusterTime,
-    /// By whom.
     pub changed_by: ActorId,
 }
 

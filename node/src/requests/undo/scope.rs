@@ -1,15 +1,14 @@
-//! What a restore is about.
+//! Selects the objects of a restore.
 
 use super::plan::Place;
 use plantao_domain::audit::Module;
 use plantao_domain::{ActorId, AppointmentId, Interval, PatientId, RecordId, UnitId};
 
-/// Everything that is given must hold.
+/// An object is in the scope if it matches every field that is set.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Scope {
     /// This booking.
     pub appointment: Option<AppointmentId>,
-    /// This record.
     pub record: Option<RecordId>,
     /// This patient, with bookings and records.
     pub patient: Option<PatientId>,
@@ -21,7 +20,7 @@ pub struct Scope {
     pub day: Option<Interval>,
     /// What this identity changed since.
     pub changed_by: Option<ActorId>,
-    /// Whether bookings that were made since are cancelled, whoever made them.
+    /// Whether to cancel the bookings that were made since, regardless of their author.
     pub cancel_new: bool,
 }
 

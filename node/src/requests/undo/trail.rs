@@ -1,4 +1,5 @@
-//! Which objects changed since a time. A plan costs as much as there are changes since, not as the clinic is large:
+//! Finds the objects that changed since a given time. The cost grows with the number of changes, not with the size of
+//! the clinic:
 //!
 //! ```text
 //! one booking or record       itself
