@@ -1,4 +1,4 @@
-//! Time comes in from outside: a constructor argument, so that tests and simulations bring their own.
+//! The wall clock. Components take it as a constructor argument, so that tests and simulations can supply their own.
 
 use plantao_domain::ClusterTime;
 use std::sync::Arc;

@@ -1,5 +1,4 @@
-//! How much space the disk of the data has, measured for as long as the node runs; what follows from it is
-//! `consensus::disk_space`'s.
+//! Measures the free space on the data disk for as long as the node runs. `consensus::disk_space` acts on the result.
 
 use crate::consensus::{DiskSpace, DiskSpaceTable};
 use std::path::{Path, PathBuf};
@@ -18,7 +17,7 @@ pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: Dis
         tick.tick().await;
         let at = directory.clone();
         let asked = crate::work::blocking(move || free_bytes(&at)).await;
-        // A disk that does not answer is told of by whoever writes to it.
+        // The code that writes to a failing disk reports the failure.
         let Ok(Some(free_bytes)) = asked else { continue };
         let before = table.own();
         let space = DiskSpace::of(free_bytes, reserve_bytes, before);

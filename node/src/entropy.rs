@@ -1,4 +1,4 @@
-//! Random bytes come in from outside, like time.
+//! The source of random bytes. Components take it as an argument, like the clock.
 
 use std::sync::Arc;
 

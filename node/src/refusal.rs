@@ -1,11 +1,11 @@
-//! How every port of a node says no: a gRPC status with a number and advice.
+//! Builds the error that every listener of a node returns: a gRPC status with an error code and advice.
 
 use bytes::Bytes;
 use plantao_proto::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
-/// A status as every service gives it.
+/// The status of a failed call. `is_not_done` tells the client that the request certainly had no effect.
 pub(crate) fn error_status(grpc: Code, text: String, code: u16, help: &str, is_not_done: bool) -> Status {
     let mut metadata = MetadataMap::new();
     metadata.insert(CODE_KEY, MetadataValue::from(code));

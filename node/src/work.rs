@@ -1,11 +1,12 @@
-//! Starts tasks and threads. Work that blocks runs on threads made for it, so that no async thread ever waits for a disk.
+//! Starts tasks, and runs blocking work on dedicated threads, so that no async thread waits for a disk.
 //!
 //! ```text
 //! spawn(future)          one future ─► a task
 //! blocking(f)            one piece of work ─► tokio's blocking threads
 //! Worker::start(queue)   everything of one queue, in order ─► a thread of its own
 //! ```
-//! A simulation has one thread and a clock of its own: there both run inline, as tasks (`plantao_client::work::run_inline`), and take no time.
+//! A simulation has one thread and its own clock. There both forms run inline as tasks
+//! (`plantao_client::work::run_inline`) and take no time.
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
@@ -98,7 +99,7 @@ pub(crate) fn blocking_future<T: Send + 'static>(future: impl Future<Output = T>
     blocking(move || runtime.block_on(future))
 }
 
-/// What owns a queue and works through it until all its senders are gone. Cheap to clone.
+/// A thread that processes one queue until all its senders are gone. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Worker(Arc<Mutex<Option<ThreadHandle<()>>>>);
 
@@ -134,7 +135,7 @@ impl Worker {
     pub(crate) fn join(&self) {
         let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {
-            // A panic in it was told to whoever waited for an answer.
+            // Callers that waited for an answer have already seen the panic as an error.
             let _ = thread.join();
         }
     }

@@ -1,4 +1,4 @@
-//! A budget of bytes over time. It sleeps nowhere and reads no clock: the time is an argument.
+//! A token bucket for bytes. It never sleeps and reads no clock: the caller passes the time.
 
 use std::time::{Duration, Instant};
 
@@ -42,7 +42,8 @@ impl TokenBucket {
         if rate == 0 {
             return Some(WAIT_MAX);
         }
-        // Until one whole byte is there: rounded up, so that whoever waits exactly so long does not wait twice.
+        // Wait until one whole byte is available. Round up, so that a caller that waits exactly this long does not wait
+        // twice.
         let micros = (MICRO - self.level).div_euclid(i128::from(rate)) + 1;
         Some(Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)).min(WAIT_MAX))
     }
@@ -76,7 +77,7 @@ mod tests {
     use proptest::prelude::*;
 
     proptest! {
-        /// Whoever always waits as told passes at the rate, never faster, and not much slower.
+        /// A caller that always waits as long as it is told passes at the rate: never faster, and not much slower.
         #[test]
         fn the_rate_holds_in_the_long_run(
             rate in 1_000..10_000_000_u64,

@@ -1,5 +1,5 @@
-//! How much of a link bulk may take, by the hour of the day. Text in, caps out; the time is an argument, in minutes of
-//! the local day. Raft traffic is never asked.
+//! Bandwidth caps for bulk transfers, by link and time of day. This module parses them from text. The caller passes the
+//! time, in minutes of the local day. Raft traffic is never capped.
 //!
 //! ```text
 //! caps     = part (";" part)*            part = [link "="] calendar        link: a node's name, or * for all others
@@ -301,18 +301,10 @@ pub enum CalendarFault {
     },
     /// A link has two calendars.
     #[error("the link {link} has a calendar already")]
-    SameLink {
-        /// Which.
-        link: String,
-    },
+    SameLink { link: String },
     /// More than anybody needs.
     #[error("there are more than {most} {what}")]
-    TooMany {
-        /// Of what.
-        what: &'static str,
-        /// The bound.
-        most: usize,
-    },
+    TooMany { what: &'static str, most: usize },
 }
 
 enum Entry {

@@ -1,11 +1,12 @@
-//! Proofs of possession: what a node says it holds is checked by asking for something that only the bytes give.
+//! Proofs of possession. A node checks that a peer holds a chunk by asking for a digest that requires the chunk's
+//! bytes.
 //!
 //! ```text
 //! asker:  fresh nonce[32], some chunk ids ───────────────► holder: reads each from its disk, verifies it
 //!         the same over its own copies  ◄── proof or none ─      proof = BLAKE3 keyed by nonce over (chunk id | bytes)
 //! ```
-//! The nonce is fresh each time, so proofs cannot be kept instead of bytes; the id is in it, so no proof serves twice.
-//! 460 chunks chosen at random find a loss of one in a hundred with a probability of 99 %.
+//! The nonce is new each time, so a holder cannot store proofs instead of bytes. The proof covers the id, so it serves
+//! only one chunk. A random sample of 460 chunks detects a loss of 1 % with a probability of 99 %.
 
 use super::directory::ChunkDirectory;
 use super::error::GetError;
@@ -21,7 +22,6 @@ pub const SAMPLE_CHUNKS: usize = 460;
 /// What a holder says about one chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Possession {
-    /// The proof.
     Proof([u8; 32]),
     /// It has no good copy.
     None,
@@ -33,11 +33,10 @@ pub enum Possession {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a challenge names {chunks} chunks; at most {CHALLENGE_CHUNKS_MAX} are taken")]
 pub struct TooManyChunks {
-    /// How many.
     pub chunks: usize,
 }
 
-/// The proof that whoever made it had these bytes after the nonce was made.
+/// Proves that its maker had these bytes after the nonce was chosen.
 pub fn proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(nonce);
     hasher.update(id.as_bytes());
@@ -75,8 +74,8 @@ fn possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> Poss
     }
 }
 
-/// A few of many chunks, chosen while all of them pass by once: distinct, and not to be foreseen without `seed`, which must
-/// be fresh. Two samples of one seed over one set are the same, so that holders of the same chunks are asked the same.
+/// Draws a sample of distinct chunks in one pass. Nobody can predict it without `seed`, which must be fresh. The same
+/// seed and set give the same sample, so holders of the same chunks get the same challenge.
 #[derive(Clone, Debug)]
 pub struct Sample {
     seed: [u8; 32],

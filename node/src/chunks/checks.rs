@@ -1,6 +1,6 @@
-//! When each copy was last checked, on disk: one small file per partition, written when a scrub has come through it.
-//! The copies themselves never lie here. Losing such a file loses ages, not copies: the time of the chunk's file is
-//! used instead.
+//! Stores when each copy was last checked, in one small file per partition that the scrub writes when it finishes the
+//! partition. Losing such a file loses only these times, not copies. The node then uses the time of each chunk's file
+//! instead.
 //!
 //! ```text
 //! file  = "PLTCHEK1" | partition u8 | count u32 | entry … | BLAKE3 of all before [32]

@@ -1,7 +1,7 @@
-//! What an image is, told by its first bytes. Nothing here decodes an image, and nothing is guessed from a name.
+//! Detects an image's type from its first bytes. This module decodes no image and guesses nothing from a file name.
 //!
 //! ```text
-//! DICOM   any 128 bytes (the preamble), "DICM"                              before all others: whoever reads it so may
+//! DICOM   any 128 bytes (the preamble), "DICM"                              checked first: DICOM readers accept it
 //! JPEG    ff d8 ff        PNG   89 "PNG" 0d 0a 1a 0a
 //! WebP    "RIFF" length "WEBP"        HEIC  length "ftyp" brand
 //! ```

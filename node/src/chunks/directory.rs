@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! put:  verify ─► [lock: here already? verify it] ─► incoming/n: write, fdatasync ─► [lock: rename]
-//!       ─► sync of the directory, shared with whoever waits for it ─► receipt
+//!       ─► sync of the directory, shared with concurrent puts ─► receipt
 //! get:  read ─► verify ─► bytes         bad: [lock: verify again ─► quarantine/] ─► missing here
 //! ```
 //! The lock is per chunk (striped). Nothing reads or writes a chunk's file without verifying its whole digest; nothing
@@ -34,7 +34,7 @@ pub const QUARANTINE_COUNT_MAX: u64 = 256;
 /// Locks for chunks: far more than workers, so that two chunks rarely share one.
 const STRIPES: usize = 128;
 
-/// What a chunk directory is told.
+/// The location of a chunk directory, and the disk space that it must leave free.
 #[derive(Clone, Debug)]
 pub struct DirectoryOptions {
     /// Where it is; made if it is not there.
@@ -47,7 +47,6 @@ pub struct DirectoryOptions {
 /// A chunk is durable on this node: written or found, verified, synced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Receipt {
-    /// The chunk.
     pub id: ChunkId,
     /// Bytes of its file.
     pub bytes: u32,
@@ -57,10 +56,9 @@ pub struct Receipt {
     pub was_here: bool,
 }
 
-/// What whoever wants to remove a chunk must know of it, under the chunk's lock.
+/// The facts from which a caller decides, under the chunk's lock, whether to remove a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Presence {
-    /// The copy.
     pub chunk: HeldChunk,
     /// Since the last receipt for it was given here; since the start if none was. Receipts given before a start are not
     /// known any more, so nothing may be removed sooner after a start than after a receipt.
@@ -119,7 +117,7 @@ fn count(counter: &AtomicU64) {
     counter.fetch_add(1, Ordering::Relaxed);
 }
 
-/// What one life of the directory is: replaced as a whole when the directory was lost and made anew.
+/// The state of one incarnation of the directory. It is replaced as a whole when a lost directory is recreated.
 struct DirectoryInstance {
     incarnation: StoreIncarnation,
     /// `None` only while the directory is being made anew.
@@ -133,7 +131,7 @@ impl DirectoryInstance {
     }
 }
 
-/// What stands under a chunk's name.
+/// What the node found under a chunk's file name.
 enum Copy {
     Good(Vec<u8>),
     Absent,
@@ -172,7 +170,7 @@ impl ChunkDirectory {
         Self::open_witnessed(options, clock, entropy, None)
     }
 
-    /// As [`Self::open`]; `witness` is told of every change from here on.
+    /// As [`Self::open`], and reports every later change to `witness`.
     ///
     /// # Errors
     /// As [`Self::open`].
@@ -216,7 +214,6 @@ impl ChunkDirectory {
         self.life().incarnation
     }
 
-    /// Where it is.
     pub fn path(&self) -> &Path {
         self.layout.root()
     }

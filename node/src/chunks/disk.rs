@@ -1,5 +1,5 @@
-//! The few questions that this folder asks the operating system about chunk files, in one place so that a test can let
-//! one of them fail. What the bytes mean never belongs here.
+//! The system calls that this folder makes on chunk files, in one place so that a test can make one fail. This module
+//! does not interpret the bytes.
 
 use rustix::fs::{Advice, Mode, OFlags};
 use std::fs::{self, File, OpenOptions};
@@ -8,7 +8,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::sync::Arc;
 
-/// One sort of question.
+/// A kind of system call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Call {
     Create,
@@ -44,8 +44,8 @@ pub(super) enum ReadFailure {
     Unsure(io::Error),
 }
 
-/// Told what became of the files and names of chunks, in the order in which it happened. A simulation takes back at a power
-/// cut what no sync made durable.
+/// Observes the changes to chunk files and their names, in order. The simulation uses it to undo unsynced changes at a
+/// power cut.
 pub trait FileObserver: Send + Sync + 'static {
     /// A new file; neither its bytes nor its name are durable.
     fn created(&self, path: &Path);

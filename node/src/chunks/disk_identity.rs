@@ -1,5 +1,4 @@
-//! Which disk a directory lies on, found and not declared: two copies on one disk are one copy, whatever the
-//! configuration says.
+//! Detects which disk a directory lies on. Two copies on one disk count as one, whatever the configuration says.
 //!
 //! ```text
 //! directory ─► device number ─► block devices below it, down to whole disks ─► each one's name or serial number

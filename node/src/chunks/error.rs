@@ -26,7 +26,6 @@ pub enum PutError {
     Size {
         /// How many came.
         bytes: usize,
-        /// The bound.
         bytes_max: usize,
     },
     /// They are not the chunk they are said to be.
@@ -49,7 +48,6 @@ pub enum PutError {
     Write {
         /// What was tried, as a verb.
         operation: &'static str,
-        /// Why.
         #[source]
         source: io::Error,
     },
@@ -116,14 +114,10 @@ impl Fault {
 pub enum GetError {
     /// It is not here.
     #[error("chunk {id} is not here")]
-    Missing {
-        /// The chunk.
-        id: ChunkId,
-    },
+    Missing { id: ChunkId },
     /// It was here and bad; now it is set aside, so that repair fetches it again.
     #[error("the copy of chunk {id} was bad and is set aside")]
     SetAside {
-        /// The chunk.
         id: ChunkId,
         /// What was wrong with it.
         fault: Fault,
@@ -131,9 +125,7 @@ pub enum GetError {
     /// Nothing is known about the copy: the system could not be asked (too many open files, no memory). Try again.
     #[error("cannot read chunk {id}")]
     Read {
-        /// The chunk.
         id: ChunkId,
-        /// Why.
         #[source]
         source: io::Error,
     },
@@ -155,9 +147,7 @@ pub enum RemoveError {
     /// The system refused to remove the file.
     #[error("cannot remove chunk {id}")]
     Remove {
-        /// The chunk.
         id: ChunkId,
-        /// Why.
         #[source]
         source: io::Error,
     },

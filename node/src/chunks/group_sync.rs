@@ -1,11 +1,11 @@
-//! One directory sync for everybody who waits for it.
+//! Lets concurrent writers share one directory sync.
 //!
 //! ```text
 //! A: name, ask 1 ─► leads: sync ────────────────► done 1
 //! B:    name, ask 2 ─► waits ···················· leads: sync (B and C) ─► done 3
 //! C:       name, ask 3 ─► waits ················· waits ─────────────────► done 3
 //! ```
-//! A sync serves whoever had asked before it began: a name that was given during it may or may not be in it.
+//! A sync serves only the callers that asked before it began, because it may miss a rename that happens while it runs.
 
 use std::io;
 use std::sync::{Condvar, Mutex, PoisonError};
@@ -24,7 +24,7 @@ struct State {
     broken: bool,
 }
 
-/// Why what was named may not be durable. It never becomes so by asking again: the system may have dropped the pages.
+/// Why a rename may not be durable. A retry does not help, because the kernel may have dropped the pages.
 #[derive(Debug)]
 pub(super) enum SyncFailure {
     /// The sync of this caller failed.

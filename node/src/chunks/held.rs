@@ -1,6 +1,6 @@
-//! What this node holds, in memory: one sorted list per partition, filled from the directory at the start and kept by
-//! every put, removal and finding. The files are the truth; whoever meets a file that is not as this says corrects it
-//! here.
+//! The in-memory index of the chunks on this node, with one sorted list per partition. The node fills it from the
+//! directory at a start and updates it with every put, removal and check. The files are authoritative: an operation
+//! that finds a file that differs from the index corrects the index.
 //!
 //! ```text
 //! entry = chunk id 32 | bytes u32 | checked, seconds since 1970 u32 | put, seconds since the start u32      44 bytes
@@ -30,7 +30,6 @@ impl Seconds {
 /// A copy on this disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HeldChunk {
-    /// The chunk.
     pub id: ChunkId,
     /// Bytes of its file.
     pub bytes: u32,
@@ -41,7 +40,6 @@ pub struct HeldChunk {
 /// The copies of one partition, or of all.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HeldSummary {
-    /// How many.
     pub count: u64,
     /// Bytes of their files.
     pub bytes: u64,

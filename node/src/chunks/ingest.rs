@@ -1,13 +1,12 @@
-//! The pure part of taking an image in: cutting the stream into chunks, and checking the whole against what was
-//! declared. Sealing, storing and acknowledging are the caller's.
+//! The pure part of an upload: it cuts the stream into chunks and checks the whole against the client's declaration.
+//! The caller seals, stores and acknowledges.
 //!
 //! ```text
 //! bytes in any pieces ─► [up to 1 MiB held] ─► chunk 0, chunk 1, … ─► finish: SHA-256, length
 //!                                           │ the first one is held against the declared type before it is given on
 //! ```
-//! An upload that goes on after a cut is a new [`Cutter`] that is given the same bytes from the beginning: the same
-//! chunks come out, and the store has them. Where the client does not send them again, the ingress reads its own
-//! copies.
+//! A resumed upload uses a new [`Cutter`] that gets the same bytes from the beginning. It produces the same chunks,
+//! which the store already has. If the client does not resend those bytes, the ingress node reads its own copies.
 
 use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe, has_dicom_preamble};
 use crate::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
@@ -19,23 +18,20 @@ pub use plantao_domain::images::IMAGE_BYTES_MAX;
 /// Bytes of each chunk but the last.
 pub const CHUNK_PLAINTEXT_BYTES: u64 = CHUNK_PLAINTEXT_BYTES_MAX as u64;
 
-/// What whoever uploads says beforehand.
+/// What the client declares before it uploads an image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Declared {
     /// Length of the whole.
     pub bytes: u64,
-    /// What it is.
     pub content_type: ContentType,
     /// SHA-256 of the whole, where it is known beforehand; it may also come with the end.
     pub sha256: Option<[u8; 32]>,
 }
 
-/// What was taken in.
+/// The length and digests of a completely received image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Whole {
-    /// Length.
     pub bytes: u64,
-    /// How many chunks.
     pub chunks: u32,
     /// SHA-256 of exactly the bytes that came.
     pub sha256: [u8; 32],
@@ -52,28 +48,20 @@ pub enum IngestError {
     Empty,
     /// Over the bound.
     #[error("an image has at most {IMAGE_BYTES_MAX} bytes, not {bytes}")]
-    TooLarge {
-        /// What was declared.
-        bytes: u64,
-    },
+    TooLarge { bytes: u64 },
     /// More came than was declared.
     #[error("more than the declared {declared} bytes came")]
-    TooLong {
-        /// What was declared.
-        declared: u64,
-    },
+    TooLong { declared: u64 },
     /// The end came early.
     #[error("{bytes} of the declared {declared} bytes came")]
     TooShort {
         /// What came.
         bytes: u64,
-        /// What was declared.
         declared: u64,
     },
     /// It begins like something else.
     #[error("the content was declared as {declared} and begins like {}", describe(*found))]
     OtherType {
-        /// What was declared.
         declared: ContentType,
         /// What it is; `None` for nothing that is taken.
         found: Option<ContentType>,

@@ -1,5 +1,5 @@
-//! In which order chunks wait for a link, and how much waits. Records and the log are not here: they travel with Raft
-//! and wait for nothing of this.
+//! The queue of chunks that wait for a link, in order of priority. Records and the log travel with Raft and never wait
+//! here.
 //!
 //! ```text
 //! awaited   somebody waits for the acknowledgement and this copy is needed for it      in order of arrival, no cap
@@ -10,7 +10,7 @@
 use plantao_domain::{ChunkId, ClusterTime};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How much a chunk is in a hurry.
+/// The priority of a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Lane {
     /// Goes ahead of everything and of the cap.
@@ -38,11 +38,9 @@ impl Lane {
 /// A chunk that waits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Waiting {
-    /// The chunk.
     pub id: ChunkId,
     /// Bytes of its file.
     pub bytes: u32,
-    /// Its lane.
     pub lane: Lane,
     /// When its image was taken; decides the order in the lane.
     pub taken_at: ClusterTime,

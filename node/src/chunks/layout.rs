@@ -1,5 +1,4 @@
-//! What lies where in a chunk directory, and making it ready at a start. What the bytes of a chunk mean never belongs
-//! here.
+//! The layout of a chunk directory, and its preparation at a start. This module does not interpret chunks.
 //!
 //! ```text
 //! lock            held by the one node that uses it
@@ -212,7 +211,8 @@ impl Layout {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(source) => return Err(failed(source)),
             };
-            // What is no file is listed too: whoever reads it sets it aside, and it is then known to be missing.
+            // Entries that are not files are listed too. The first reader sets such an entry aside, and the chunk then
+            // counts as missing.
             let bytes = u32::try_from(metadata.len()).unwrap_or(u32::MAX);
             // A chunk is compared with its id before it is written, so its file's time is that of a check. A clock that
             // went back must not make a check that was never done.

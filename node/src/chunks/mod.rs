@@ -1,13 +1,13 @@
-//! The images' bytes on this node: taking them in, keeping them as sealed chunks, finding rot, and deciding where
-//! copies go and in which order they travel.
+//! The bytes of images on this node: receiving them, storing them as sealed chunks, detecting bit rot, and deciding
+//! where copies go and in which order they travel.
 //!
 //! ```text
 //! upload ─► ingest (cut, hash, type) ─► crypto::chunk_seal ─► store ─► receipt ─► (the log, through the caller)
 //!                  thumbnail ──────────────────┘                ▲ scrub, challenge
 //!           placement ─► which nodes           calendar, bucket, lanes ─► when
 //! ```
-//! Nothing here names a patient, opens a chunk, speaks to another node or proposes to the log: whoever wires it does.
-//! What a node *should* hold is in the replicated state; here is what it *does* hold.
+//! This folder never names a patient, opens a chunk, calls another node or proposes to the log. Its callers do that.
+//! The replicated state says what a node *should* hold; this folder knows what it *does* hold.
 //!
 //! # Why any two operations may overlap
 //!
@@ -30,13 +30,13 @@
 //! - a: each put writes a file of its own, and equal ids are equal bytes, so the renames may come in either order. Each
 //!   receipt waits for a directory sync that began after its own rename; later ones share it. A second receipt for one
 //!   copy says nothing false.
-//! - b: a name appears by rename when its bytes are whole and synced; a reader sees all of it or nothing. Whoever saw
-//!   nothing looks again under the chunk's lock before it says that the chunk is missing, and only then corrects the
-//!   list of what is held.
+//! - b: a name appears by rename when its bytes are whole and synced; a reader sees all of it or nothing. A reader that
+//!   saw nothing looks again under the chunk's lock before it says that the chunk is missing, and only then corrects
+//!   the list of what is held.
 //! - c: readers share nothing but the file, and verify what they read.
 //! - d: setting aside takes the chunk's lock and reads again under it: a good copy that was just put is not set aside.
 //!   A put looks for a copy under the same lock, and its rename replaces whatever bad file is there.
-//! - e: under the lock, whoever comes second finds no file. An open file goes on being readable after its name is gone.
+//! - e: under the lock, the second operation finds no file. An open file stays readable after its name is gone.
 //! - f: `remove` asks its re-check under the lock, and a put notes under the same lock that a receipt is about to be
 //!   given: either the put comes first, and the re-check sees a copy that was put a moment ago
 //!   ([`Presence::quiet_for`]) and refuses; or the removal comes first, and the put finds nothing and writes anew. A

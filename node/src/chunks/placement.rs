@@ -6,9 +6,9 @@
 //! places      = the first set in that order, compared best member first, that keeps every rule:
 //!               allowed countries │ off-site copies │ sites, as many as there can be │ media, likewise
 //! ```
-//! Choosing the first set, and not one member after the other, makes the choice independent of nodes that were not
-//! chosen: one that leaves takes nothing along but its own copies. When a rule cannot be kept, the answer is the rule's
-//! name and not fewer copies. Who is reachable is the caller's business: it leaves out whoever is not.
+//! The function chooses the first whole set, not one member after another, so the result does not depend on nodes that
+//! were not chosen. When a node leaves, only its own copies move. If a rule cannot be kept, the function returns that
+//! rule instead of fewer copies. The caller leaves out unreachable nodes.
 
 use plantao_domain::NodeId;
 use std::collections::BTreeSet;
@@ -23,7 +23,6 @@ pub const SITES_MIN: usize = plantao_domain::images::SITES_MIN as usize;
 /// A node that may hold copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Candidate {
-    /// Its number.
     pub node: NodeId,
     /// Where it stands.
     pub site: String,
@@ -66,10 +65,7 @@ pub enum Refusal {
     NoCountry,
     /// Fewer sites than anything may be acknowledged on.
     #[error("copies need {SITES_MIN} sites and there are {sites}")]
-    TooFewSites {
-        /// How many there are.
-        sites: usize,
-    },
+    TooFewSites { sites: usize },
     /// Not enough off-site nodes.
     #[error("{needed} off-site copies are needed and there are {nodes} off-site nodes")]
     TooFewOffSite {

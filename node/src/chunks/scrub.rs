@@ -1,12 +1,12 @@
-//! Reading every copy again, slowly, for ever: rot is found while another copy is good.
+//! Rereads every copy slowly and continuously, to find bit rot while another copy is still good.
 //!
 //! ```text
 //! partition with the oldest check ─► its copies that are due, by id ─► read from the disk, compare ─► times written
 //! ```
-//! There is no cursor beside the times of the checks: what was checked longest ago comes next, so a scrub that was
-//! stopped goes on where it was, and a new copy does not wait a round. It reads no faster than its budget and looks at
-//! nothing that was checked within the interval. What to do about a bad copy is not decided here: it is set aside, and
-//! repair sees that it is missing.
+//! The times of the checks are the only cursor: the copy that was checked longest ago comes next. A stopped scrub
+//! therefore resumes where it was, and a new copy does not wait for a whole round. The scrub reads no faster than its
+//! budget and skips copies that were checked within the interval. It sets a bad copy aside, and repair then sees that
+//! it is missing.
 
 use super::bucket::TokenBucket;
 use super::directory::ChunkDirectory;
@@ -39,7 +39,6 @@ pub struct ScrubOptions {
 pub enum Step {
     /// Looked at a copy.
     Checked {
-        /// Which.
         id: ChunkId,
         /// What was wrong with it, if something was.
         fault: Option<Fault>,

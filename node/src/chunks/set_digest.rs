@@ -1,5 +1,5 @@
-//! A digest of a set of chunks that needs no order: what a node should hold and what it holds are compared by 256 of
-//! these, one for each first byte of a chunk's id, and only the parts that differ are listed.
+//! An order-independent digest of a set of chunks. To compare what a node should hold with what it holds, the nodes
+//! compare 256 digests, one for each first byte of a chunk's id, and list only the partitions that differ.
 //!
 //! ```text
 //! digest = sum over the set of BLAKE3(chunk id), as four u64 little-endian lanes, each wrapping

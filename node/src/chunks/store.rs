@@ -1,12 +1,12 @@
-//! The chunk directory for asynchronous callers: every call goes to a worker thread, of which there are few. What a
-//! chunk is, and when it is durable, is decided in [`super::directory`].
+//! The chunk directory for async callers. Every call runs on one of a few worker threads. [`super::directory`] defines
+//! what a chunk is and when it is durable.
 //!
 //! ```text
 //! put ─► [writers, bounded] ─► thread: verify, write, sync ─► receipt
 //! get ─► [readers, bounded] ─► thread: read, verify ─► bytes          reads never wait behind syncs
 //! ```
-//! A call that is given up by its caller still runs to its end on its worker: a put is never left half-way. Who waits
-//! for a worker holds one chunk, so memory is bounded by how many callers there are, and callers bound themselves.
+//! A call runs to its end even if the caller gives up, so a put is never left half done. Each waiting caller holds one
+//! chunk, so memory is bounded by the number of callers, and the callers limit that number themselves.
 
 use super::directory::{ChunkDirectory, Presence, Receipt, Removal};
 use super::error::{GetError, PutError, RemoveError};

@@ -1,12 +1,12 @@
-//! Small pictures of large ones, so that a screen need not fetch twelve megapixels. Derived once, when an image is
-//! taken in, and sealed and stored like any chunk; whoever lacks one shows the image instead, so every refusal here is
-//! harmless.
+//! Makes thumbnails, so that a screen need not fetch twelve megapixels. The node derives one when it receives an image,
+//! and seals and stores it like any chunk. A client shows the image itself if there is no thumbnail, so every refusal
+//! here is harmless.
 //!
 //! ```text
 //! JPEG, PNG ─► size by the header, cost estimated ─► [one at a time] ─► rows ─► area average ─► turned upright ─► JPEG
 //! ```
-//! What comes in may be hostile: the cost is bounded before anything is decoded, the decoders are safe Rust, and one
-//! that panics ends its thread only. What goes out holds pixels alone: no place, no time, no device, no name.
+//! The input may be hostile. This module bounds the cost before it decodes anything, the decoders are safe Rust, and a
+//! panic ends only the decoder's thread. The output holds only pixels: no place, time, device or name.
 
 use super::content_type::ContentType;
 use std::sync::Arc;
@@ -69,7 +69,7 @@ impl Thumbnailer {
         Arc::clone(&self.turn).acquire_owned().await.map(Turn).map_err(|_| ThumbnailError::Stopped)
     }
 
-    /// Its turn if nobody is before it: whoever cannot wait does without a thumbnail.
+    /// Takes the turn only if it is free. A caller that cannot wait does without a thumbnail.
     pub fn try_turn(&self) -> Option<Turn> {
         Arc::clone(&self.turn).try_acquire_owned().ok().map(Turn)
     }

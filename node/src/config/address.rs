@@ -1,5 +1,5 @@
-//! `host:port` as another computer can call it. What stands in a configuration is often right for a browser or a listener,
-//! and wrong here; each refusal shows what would be right.
+//! Checks that other computers can call a `host:port`. Configured addresses are often right for a browser or a listener
+//! but wrong for a peer, so each refusal shows a correct form.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
@@ -58,7 +58,7 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
         return near("it is a URL, and not host:port", bare_host(text));
     }
     if text.parse::<Ipv6Addr>().is_ok() {
-        // `::1:7402` is an address of its own, too; whoever writes it means the port.
+        // `::1:7402` is also a valid IPv6 address, but the operator almost certainly means a port.
         return fault("an IPv6 address needs brackets", in_brackets(text));
     }
     let Some((host, port)) = text.rsplit_once(':') else {

@@ -1,4 +1,5 @@
-//! What the values of a key look like: the words for a refusal, and the reader. Components combine these for their keys.
+//! The kinds of values that settings take. Each form has a parser and a description for error messages. Components
+//! combine forms for their keys.
 
 use super::units;
 use super::values::Value;

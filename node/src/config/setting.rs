@@ -1,4 +1,4 @@
-//! How a component names its settings: everything there is to say of a key, in one place.
+//! The `settings!` macro, with which a component declares everything about a key in one place.
 //!
 //! ```text
 //! settings! {

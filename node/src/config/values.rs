@@ -1,4 +1,5 @@
-//! What people gave: the file, then the environment, then flags, by key. What is wrong with it is noted here, all of it.
+//! Collects the given values by key: first the file, then the environment, then flags. It records every fault, not only
+//! the first.
 
 use super::forms::Form;
 use super::setting::{Key, Presence};

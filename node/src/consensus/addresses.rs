@@ -1,12 +1,12 @@
-//! Where the other nodes answer, when that is not where the membership says: a provider gave a unit another address, or two
-//! units swapped theirs.
+//! Finds peers that answer at another address than the one in the membership, for example because a provider gave a
+//! unit a new address, or because two units swapped theirs.
 //!
 //! ```text
 //! every Hello: "I am to be called at …" ─► others ask there ─► the certificate is that node's ─► their calls go there
 //! a member is silent ─► it is looked for where other members were, one address after the other
 //! leader: nobody reaches the node where the membership says ─► the membership says what the node says (`members`)
 //! ```
-//! An address is only ever a place to look: who answers there is shown by the certificate.
+//! An address only says where to try. The certificate proves which node answers there.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -18,7 +18,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// And no further than this.
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
-/// The way to one peer.
+/// The address at which this node calls one peer, and the state of the search for another one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Route {
     /// What the membership says.
@@ -49,7 +49,7 @@ impl Route {
     }
 }
 
-/// The ways to all peers, as the task that greets them keeps them.
+/// The routes to all peers. The task that sends Hello owns them.
 #[derive(Default, Debug)]
 pub(super) struct Routes(BTreeMap<u64, Route>);
 
@@ -122,7 +122,7 @@ impl Routes {
     }
 }
 
-/// What one node reports of its way to a member that may have moved.
+/// One node's report on its connection to a member that may have moved.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct RouteReport<'a> {
     /// Whether it reaches it.
@@ -136,9 +136,9 @@ pub(super) struct RouteReport<'a> {
 /// How long a leader must be out of everybody's reach before its own word for its address is enough.
 const LOST_AFTER: Duration = Duration::from_secs(10);
 
-/// Whether the membership should say `said` for a node: it is reached there, or nobody could lose it by the change. As long
-/// as one node reaches it where the membership says, everything stays: an address that only some can call, as one of the
-/// local network, would cut off the rest.
+/// Whether the membership should store `said` as a node's address. It should if the node is reached there, or if the
+/// change cuts nobody off. While any node still reaches it at the stored address, nothing changes: an address that only
+/// some nodes can call, such as one on the local network, would cut off the rest.
 pub(super) fn has_moved(said: &str, is_us: bool, sights: &[RouteReport<'_>]) -> bool {
     let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(said);
     if sights.iter().any(|sight| sight.reachable && !there(sight)) {

@@ -1,12 +1,12 @@
-//! What a node's clock is worth beside the others': a pure function over how far they are off. Stamps, the dates of what a
-//! node asks for by itself, and who may lead follow from it; none of that is decided here.
+//! Compares this node's clock with those of the other voters, as a pure function of their offsets. Other modules use
+//! the result to stamp entries, to date the node's own requests, and to decide which node may lead.
 
 use std::time::Duration;
 
 /// How far clocks may be apart unless configured otherwise.
 pub const SKEW_MAX: Duration = Duration::from_secs(5);
 
-/// What this node's clock is worth.
+/// How this node's clock compares with those of the other voters.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Verdict {
     /// A majority agrees with it, or all clocks that are known.

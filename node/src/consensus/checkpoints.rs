@@ -1,6 +1,6 @@
-//! Makes the applied state durable every so often, whatever the snapshots do: after a power cut a start then replays few
-//! entries. And asks for a snapshot when one is due, so that the log can go. What a checkpoint is stands in
-//! `storage::checkpoint`, what a snapshot is in `storage::snapshot`; neither is made here.
+//! Schedules checkpoints and snapshots. A checkpoint syncs the applied state, independently of snapshots, so that a
+//! node replays few entries after a power cut. A snapshot lets Raft purge the log. `storage::checkpoint` and
+//! `storage::snapshot` write them.
 
 use super::disk_space::DiskSpace;
 use super::handle::Consensus;

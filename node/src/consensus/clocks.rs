@@ -1,5 +1,5 @@
-//! How far the clocks of the other nodes are off, as seen from here. Learned from the times that travel with heartbeats;
-//! nothing is decided here.
+//! Tracks the offsets of the other nodes' clocks, measured from the timestamps in heartbeats. This module decides
+//! nothing.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -33,7 +33,7 @@ impl PeerClock {
     }
 }
 
-/// What a peer's clock showed, and when that was heard.
+/// One reading of a peer's clock, and when this node received it.
 #[derive(Clone, Copy)]
 struct ClockSample {
     theirs_ms: i64,
@@ -43,10 +43,10 @@ struct ClockSample {
     at: Instant,
 }
 
-/// The table of one node. Cheap to clone.
+/// The latest clock reading of each peer. Cheap to clone.
 ///
-/// It holds what the others' clocks showed and compares at each question, because it may be this node's clock that moves: a
-/// leader whose own clock jumps knows so at once, not after the next heartbeats.
+/// The table stores readings and computes the offset on each query, because this node's own clock may be the one that
+/// moves. A leader whose clock jumps therefore notices at once, not after the next heartbeats.
 #[derive(Clone)]
 pub struct PeerClocks {
     clock: SharedClock,

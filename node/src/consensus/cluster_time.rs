@@ -1,20 +1,20 @@
-//! The network's time as this node tells it: the dates of entries that it stamps as leader, and of what it asks for by itself.
+//! Computes network time on this node. The leader stamps entries with it, and every node dates its own requests by it.
 //!
 //! ```text
 //! own clock ─► corrected by a majority's ─► at most steady + skew ─► never before the last entry ─► stamp
 //!                                                  ▲
 //!                a program's clock and one of ours agree on a later time: that one
 //! ```
-//! **A jump forwards.** While the network runs, the clocks of a majority may jump by hours, and a stamp follows them by
-//! the allowed skew at most ([`SteadyClock`]). After a stop of all nodes nobody remembers a steady time, and the majority's
-//! clocks count at once.
+//! **A jump forwards.** While the network runs, the clocks of a majority may jump by hours. A stamp follows them by at
+//! most the allowed skew ([`SteadyClock`](super::steady::SteadyClock)). After all nodes have stopped, none remembers
+//! the steady time, so the majority's clocks count at once.
 //!
-//! **Behind.** Network time falls behind when machines were suspended together, or when the clocks were slow at the start of
-//! the network and are right now. Nobody can tell this from clocks that are wrong now, except by a witness: programs date
-//! their requests by clocks of their own. As long as a request lies within what rules accept, nothing happens but that
-//! the steady time catches up by 4 s an hour. A request that would be refused as too far ahead, though a clock of this
-//! network explains it, moves network time to that clock. That harms no other request: one that is still valid by the right
-//! time carries the same limit in all its copies, and its outcome is kept until then.
+//! **Behind.** Network time falls behind if all machines were suspended together, or if the clocks were slow when the
+//! network started and are right now. The nodes alone cannot tell this from clocks that are wrong now. Clients can,
+//! because they date their requests by their own clocks. As long as the rules accept the date of a request, the steady
+//! time only catches up by 4 s an hour. If the rules would refuse a request as too far ahead, but one of this network's
+//! clocks explains its date, network time moves to that clock. This harms no other request: one that is still valid by
+//! the right time carries the same deadline in all its copies, and the state keeps its outcome until then.
 //!
 //! **Ahead.** Network time stands still until the clocks have caught up; `requests/clock_ahead.rs` keeps writes going.
 
@@ -34,7 +34,7 @@ use crate::clock::SharedClock;
 const CLOCKS_TIME_MAX: Duration = Duration::from_millis(500);
 const CLOCKS_EVERY: Duration = Duration::from_millis(10);
 
-/// What one node needs to tell the network's time.
+/// The state from which one node computes network time.
 pub(super) struct Timekeeper {
     clock: SharedClock,
     /// The last stamp given here.
@@ -55,7 +55,6 @@ const AHEAD_MIN: Duration = Duration::from_secs(60);
 /// Network time that is ahead of the clocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ahead {
-    /// By how much.
     pub by: Duration,
     /// Until when: it stands still there, and goes on with the clocks when they have reached it.
     pub until: ClusterTime,

@@ -1,5 +1,6 @@
-//! Between the wire's messages and openraft's, in both directions; the one file that names both. Total: what a peer sends
-//! may be anything. Checks whose number must be whose are `inbound`'s.
+//! Converts between wire messages and openraft's types, in both directions. It is the only file that names both. A peer
+//! may send anything, so no input causes a panic. `inbound` checks that the node numbers in a message belong to its
+//! sender.
 
 use std::io;
 use std::time::Duration;
@@ -30,37 +31,25 @@ const ENTRIES_MAX: usize = 4 * PAYLOAD_ENTRIES as usize;
 pub enum ConvertError {
     /// A field that every message has is not there.
     #[error("the field {field} is missing")]
-    Missing {
-        /// Its name.
-        field: &'static str,
-    },
+    Missing { field: &'static str },
     /// More than [`PAYLOAD_ENTRIES`] allows for.
     #[error("{count} entries are more than one message may carry")]
-    TooMany {
-        /// How many there are.
-        count: usize,
-    },
+    TooMany { count: usize },
     /// Entries that do not follow each other.
     #[error("entry {index} of the message does not follow the one before it")]
-    Gap {
-        /// Its index.
-        index: u64,
-    },
+    Gap { index: u64 },
     /// The payload of an entry.
     #[error("entry {index} of the message does not decode")]
     Entry {
-        /// Its index.
         index: u64,
-        /// Why.
         #[source]
         source: DecodeEntryError,
     },
 }
 
-/// Which cluster this node is of, and which node of it: what every call between nodes names first.
+/// Identifies this node and its cluster. Every call between nodes carries it in its header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Affiliation {
-    /// The cluster.
     pub cluster: ClusterId,
     /// Raised by each quorum recovery: members of an older one are refused.
     pub incarnation: u32,
@@ -68,7 +57,7 @@ pub struct Affiliation {
     pub node: u64,
 }
 
-/// Why a caller is not served.
+/// Why this node refuses the header of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum HeaderError {
     /// No header at all.

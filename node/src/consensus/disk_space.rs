@@ -1,12 +1,12 @@
-//! Space on the disks below the logs: what this node has, and what the others said of theirs. A full disk ends a node, so a
-//! network stops writing before that, and goes on by itself when there is space again.
+//! Tracks the free space below the Raft log, on this node and as the others report it. A full disk stops a node, so the
+//! network stops writing before that happens. It resumes by itself when there is space again.
 //!
 //! ```text
 //! free ≥ reserve        enough
 //! free < reserve        low    the lead goes elsewhere; no program writes while a majority of the voters is so
 //! free < reserve / 4    full   entries are refused; heartbeats, votes and reads go on, and nothing of it is lost
 //! ```
-//! What is left of the reserve is for checkpoints, merges and snapshots, which give space back.
+//! The rest of the reserve is for checkpoints, merges and snapshots, which free space.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -55,7 +55,7 @@ impl DiskSpace {
     }
 }
 
-/// The table of one node. Cheap to clone.
+/// The disk space of this node and of its peers. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct DiskSpaceTable {
     own: Arc<AtomicU8>,

@@ -1,11 +1,12 @@
-//! From any node to the leader: here, directly, or through another voter where the direct link is cut. What the leader does
-//! with it is `handle`'s; who may ask is the peer plane's.
+//! Routes proposals and ReadIndex requests to the leader: locally, directly, or through another voter if the direct
+//! link is cut. `handle` processes them on the leader, and the peer plane authorises the callers.
 //!
 //! ```text
 //! hops 0: this node ─► leader                  hops 1: this node ─► another voter ─► leader         never further
 //! ```
-//! A proposal may be sent several times, over several ways: its request id makes the copies harmless. What must not get
-//! lost is whether a copy may have been taken: then the answer is *unknown*, never "not done".
+//! A node may send a proposal several times and over several routes, because the request id makes duplicates harmless.
+//! It must remember whether the leader may have accepted any copy. In that case the outcome is *unknown*, never "not
+//! done".
 
 use futures_util::future::BoxFuture;
 use std::collections::BTreeMap;
@@ -45,7 +46,7 @@ const CUT_FOR: Duration = Duration::from_secs(5);
 /// How long a round of read questions may go on; each reader has a deadline of its own.
 const READ_ROUND: Duration = Duration::from_secs(5);
 
-/// Why a proposal has no outcome, from anywhere.
+/// Why a forwarded proposal has no outcome.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ForwardError {
     /// Not proposed, for certain: no leader was found before the deadline. Repeat it later.
@@ -81,7 +82,7 @@ pub struct Forwarder {
     entropy: SharedEntropy,
 }
 
-/// Tries all ways once.
+/// Tries each route to the leader once.
 #[derive(Clone)]
 struct LeaderRouter {
     line: PeerCaller,
@@ -91,14 +92,14 @@ struct LeaderRouter {
     cut: Arc<Mutex<Option<(u64, Instant)>>>,
 }
 
-/// What this node itself asks of another.
+/// The open calls that carry this node's own requests to one peer.
 #[derive(Default)]
 struct Calls {
     proposals: OpenCalls<Proposals>,
     reads: OpenCalls<ReadIndexes>,
 }
 
-/// Calls one node, once.
+/// Makes one call to one peer, without retries.
 #[derive(Clone)]
 struct PeerCaller {
     consensus: Consensus,
@@ -159,7 +160,7 @@ enum Answer {
     Index(u64),
 }
 
-/// Why one way gave no answer.
+/// Why one route gave no answer.
 enum Failure {
     /// That node was reached, and it knows nothing better: another way leads no further.
     Proposal(ProposeError),

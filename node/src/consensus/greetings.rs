@@ -1,5 +1,5 @@
-//! The calls that keep the links between nodes known: every second a node greets the others, at the address where it finds them.
-//! What it and they know of links goes with question and answer; see `reachability`. Where a silent node is looked for: see `addresses`.
+//! Sends Hello to the other nodes every second, to learn which links work. Request and response both carry link
+//! reports, which `reachability` stores. `addresses` decides where to look for a silent node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ use crate::transport::PeerChannels;
 
 /// Between two calls to one peer.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The same until the clocks of a majority are known: whoever comes to lead needs them.
+/// The pause until the clocks of a majority are known. It is short because a new leader needs those clocks.
 const PAUSE_AT_FIRST: Duration = Duration::from_millis(150);
 /// An answer that took longer says too little about the other clock.
 const CLOCK_TIME_MAX: Duration = Duration::from_millis(500);
@@ -31,7 +31,7 @@ fn callees(status: &Status) -> Vec<u64> {
     others.map(|member| member.id).collect()
 }
 
-/// Where nodes are, as far as this one was told from outside.
+/// The addresses that this node has from its configuration and from joining.
 #[derive(Clone, Default, Debug)]
 pub struct PeerAddresses {
     /// Where this node is to be called.
@@ -85,7 +85,7 @@ pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerCh
     }
 }
 
-/// What came of greeting one peer.
+/// The result of one Hello to one peer.
 struct HelloOutcome {
     peer: u64,
     answered: bool,

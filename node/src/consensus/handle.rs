@@ -1,5 +1,5 @@
-//! The handle of this node's Raft group: propose, read, watch, stop. Where the leader is somewhere else, `forward` finds
-//! it; what a command means is the state machine's.
+//! The handle of this node's Raft group: propose, read, watch, stop. If another node leads, `forward` finds it. The
+//! state machine interprets the commands.
 //!
 //! ```text
 //! propose ─► bound ─► whole? ─► leads? ─► stamp ─► openraft ─► log on a majority ─► applied here ─► outcome
@@ -124,17 +124,17 @@ pub enum ProposeError {
     Unknown,
 }
 
-/// A progress was not reached in time.
+/// This node did not apply the log up to the wanted index in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("this node has applied the log up to {applied}, and not up to {wanted} in time")]
 pub struct NotApplied {
-    /// Where it is.
+    /// The last index that this node has applied.
     pub applied: u64,
     /// Where it should be.
     pub wanted: u64,
 }
 
-/// Raft cannot go on, so the process must end: what it would answer from here on could be wrong.
+/// Raft cannot continue. The process must exit, because its answers could be wrong from now on.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("replication stopped: {reason}")]
 pub struct Stopped {
@@ -508,8 +508,8 @@ pub(super) fn check(envelope: &[u8]) -> Result<Envelope, codec::DecodeError> {
     codec::decode_envelope(envelope)
 }
 
-/// A proposal that openraft may have. Its permit lasts as long as it, even when nobody waits any more: else a caller
-/// who hangs up again and again could have any number under way.
+/// A proposal that openraft may still hold. It keeps its permit until it ends, even if the caller has gone. Otherwise a
+/// caller that hangs up repeatedly could have any number of proposals in flight.
 struct InFlightProposal {
     answer: Option<(oneshot::Receiver<Written>, OwnedSemaphorePermit)>,
     runtime: tokio::runtime::Handle,

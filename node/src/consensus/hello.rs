@@ -1,5 +1,6 @@
-//! The question Hello: who we are, what our program reads, and what it is answered. Whoever asks it for its own purpose
-//! (links, programs, incarnations, recognition) takes from the answer what it wants.
+//! The Hello call, in which nodes exchange their identity, their progress and the formats that they read. Link
+//! monitoring, version checks, incarnation checks and `recognition` all send it, and each uses its own part of the
+//! response.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use super::recognition::Greeting;
 use crate::storage::level::LEVEL_FIRST;
 use crate::transport::{Lane, PeerChannels};
 
-/// What the caller tells with the question.
+/// What the caller sends with a Hello.
 #[derive(Default)]
 pub(super) struct HelloPayload {
     /// What it knows of links.

@@ -1,5 +1,6 @@
-//! Raft calls of other nodes, once the peer plane has let them in: into openraft and back. What is checked here is that a
-//! node speaks for itself only, as what it was, and that nothing reaches openraft that contradicts what is committed here.
+//! Passes the Raft calls that the peer plane has admitted to openraft, and returns its answers. It first checks that
+//! the caller speaks only for itself, that it is not an old copy, and that its entries do not conflict with those
+//! committed here.
 
 use std::sync::Arc;
 
@@ -39,7 +40,6 @@ pub enum InboundError {
     Objected {
         /// The caller.
         from: u64,
-        /// Why.
         #[source]
         objection: Objection,
     },
@@ -85,7 +85,7 @@ impl Consensus {
         self.0.recognition.admit_call(from, standing).map_err(|objection| InboundError::Objected { from, objection })
     }
 
-    /// Whoever committed other entries than this node gets no vote of it: it would help to lose them.
+    /// Refuses a candidate that committed other entries than this node. A vote for it would help to lose ours.
     async fn admit_candidate(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
         self.0.recognition.takes_part()?;
         let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
@@ -95,8 +95,8 @@ impl Consensus {
         self.admit(from, standing)
     }
 
-    /// A majority elected whoever sends entries under a vote that this node must accept. If there are others in `places` than those
-    /// that are committed here, that majority has lost them.
+    /// A leader whose vote this node must accept was elected by a majority. If its entries in `places` differ from
+    /// those committed here, that majority has lost ours.
     async fn check_leader(
         &self,
         from: u64,

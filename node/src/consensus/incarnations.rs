@@ -1,13 +1,13 @@
-//! Whether the network went on without this node: what it hears of newer incarnations, from those that refuse it and from
-//! those that call it. What follows is the application's: it marks the directory and ends the process
+//! Detects that the network continued without this node after a quorum recovery. The node learns of a newer incarnation
+//! from peers that refuse it or that call it. The application then marks the directory and ends the process
 //! (docs/decisions/members-and-recovery.md).
 //!
 //! ```text
 //! start ─► Hello to every known member, 1 s at most ─► one refuses for a newer incarnation: no Raft, no services
 //! later ─► Hello of every second; every call that comes in
 //! ```
-//! The first one comes before Raft, because two old members could otherwise elect each other before they ask the third. Who
-//! cannot be reached cannot be asked: old members that are kept from the recovered network know nothing of it.
+//! The first check runs before Raft starts, because two old members could otherwise elect each other before they ask
+//! the third. Old members that cannot reach the recovered network do not learn of it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

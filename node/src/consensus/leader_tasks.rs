@@ -1,5 +1,5 @@
-//! What a leader looks after: that who should lead does, and that its clock agrees with the others. Both are decided by
-//! pure functions over what the node sees; the loop acts on a decision only when it has stood for a while.
+//! The leader's periodic checks: whether another node should lead, and whether its clock agrees with the others. Pure
+//! functions decide both from the node's status. The loop acts on a decision only after it has held for a while.
 //!
 //! ```text
 //! every 500 ms, on the leader:  drained, or a switchover is due ──────────────────────────┐ at once
@@ -39,7 +39,7 @@ pub struct ClockWarning {
     pub offset_ms: i64,
 }
 
-/// What a leader is to do with its lead, besides keeping it: told by whoever knows what operators want.
+/// What operators have asked the leader to do with its leadership. A [`HandoverDriver`] supplies it.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct HandoverPlan {
     /// A switchover whose time has come: to this node, or to any.
@@ -52,7 +52,7 @@ pub struct HandoverPlan {
 #[doc(hidden)]
 pub use self::HandoverPlan as Orders;
 
-/// Tells a leader its orders, and hands over in its name.
+/// Supplies the leader's [`HandoverPlan`] and carries out its handovers.
 pub trait HandoverDriver: Send + 'static {
     /// What is to be done now; asked at each look of a leader.
     fn orders(&mut self) -> HandoverPlan;
@@ -73,7 +73,7 @@ pub trait HandoverDriver: Send + 'static {
 #[doc(hidden)]
 pub use self::HandoverDriver as Steering;
 
-/// A leader without an operator: no orders, and nothing to write before a transfer.
+/// The driver for a leader without operators: it plans nothing and writes nothing before a transfer.
 impl HandoverDriver for Consensus {
     fn orders(&mut self) -> HandoverPlan {
         HandoverPlan::default()
@@ -84,7 +84,7 @@ impl HandoverDriver for Consensus {
     }
 }
 
-/// What a leader knows of the nodes besides their state: who may take over, the best first, and who is low on room.
+/// The voters that could take over, best first, and the nodes that are low on disk space.
 #[derive(Clone, Copy, Debug)]
 struct SuccessorOptions<'a> {
     able: &'a [u64],

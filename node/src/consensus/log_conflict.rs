@@ -1,13 +1,13 @@
-//! Whether another history goes on from this node's. openraft takes every place up to the last committed one for equal, or panics:
-//! what contradicts it must be found before.
+//! Detects a peer whose log conflicts with our committed entries. openraft assumes that they match and may panic, so we
+//! check first.
 
 use std::collections::BTreeMap;
 
 use crate::storage::log::Log;
 use crate::storage::wal::EntryId;
 
-/// Whether one of these entries, which another node has or sends, stands in the place of another one that is committed here, up to
-/// `committed`. What is purged cannot be compared; the last purged one can.
+/// Whether one of these entries of another node conflicts with an entry that is committed here, up to `committed`.
+/// Purged entries cannot be compared, except the last one.
 pub(super) async fn contradicts(log: &Log, committed: Option<EntryId>, ids: impl Iterator<Item = EntryId>) -> bool {
     let Some(committed) = committed else { return false };
     let mut earlier = Vec::new();

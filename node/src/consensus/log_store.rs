@@ -1,5 +1,5 @@
-//! The Raft log as openraft wants it, on our own log. How bytes reach the disk is `storage::wal`'s; what an entry means
-//! is the state machine's.
+//! Implements openraft's log storage on our own log. `storage::wal` writes the bytes to disk, and the state machine
+//! interprets the entries.
 //!
 //! ```text
 //! payload in the log = version u8 (1) | kind u8 | content
@@ -66,16 +66,10 @@ pub enum DecodeEntryError {
     Short,
     /// A format of another version.
     #[error("the payload of a log entry has version {version}, and this program reads version 1")]
-    Version {
-        /// The version byte.
-        version: u8,
-    },
+    Version { version: u8 },
     /// A kind of another version.
     #[error("the payload of a log entry has the unknown kind {kind}")]
-    Kind {
-        /// The kind byte.
-        kind: u8,
-    },
+    Kind { kind: u8 },
     /// A blank entry with content.
     #[error("a blank log entry has content")]
     NotBlank,

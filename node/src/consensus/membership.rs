@@ -1,6 +1,6 @@
-//! Who leads and who votes: switchover and membership changes. Each is refused unless it can succeed, because openraft
-//! itself would try: a transfer to a dead node costs a whole failover, a change on a node that was just removed trips an
-//! assertion. When they are due is decided elsewhere (`leader_tasks`, the join service, an operator).
+//! Leadership transfers and membership changes. This module refuses one that cannot succeed, because openraft would
+//! attempt it: a transfer to a dead node costs a whole failover, and a change on a node that was just removed trips an
+//! assertion. `leader_tasks`, the join service or an operator decides when one is due.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
@@ -21,7 +21,7 @@ use super::types::Member;
 /// transfer, so the rest arrives at once.
 pub(crate) const LAG_MAX: u64 = PAYLOAD_ENTRIES;
 
-/// Who should lead, where several could. Wishes: where nobody else can, a drained node leads too.
+/// Which node should lead if several could. It is only a preference: a drained node leads if no other can.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct LeaderPreference {
     /// Before all others.
@@ -45,34 +45,23 @@ pub enum TransferError {
     },
     /// It would never be elected.
     #[error("node {node} is not a voter")]
-    NotVoter {
-        /// Which.
-        node: u64,
-    },
+    NotVoter { node: u64 },
     /// It has not answered heartbeats; writes would stop for a whole election.
     #[error("node {node} does not answer")]
-    Unreachable {
-        /// Which.
-        node: u64,
-    },
+    Unreachable { node: u64 },
     /// It lacks too many entries.
     #[error("node {node} is {lag} entries behind")]
     Behind {
-        /// Which.
         node: u64,
         /// How many entries it lacks.
         lag: u64,
     },
     /// It has not verified its rows yet.
     #[error("node {node} still verifies its data after a start")]
-    Verifying {
-        /// Which.
-        node: u64,
-    },
+    Verifying { node: u64 },
     /// Its clock is not the network's: it would have to hand over again at once.
     #[error("the clock of node {node} is off by {offset_ms} ms")]
     ClockOff {
-        /// Which.
         node: u64,
         /// Its clock minus that of the majority.
         offset_ms: i64,
@@ -82,10 +71,7 @@ pub enum TransferError {
     NoCandidate,
     /// It did not take over before the deadline; an election may be under way.
     #[error("node {node} did not take over in time")]
-    TimedOut {
-        /// Which.
-        node: u64,
-    },
+    TimedOut { node: u64 },
     /// Raft has stopped.
     #[error("replication has stopped")]
     Stopped,
@@ -105,36 +91,23 @@ pub enum ChangeError {
     InProgress,
     /// It is not a member; it must be a learner first.
     #[error("node {node} is not a member")]
-    NotMember {
-        /// Which.
-        node: u64,
-    },
+    NotMember { node: u64 },
     /// Numbers are never reused.
     #[error("node {node} is a member already, with another name")]
-    Taken {
-        /// Which.
-        node: u64,
-    },
+    Taken { node: u64 },
     /// A learner that lags would delay every commit.
     #[error("node {node} is {lag} entries behind")]
     Behind {
-        /// Which.
         node: u64,
         /// How many entries it lacks.
         lag: u64,
     },
     /// The leader hands over first.
     #[error("node {node} leads; switch over to another node first")]
-    Leads {
-        /// Which.
-        node: u64,
-    },
+    Leads { node: u64 },
     /// There would be no voter left.
     #[error("node {node} is the only voter")]
-    LastVoter {
-        /// Which.
-        node: u64,
-    },
+    LastVoter { node: u64 },
     /// It may take effect yet: look at the membership before you repeat it.
     #[error("it is not known whether the change takes effect")]
     Unknown,

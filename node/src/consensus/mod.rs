@@ -1,6 +1,6 @@
-//! Raft: what openraft needs from us, and what the rest of the node may know of it.
+//! Raft: the storage, network and state machine that openraft needs, and the interface for the rest of the node.
 //!
-//! Only this folder names openraft. What it hands to the others are our own types, byte strings and indexes.
+//! Only this folder names openraft. Other modules get our own types, byte strings and indexes.
 
 mod addresses;
 pub mod agreement;

@@ -1,4 +1,4 @@
-//! openraft's calls to one peer. What a message looks like is `convert`'s, what the other side makes of it `inbound`'s.
+//! Sends openraft's calls to one peer. `convert` builds the messages, and `inbound` handles them on the other side.
 //!
 //! ```text
 //! lane        carries                       ends after
@@ -6,7 +6,7 @@
 //! Entries     log entries                   10 s, and carries what the link moves in about 200 ms, one entry at least
 //! Snapshot    parts of a snapshot           60 s without progress
 //! ```
-//! openraft would give entries the heartbeat's time, and then a thin line would carry the same entries for ever.
+//! openraft would give entries the timeout of a heartbeat, and a slow link would then resend the same entries for ever.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -1,5 +1,5 @@
-//! The log of a stopped node, for commands that read or continue it without Raft: which membership it has, and the payloads
-//! that a recovered quorum appends. Whether one may is decided by the caller (`recovery`).
+//! Reads and extends the log of a stopped node without Raft. It finds the membership and builds the payloads that a
+//! quorum recovery appends. The caller (`recovery`) decides whether that is allowed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -19,7 +19,6 @@ const READ_BYTES: usize = 4 << 20;
 /// One node of a membership.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OfflineMember {
-    /// Its number.
     pub id: u64,
     /// What the membership says of it.
     pub member: Member,

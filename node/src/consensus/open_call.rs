@@ -1,10 +1,11 @@
-//! Many requests to a peer over one call that stays open. What a request says, and how long its answer may take, is the caller's.
+//! Sends many requests to a peer over one streaming call that stays open. The caller supplies the requests and their
+//! timeouts.
 //!
 //! ```text
 //! request ─► queue of one ─► call, open for as long as both sides are there ─► its answer ─► next request
 //! ```
-//! A call of its own for each request costs both nodes twice as much: heads, a stream, the way through the services. A peer
-//! of an older version knows nothing else, and gets it.
+//! One call per request costs both nodes twice as much, for headers, a new stream and the service layers. Peers of
+//! older versions support only that form, so this module falls back to it.
 
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
@@ -14,7 +15,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Response, Status, Streaming};
 
-/// What a service is asked, in both of its forms.
+/// An RPC that has both a streaming and a unary form.
 pub(super) trait Method: Clone + Send {
     type Request: Clone + Send + 'static;
     type Answer: Send + 'static;
@@ -29,7 +30,7 @@ pub(super) trait Method: Clone + Send {
     fn once(self, request: Self::Request) -> impl Future<Output = Result<Response<Self::Answer>, Status>> + Send;
 }
 
-/// How a peer is asked by one who asks one thing at a time.
+/// The state of one call, which carries one request at a time.
 #[derive(Default)]
 enum OpenCall<M: Method> {
     /// With a call that is yet to begin.
@@ -107,8 +108,8 @@ fn ended() -> Status {
     Status::unavailable("the peer ended the call")
 }
 
-/// Calls for requests that may be under way together: as many as that ever were, each of them the next one's. Kept with the channel
-/// that they are on.
+/// A pool of open calls. It grows to the largest number of concurrent requests, and later requests reuse its calls. It
+/// is stored with the channel that the calls use.
 pub(super) struct OpenCalls<M: Method>(Mutex<Vec<OpenCall<M>>>);
 
 impl<M: Method> Default for OpenCalls<M> {

@@ -1,11 +1,12 @@
-//! When followers hear how far entries are committed: with the next entries if these come soon, else in a message of its own.
+//! Delays the message that tells followers the commit index, so that the index can travel with the next entries
+//! instead.
 //!
 //! ```text
 //! entries ─► their answer ─► more entries, somebody who waits for it, or HELD_MAX later ─► next request
 //! ```
-//! openraft would send that message at once. Where one program writes at a time it is half of all, and what the followers
-//! make of it, rows above all, takes the processors from the leader's answer. Raft itself is not touched: its requests are
-//! asked for a little later.
+//! openraft would send that message at once. With one client writing at a time, these are half of all messages, and the
+//! followers' work on them, mostly applying rows, takes CPU time from the leader's answer. Raft itself is unchanged:
+//! the node only polls for its next request a little later.
 
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ struct State {
     hurries: u64,
 }
 
-/// Of one node. Cheap to clone.
+/// Paces the replication requests of one node. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Pace(watch::Sender<State>);
 

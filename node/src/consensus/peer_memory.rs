@@ -1,6 +1,6 @@
-//! What this node remembers of the others: their last start, the last committed entry that they had, and their vote. Whoever comes
-//! back with less is an old copy, and nothing that it says counts here. Nobody is asked and nobody waits: a node that was never
-//! heard has nothing to keep up with.
+//! Remembers each peer's last start, last committed entry and vote. A peer that comes back with less is an old copy,
+//! and this node ignores what it says. The check asks nobody and never waits: a peer that this node has never heard
+//! always passes.
 //!
 //! ```text
 //! what is told                            the last start is connected     it is not
@@ -8,11 +8,13 @@
 //! a later one, which follows it           two machines                    a restart: compared, then remembered
 //! one that does not follow it             two machines                    perhaps an old copy, if it lacks something for certain
 //! ```
-//! Messages overtake each other, and a frozen node reads old ones. So nothing goes by time: an answer is compared with what was known
-//! before the question was sent, and a new start, which read its disk first, with everything that earlier ones had told.
+//! Messages can be reordered, and a frozen node reads old ones, so the comparison does not use time. This node compares
+//! a response with what it knew before it sent the request. It compares a new start, which has read its disk first,
+//! with everything that earlier starts reported.
 //!
-//! This node may have heard the wrong one of two machines first, because it was just started. So the leader says with which start it
-//! works, and that start replaces the one that is known. What the node had stays known: whoever lacks it is refused all the same.
+//! If two machines run as one node, a peer that has just started may hear the wrong one first. The leader therefore
+//! announces which start it works with, and that start replaces the known one. The remembered entries and vote stay, so
+//! a machine that lacks them is still refused.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -45,7 +47,7 @@ const REFUSED_MIN: Duration = Duration::from_secs(1);
 /// of the others' last entries may be a little old after a restart.
 const WRITE_EVERY: Duration = Duration::from_secs(10);
 
-/// Why what a node says does not count here.
+/// Why this node ignores a peer's messages.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Objection {
     /// Its directory is an old copy.
@@ -75,18 +77,16 @@ pub struct Connection {
     pub is_open: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
-/// A machine that is refused while it runs, as operators are told.
+/// A running machine that this node refuses, as it is reported to operators.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Refused {
     /// The number that it claims.
     pub node: u64,
-    /// Where it is.
     pub address: String,
-    /// Why.
     pub objection: Objection,
 }
 
-/// What is remembered of one node.
+/// The last start, committed entry and vote that one peer has reported.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct PeerHistory {
     starts: u64,
@@ -127,7 +127,7 @@ impl PeerHistory {
     }
 }
 
-/// How a start that is told of relates to the one that is remembered.
+/// How a reported start relates to the remembered one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Start {
     Same,
@@ -274,7 +274,7 @@ fn place(told: &PeerProgress, connection: &Connection) -> String {
     }
 }
 
-/// The memory of one node. Cheap to clone.
+/// What this node remembers of all its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct PeerMemory {
     us: Affiliation,

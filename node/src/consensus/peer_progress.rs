@@ -1,4 +1,4 @@
-//! How far a node is, as it says itself with its calls and answers. What others make of it is `peer_memory`'s.
+//! The progress that a node reports in its calls and responses. `peer_memory` checks these reports.
 
 use std::sync::{Mutex, OnceLock, PoisonError};
 
@@ -8,7 +8,7 @@ use super::types::Raft;
 use crate::storage::log::Log;
 use crate::storage::wal::{Ballot, EntryId, WalState};
 
-/// What a node tells of itself. Everything in it is on its disk: a power cut takes none of it back.
+/// The progress that a node reports. All of it is on the node's disk, so a power cut takes none of it back.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct PeerProgress {
     /// How often its directory was started.
@@ -34,7 +34,7 @@ impl PeerProgress {
     }
 }
 
-/// One start of one node: which of two machines under one number is meant.
+/// Identifies one start of one node. It distinguishes two machines that run under the same number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct NodeStart {
     pub(super) node: u64,
@@ -44,7 +44,7 @@ pub(super) struct NodeStart {
     pub(super) start_id: u32,
 }
 
-/// How far the disk of a node is.
+/// The last entry, last committed entry and vote on a node's disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct DiskProgress {
     /// The last entry of the log; never before `held`.
@@ -66,7 +66,7 @@ impl DiskProgress {
     }
 }
 
-/// How far this node's disk is, at any moment.
+/// Reads this node's current [`DiskProgress`].
 pub(super) struct OwnProgress {
     log: Log,
     /// As the start found it.
@@ -103,8 +103,8 @@ impl OwnProgress {
     pub(super) fn now(&self) -> DiskProgress {
         let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |watched| watched());
         let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
-        // A leader commits what a majority has on disk, and that may be without itself. Whoever has an entry on disk has every
-        // committed one of an earlier leader or place before it.
+        // A leader commits what a majority has on disk, and that majority may not include itself. A node that has an
+        // entry on disk also has every committed entry of an earlier leader or index.
         if committed <= synced.or(self.found.last) {
             *held = committed.max(*held);
         }

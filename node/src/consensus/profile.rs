@@ -1,8 +1,8 @@
 //! The openraft settings that this design was checked with (docs/decisions/consensus.md). No other file builds an
 //! openraft `Config`.
 //!
-//! Nothing here is a preference that an operator may tune: only the timers and the leader's preference vary. A test holds
-//! every value, because two of openraft's defaults lose acknowledged writes or stall a healthy majority.
+//! Operators cannot tune these settings: only the timers and the leader preference vary. A test pins every value,
+//! because two of openraft's defaults lose acknowledged writes or stall a healthy majority.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use openraft::{Config, SnapshotPolicy};
 use plantao_domain::planted::{Bug, planted};
 
-/// How patient the nodes are with each other.
+/// The heartbeat interval and the election timeouts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Timers {
@@ -47,7 +47,7 @@ impl Timers {
     }
 }
 
-/// How gladly this node leads.
+/// How early this node starts an election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Preference {
     /// A keyed unit: asks for votes as early as the timers allow.

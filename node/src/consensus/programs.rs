@@ -1,5 +1,5 @@
-//! Which program each node runs and what it reads and writes, asked when somebody wants to know. Nothing is kept: what a node
-//! ran a minute ago is no reason to write what only newer programs read.
+//! Asks the nodes which version they run and which format levels they read and write. Nothing is cached: a node may
+//! have been downgraded since the last answer, and could not read a newer format.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,7 +15,7 @@ const ASK_TIME_MAX: Duration = Duration::from_secs(3);
 /// Bytes of a version that are kept of what a node says.
 const VERSION_BYTES_MAX: usize = 64;
 
-/// What one node's program is.
+/// The version and the format levels of one node's program.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Program {
     /// Its version, at most 64 bytes, as it says itself.

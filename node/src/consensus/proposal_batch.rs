@@ -1,11 +1,11 @@
-//! Proposals of this node on their way to another one: those that come while enough calls are under way share the next.
-//! Who is asked, and what a lost call means, is `forward`'s.
+//! Batches the proposals that this node forwards to another one. Proposals that arrive while enough calls are in flight
+//! share the next call. `forward` chooses the target and handles lost calls.
 //!
 //! ```text
 //! proposals ─► queue ─► call: all that wait, up to GROUP_MAX ─► an answer for each
 //! ```
-//! A call of its own for each proposal costs both nodes more than the proposal itself. One that finds fewer than
-//! [`CALLS_MAX`] calls under way is sent at once, so whoever is alone never waits.
+//! One call per proposal would cost both nodes more than the proposal itself. A proposal that finds fewer than
+//! [`CALLS_MAX`] calls in flight is sent at once, so a lone proposal never waits.
 
 use crate::work;
 use std::panic::AssertUnwindSafe;
@@ -27,7 +27,7 @@ const CALLS_MAX: usize = 4;
 /// Proposals that may wait for a call.
 const WAITING_MAX: usize = 4096;
 
-/// The call brought no answer; `maybe` if the proposals in it may have been taken.
+/// The call brought no answer. `maybe` is set if the other node may have accepted its proposals.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Lost {
     pub(super) maybe: bool,
@@ -42,7 +42,7 @@ struct Waiting {
     reply: oneshot::Sender<Result<Answer, Lost>>,
 }
 
-/// The task that calls one node.
+/// Handle of the task that sends batches of proposals to one node.
 pub(super) struct ProposalBatcher {
     queue: mpsc::Sender<Waiting>,
     task: AbortHandle,
@@ -82,7 +82,7 @@ async fn run(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers>, mut waiti
                 if count == 0 {
                     return;
                 }
-                // Whoever gave up meanwhile is asking another way.
+                // A proposer that stopped waiting is already trying another route.
                 group.retain(|one| !one.reply.is_closed());
                 if group.is_empty() {
                     continue;

@@ -1,5 +1,5 @@
-//! Which links between nodes work: what this node finds out by its own calls, and what the others told of theirs. Nothing is
-//! repaired here. Who asks, and how often, is `greetings`'.
+//! Tracks which links between nodes work, from this node's own calls and from the others' reports. It repairs nothing.
+//! `greetings` makes the calls.
 //!
 //! ```text
 //! every second: Hello, from a voter to every member, from a learner to every voter
@@ -7,8 +7,8 @@
 //! cut:          one end has not reached the other for 5 s, the other has told something since, and the reports at hand
 //!               are those of a majority of the voters
 //! ```
-//! So a node that is down is no cut link, and a node that is itself cut off blames nobody. The same reports tell where nodes
-//! are to be called; what follows from that is `addresses`'.
+//! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. The reports
+//! also carry the nodes' addresses, which `addresses` uses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -33,7 +33,7 @@ struct Reach {
     since: Instant,
 }
 
-/// What one node said of its own calls.
+/// One node's report on its own calls.
 #[derive(Clone, Debug)]
 struct Report {
     made: Instant,
@@ -50,7 +50,7 @@ impl Report {
     }
 }
 
-/// A report as it travels: with durations, because clocks differ.
+/// A link report as nodes exchange it. It holds durations instead of times, because clocks differ.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Told {
     /// Whose calls.
@@ -65,7 +65,7 @@ pub struct Told {
     pub elsewhere: Vec<(u64, String)>,
 }
 
-/// One direction of a link, as the node at its beginning has it.
+/// One direction of a link, as the calling node reports it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Link {
     /// Who calls.

@@ -1,11 +1,11 @@
-//! Linearizable reads: readers that come at the same time share a round of questions. What is read, and where, is the
-//! caller's; where the leader is, `forward`'s.
+//! Batches ReadIndex requests for linearizable reads: concurrent readers share one round. The caller reads the rows,
+//! and `forward` finds the leader.
 //!
 //! ```text
 //! readers ─► queue ─► round: ask once for all that wait ─► index for each
 //! ```
-//! A round that began before a read came may not serve it. A few rounds may be under way, so that a reader seldom waits
-//! for a round that is not its own.
+//! A round may only serve readers that arrived before it began. Several rounds may be in flight, so that a reader
+//! seldom waits for a round that cannot serve it.
 
 use crate::work;
 use std::panic::AssertUnwindSafe;

@@ -1,12 +1,13 @@
-//! Whether a caller is the node that it says it is, and whether this node still is: an old copy of a directory has the identity, the
-//! keys and the certificate of its node, and lacks what that one promised since (docs/decisions/old-copies.md).
+//! Detects old copies and clones of a node, among the callers and in this node itself. An old copy of a data directory
+//! has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised since
+//! (docs/decisions/old-copies.md).
 //!
 //! ```text
 //! our calls, our answers ─► how far this node is                       calls, answers ─► `peer_memory` ─► do they count?
 //! start ─► Hello to every member, 1 s at most ─► an objection? ─► `suspension`: no votes, no acknowledgements, no lead
 //! ```
-//! Of two machines under one number the first one that is heard counts, and another node may have heard the other one first. The
-//! leader decides: in Hello it says with which start of each node it works.
+//! If two machines run under one number, each peer accepts the one that it hears first, so peers may disagree. The
+//! leader decides: its Hello says which start of each node it works with.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -30,7 +31,7 @@ use crate::storage::starts::{Lacks, Starts};
 use crate::storage::state;
 use crate::storage::wal::{Ballot, EntryId};
 
-/// What one node knows of itself and of the others. Cheap to clone.
+/// What this node knows about its own progress and that of its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct Recognition(Arc<Inner>);
 
@@ -52,8 +53,8 @@ struct Inner {
     led_elsewhere: Mutex<Option<Instant>>,
 }
 
-/// A start of a node that was counted, and what it has heard since. Raft may begin more than once in it, when rows have to be made
-/// anew; to the others that is no new start.
+/// One recorded start of this node, and what the node has heard since. Raft may restart within it to rebuild the rows;
+/// peers do not see that as a new start.
 pub struct Begun {
     starts: Option<(u64, Vec<u32>)>,
     address: String,
@@ -65,7 +66,7 @@ pub struct Begun {
 /// How long it counts that another node heard a leader.
 const LED_AGE_MAX: Duration = Duration::from_secs(5);
 
-/// What was known of a node before it was asked something. Whatever it answers, it had all of that when it was asked.
+/// What this node knew of a peer before it sent a request. The response must show at least this much progress.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RequestBaseline {
     node: u64,
@@ -74,7 +75,7 @@ pub(super) struct RequestBaseline {
     acknowledged: Option<EntryId>,
 }
 
-/// A Hello to one node: what it is told, and what its answer is compared with.
+/// One Hello to one peer: what this node sends, and the baseline for the response.
 pub(super) struct Greeting {
     asked: RequestBaseline,
     sent: Instant,
@@ -83,7 +84,7 @@ pub(super) struct Greeting {
     pub(super) objection: Option<wire::Objection>,
 }
 
-/// This node takes no part, so it neither asks nor answers.
+/// This node is suspended, so it neither sends nor answers Raft calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("this node takes no part: `plantao status` says why")]
 pub struct Suspended;

@@ -1,5 +1,5 @@
-//! Nodes that still verify their rows after a start: this one, and what the others said of themselves. Such a node votes and takes
-//! entries. It applies none, so it must not lead.
+//! Tracks which nodes are still verifying their rows after a start. Such a node votes and accepts entries. It applies
+//! none, so it must not lead.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -13,7 +13,7 @@ const AGE_MAX: Duration = Duration::from_secs(15);
 /// Nodes that are remembered: above any cluster.
 const NODES_MAX: usize = 64;
 
-/// What is known on one node.
+/// The verification progress of this node and of its peers.
 pub(super) struct RowVerification {
     own: Trust,
     /// Rows that others had verified, of a hundred, and when they said so.

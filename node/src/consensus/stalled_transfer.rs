@@ -1,14 +1,15 @@
-//! A handover always ends with a leader, also in a pause, when nodes do not stand for election by themselves.
+//! Makes sure that a stalled leadership transfer still ends with a leader, even while automatic elections are paused.
 //!
-//! A leader of this openraft takes no writes and sends no heartbeats once it has begun a transfer, even if the other node never
-//! answers. So it watches its transfer:
+//! In this version of openraft, a leader that has begun a transfer accepts no writes and sends no heartbeats, even if
+//! the target never answers. So the leader watches its transfer:
 //!
 //! ```text
 //! transfer ─► another node leads in time: done
 //!          └► nobody does: vote for the named node, which makes this node a follower ─► stand for election
 //! ```
-//! In a pause a node stands only while the lead is *open*: nobody can go on with it. Each node finds that out by itself: from its
-//! vote, from the request to take over, which goes to every voter, or from the log, which announces a handover.
+//! During a pause, a node starts an election only while the leadership is *open*, which means that no node can continue
+//! it. Each node finds that out by itself: from its vote, from the transfer request, which goes to every voter, or from
+//! the log, which announces a handover.
 
 use crate::work;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,7 +26,7 @@ use super::membership::TransferError;
 use super::tenure::TermInstant;
 use super::types::{LeaderId, LogId, Metrics, TypeConfig, Vote};
 
-/// What a node remembers of leads that did not end by silence.
+/// What this node remembers of terms that ended by a transfer or by the leader's exit, rather than by a timeout.
 #[derive(Default, Debug)]
 pub(super) struct TransferState {
     /// The newest term whose leader is known to have given its lead away; 0: none.
@@ -34,7 +35,7 @@ pub(super) struct TransferState {
     ends: Mutex<LeadEndEvents>,
 }
 
-/// How the lead of a term ended, as far as this node saw it; the last time for each.
+/// The ways in which this node saw a leadership end, with the latest event of each kind.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct LeadEndEvents {
     /// Its leader asked this node to take over.

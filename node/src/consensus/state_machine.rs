@@ -1,13 +1,14 @@
-//! The replicated state machine as openraft wants it: committed entries in, rows, answers and snapshots out. What a command
-//! means is `domain`'s, how rows rest on disk is `storage`'s; nothing here decides anything.
+//! Implements openraft's state machine: it turns committed entries into rows, answers and snapshots. `domain`
+//! interprets the commands and `storage` stores the rows. This module decides nothing.
 //!
 //! ```text
 //! openraft ─► apply(stream) ─► groups ─► applier thread: decode ─► domain::apply over one overlay ─► one StateStore::apply
 //!                                                                  └► publish progress ─► answer the proposers
 //! ```
-//! Nothing is applied before the rows are verified: after a start with many of them openraft waits in its first `apply`, while it
-//! votes and takes entries already. The thread owns every write to the state, so no async thread ever waits for the engine, and a frozen view is taken
-//! exactly between two groups. An entry that does not decode stops the node: skipping it would make replicas differ.
+//! The node applies nothing until its rows are verified. After a start with many rows, openraft waits in its first
+//! `apply`, while it already votes and accepts entries. The applier thread makes every write to the state, so no async
+//! thread waits for the engine, and a frozen view is taken exactly between two groups. An entry that does not decode
+//! stops the node, because skipping it would make replicas differ.
 
 use std::io;
 use std::sync::Arc;
@@ -62,27 +63,21 @@ pub enum ApplyError {
     /// Written by a newer version, or damaged in spite of every check.
     #[error("entry {index} of the log does not decode")]
     Entry {
-        /// Its index.
         index: u64,
-        /// Why.
         #[source]
         source: codec::DecodeError,
     },
     /// The network's format level is not one that this program reads, or cannot be marked.
     #[error("entry {index} of the log cannot be applied by this program (PLT-{})", source.code())]
     Level {
-        /// Its index.
         index: u64,
-        /// Why.
         #[source]
         source: LevelError,
     },
     /// The rows that a rule needs cannot be read.
     #[error("entry {index} of the log cannot be applied")]
     View {
-        /// Its index.
         index: u64,
-        /// Why.
         #[source]
         source: ViewFault,
     },
@@ -130,7 +125,7 @@ pub struct StateMachine {
     snapshots: Arc<Snapshots>,
 }
 
-/// What stays with the node when openraft has taken the [`StateMachine`].
+/// The node's handle of the applier thread, which it keeps after openraft has taken the [`StateMachine`].
 #[derive(Clone)]
 pub struct Applier {
     progress: watch::Receiver<Progress>,
@@ -194,7 +189,7 @@ struct Worker {
 }
 
 impl Worker {
-    /// Whoever asked may be gone; what was done stays done.
+    /// The requester may have gone. The job takes effect all the same.
     fn run(&self, job: Job) {
         match job {
             Job::Apply(group, reply) => drop(reply.send(self.apply(group))),
@@ -210,7 +205,7 @@ impl Worker {
             let (batch, answers) = self.gather(&mut entries)?;
             let Some(batch) = batch else { break };
             self.store.apply(batch).map_err(ApplyError::State)?;
-            // Before the answers: whoever is answered finds the rows and the progress.
+            // Publish first, so that a proposer that gets its answer also finds the rows and the progress.
             self.publish();
             for (responder, applied) in answers {
                 responder.send(applied);

@@ -1,4 +1,4 @@
-//! What consensus tells about itself, in our own types. Read from openraft's metrics; nothing is decided here.
+//! The status of the Raft group in our own types, read from openraft's metrics. This module decides nothing.
 
 use std::time::Duration;
 
@@ -18,14 +18,12 @@ pub enum Role {
     Candidate,
     /// Follows without a vote.
     Learner,
-    /// Stopped.
     Stopped,
 }
 
 /// One member as this node sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MemberStatus {
-    /// Its number.
     pub id: u64,
     /// What the membership says of it.
     pub member: Member,
@@ -44,9 +42,7 @@ pub struct MemberStatus {
 pub struct Status {
     /// This node.
     pub node: u64,
-    /// What it is.
     pub role: Role,
-    /// Its term.
     pub term: u64,
     /// Who leads; `None` also where that node, or on itself a majority, has been silent for too long to say so.
     pub leader: Option<u64>,

@@ -1,5 +1,5 @@
-//! A time that no jump of the clocks moves: it goes on with the monotonic clock and follows the wall clocks slowly. The
-//! leader tells it with its heartbeats, so the next leader goes on from the same place.
+//! A clock that does not jump. It advances with the monotonic clock and follows the wall clocks slowly. The leader
+//! sends it with its heartbeats, so the next leader continues from the same time.
 //!
 //! ```text
 //! clocks   ──────────┐ jump           ┌───── and back          a leader stamps at most `steady + skew`: entries in a row
@@ -21,7 +21,7 @@ const FOLLOWS_ONE_IN: i64 = 1_000;
 /// How old a mark must be before a new one replaces it, so that parts of a millisecond do not get lost.
 const MARK_MS_MIN: i64 = 10_000;
 
-/// A time, and when it was that.
+/// A steady time, and the monotonic instant at which it was read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Mark {
     ms: i64,
@@ -41,7 +41,7 @@ impl Mark {
     }
 }
 
-/// What a leader goes by when it stamps an entry; times in milliseconds UTC.
+/// The inputs from which a leader stamps an entry. Times are in milliseconds UTC.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clocks {
     /// The wall clocks of a majority.

@@ -1,13 +1,13 @@
-//! Replaces a leader whose *process* has ended at once, without waiting for its lease. A machine that freezes, loses power or is cut
-//! off closes no connection: the election timeout finds it, as in every Raft.
+//! Replaces a leader whose *process* has exited at once, without waiting for its lease. A machine that freezes, loses
+//! power or is cut off closes no connection. The ordinary election timeout handles those cases.
 //!
 //! ```text
 //! the leader's last append call ends ─► its port refuses ─► the other voters see the same: a majority? ─► rank
 //!                                                           an election that ignores the lease ◄──────────┘
 //! ```
-//! The lease only keeps an idle candidate from unseating a leader that works. Reads do not depend on it: each asks a majority
-//! (ReadIndex). So a needless election costs a moment and breaks no promise, and a node starts at most one in
-//! [`ELECTION_INTERVAL_MIN`].
+//! The lease only keeps a candidate from unseating a working leader. Reads do not depend on it, because each read asks
+//! a majority (ReadIndex). A needless election therefore costs a moment and breaks no promise. A node starts at most
+//! one per [`ELECTION_INTERVAL_MIN`].
 //!
 //! A leader that renews its certificate or loses a connection still answers on its port. One whose port is closed while it works
 //! still has its own calls open.
@@ -42,7 +42,7 @@ const DIAL_PAUSES: [Duration; 3] = [Duration::ZERO, Duration::from_millis(10), D
 /// Questions of other voters that this node works on at a time. It answers "no" to more.
 const ANSWERS_MAX: usize = 4;
 
-/// A voter that has lost the leader, and what decides whether it is to lead next.
+/// A voter that has lost the leader, with the facts that rank it as the next leader.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Candidate {
     node: u64,

@@ -1,5 +1,5 @@
-//! Whether this node takes part, and why not. A suspended node neither votes nor acknowledges nor leads; it runs on, so that
-//! `status` can show it and its disk can be read.
+//! Tracks whether this node is suspended, and why. A suspended node does not vote, acknowledge entries or lead. It
+//! keeps running, so that `status` can show it and operators can read its disk.
 //!
 //! ```text
 //! another node says                       suspended until
@@ -8,7 +8,8 @@
 //! another machine runs                    the same, or that node is silent. After 5 s under a leader: until it is started again
 //! committed entries are other ones there  it joins anew, or the network goes on with this disk: written down
 //! ```
-//! A node that was just started may have heard the other machine first. So the leader is believed, and its followers are not.
+//! A peer that has just started may have heard the other machine first. So this node believes the leader rather than
+//! its followers.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -26,7 +27,7 @@ const WORD_AGE_MAX: Duration = Duration::from_secs(3);
 /// From then on it is no restart that somebody noticed late: two machines run, and only an operator can say which is right.
 const TWICE_AFTER: Duration = Duration::from_secs(5);
 
-/// Why this node takes no part.
+/// Why this node is suspended.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Suspension {
     /// Its directory is an old copy. For good, if it lacks entries or a vote.
@@ -40,7 +41,7 @@ pub enum Suspension {
     Outvoted,
 }
 
-/// What another node said of this start, and how it stands itself.
+/// A peer's objection to this start, if it has one, and that peer's own vote and leader contact.
 pub(super) struct PeerVerdict {
     pub(super) by: u64,
     /// `None`: nothing is held against this start.
@@ -50,7 +51,7 @@ pub(super) struct PeerVerdict {
     pub(super) led: bool,
 }
 
-/// The state of one node. Cheap to clone.
+/// The suspension state of this node. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(super) struct Suspensions(Arc<Mutex<State>>);
 
@@ -65,7 +66,7 @@ struct State {
     leader: Option<(Ballot, Instant)>,
 }
 
-/// Another machine may be the right one.
+/// A peer's claim that another machine may be the real node.
 #[derive(Debug)]
 struct Dispute {
     suspension: Suspension,

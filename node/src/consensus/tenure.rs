@@ -1,5 +1,5 @@
-//! How this node came to lead: seen from outside of openraft, in its metrics and in the messages of leaders. Nothing is
-//! decided here, and nothing waits for it.
+//! Measures how this node became leader, from openraft's metrics and the messages of earlier leaders. It only observes:
+//! it decides nothing, and nothing waits for it.
 //!
 //! ```text
 //! last message of the old leader ─────► stands for election ─────► first entry of the new term committed
@@ -9,7 +9,7 @@
 //! hands over, and nobody takes it ─► stands again ─────────────► first entry of the new term committed
 //!                               gap, from the start of the handover
 //! ```
-//! All of it is on this node's monotonic clock: what another node saw may differ by the time of a message.
+//! All times come from this node's monotonic clock. Another node's view may differ by the latency of a message.
 
 use std::time::Duration;
 
@@ -24,7 +24,6 @@ use super::types::Metrics;
 /// A term in which this node leads, from its first committed entry on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Tenure {
-    /// Which.
     pub term: u64,
     /// Who led before, as far as this node saw since it started; itself, when it won again.
     pub from: Option<u64>,
@@ -38,11 +37,11 @@ pub struct Tenure {
     pub gap: Option<Duration>,
 }
 
-/// openraft tells of every batch of entries; whoever only waits for a change of state looks no more often than this, or
-/// it costs a wakeup for each of them.
+/// The shortest interval between two polls of the metrics. openraft publishes them for every batch of entries, and a
+/// task that only waits for a change of state would otherwise wake up for each batch.
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(5);
 
-/// When something happened to the lead of a term.
+/// The instant of an event, and the term that it belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct TermInstant {
     pub(super) term: u64,
@@ -55,7 +54,7 @@ impl TermInstant {
     }
 }
 
-/// What openraft says at one moment, as far as it matters here.
+/// The part of openraft's metrics that this module needs, at one instant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct RaftObservation {
     term: u64,
@@ -77,7 +76,7 @@ impl RaftObservation {
     }
 }
 
-/// What is remembered between two looks.
+/// The state that is kept between two observations.
 #[derive(Clone, Copy, Default, Debug)]
 struct TenureTracker {
     /// The last leader that was seen, and its term.
@@ -131,7 +130,7 @@ impl TenureTracker {
     }
 }
 
-/// Tells of each term in which this node leads. Begin with it as soon as the node runs: what was before is not known.
+/// Reports each term in which this node leads. Create it as soon as the node runs, because it misses earlier events.
 pub struct Tenures {
     consensus: Consensus,
     metrics: openraft::type_config::alias::WatchReceiverOf<super::types::TypeConfig, Metrics>,

@@ -365,7 +365,7 @@ async fn more_proposals_than_may_be_under_way_are_refused_at_once() {
         }
         drop(all);
         let after = cluster.write(leader, 10 * attempt + 9).await;
-        // Whoever was elected in between, as on a machine that stands still, has room: again.
+        // If another node was elected meanwhile, as on a stalled machine, it has disk space. Repeat the attempt.
         calm = cluster.term() == term;
         if calm {
             assert!(answers.iter().all(|answer| *answer == Err(ForwardError::Busy)), "{answers:?}");

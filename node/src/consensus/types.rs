@@ -18,7 +18,7 @@ openraft::declare_raft_types!(
         AsyncRuntime = Runtime,
 );
 
-/// The largest [`Proposal::payload`], in bytes. Whoever proposes checks it before openraft sees it.
+/// The largest [`Proposal::payload`], in bytes. The proposer checks it before openraft sees the proposal.
 pub const PROPOSAL_BYTES_MAX: usize = 64 * 1024;
 
 /// One replicated command: an encoded envelope, at most [`PROPOSAL_BYTES_MAX`]. Only the state machine decodes it.

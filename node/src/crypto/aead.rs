@@ -1,7 +1,8 @@
-//! AES-256-GCM under a key that seals one message, in place; the nonce is zero, because no key comes twice (`seal.rs`).
+//! AES-256-GCM in place, under a key that seals one message. The nonce is zero, because no key is used twice
+//! (`seal.rs`).
 //!
-//! Two libraries compute the same: `aes-gcm` whatever is short, and from [`LONG_BYTES`] on `ring`, which TLS has brought along
-//! anyway, three to four times as fast (docs/decisions/sealing.md).
+//! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_BYTES`] on, `ring` is three to
+//! four times as fast, and TLS needs it anyway (docs/decisions/sealing.md).
 
 use aes_gcm::aead::inout::InOutBuf;
 use aes_gcm::{AeadInOut, Aes256Gcm, KeyInit, Nonce, Tag};
@@ -15,7 +16,7 @@ const LONG_BYTES: usize = 16 << 10;
 
 const FITS: &str = "a plaintext is far below the 64 GiB that GCM takes";
 
-/// Somebody changed the bytes, their tag or what they are bound to.
+/// The ciphertext, its tag or its associated data was changed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Damaged;
 

@@ -1,14 +1,14 @@
-//! Chunks of images, sealed under the data key of their patient and named by what they became.
+//! Seals chunks of images under their patient's data key. A chunk's id is the digest of its sealed bytes.
 //!
 //! ```text
 //! uniq     = BLAKE3 keyed by key.id over the plaintext
 //! context  = cluster, patient, object = nothing, version 0, kind 48, schema 1
 //! chunk id = BLAKE3 of the frame
 //! ```
-//! The context names no image and no position: equal bytes of one patient become the same frame wherever they stand, so
-//! that an upload that is tried again meets its own chunks, and two images of one patient share them. Which chunk
-//! belongs where is said by the manifest, in chunk ids, and an id is a digest of its frame (docs/decisions/images.md).
-//! Equal bytes of two patients never look alike, because `key.id` differs.
+//! The context names no image and no position, so equal bytes of one patient always give the same frame. A retried
+//! upload therefore finds its own chunks, and two images of one patient share theirs. The manifest lists the chunk ids
+//! in order, and each id is the digest of its frame (docs/decisions/images.md). Equal bytes of two patients give
+//! different frames, because `key.id` differs.
 
 use super::seal::{Context, DataKey, Kind, OVERHEAD_BYTES, OpenError, Owner, open_in_place, seal};
 use bytes::Bytes;
@@ -21,11 +21,10 @@ pub const CHUNK_BYTES_MAX: usize = CHUNK_PLAINTEXT_BYTES_MAX + OVERHEAD_BYTES;
 
 const SCHEMA: u16 = 1;
 
-/// A chunk as it travels and rests.
+/// A sealed chunk, as nodes send and store it.
 pub struct SealedChunk {
     /// BLAKE3 of `frame`.
     pub id: ChunkId,
-    /// The frame.
     pub frame: Vec<u8>,
 }
 
@@ -41,8 +40,8 @@ pub fn seal_chunk(cluster: ClusterId, patient: PatientId, key: &DataKey, plainte
     SealedChunk { id: chunk_id(&frame), frame }
 }
 
-/// Opens a chunk of `patient` where it stands. Whoever had it from a disk or from another node has compared it with its name;
-/// what opens was sealed by somebody with the patient's key.
+/// Opens a chunk of `patient` in place. The code that read it from a disk or from another node has already compared it
+/// with its id. A chunk that opens was sealed with the patient's key.
 ///
 /// # Errors
 /// It is not one of that patient under that key, or damaged.

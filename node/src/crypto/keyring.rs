@@ -1,5 +1,5 @@
-//! The keys of one running node: sealed (it knows only wrapped keys) or unsealed (it holds the root key and opens data
-//! keys as they are asked for). Nothing here is ever written to disk, and there is no way back to sealed but to stop.
+//! The keys of one running node. A sealed node knows only wrapped keys. An unsealed node holds the root key and unwraps
+//! data keys on demand. The keyring never writes to disk, and only stopping the node seals it again.
 //!
 //! ```text
 //! data_key(owner, wrapped): recent keys (16 shards, read lock) ─ miss ─> epoch key ─> unwrap ─> recent keys
@@ -53,9 +53,7 @@ pub enum KeyError {
     /// The wrapped key does not open as its owner's.
     #[error("data key {key} does not open")]
     Unwrap {
-        /// The wrapped key.
         key: KeyId,
-        /// Why.
         #[source]
         source: UnwrapError,
     },
@@ -96,7 +94,7 @@ pub struct Keyring {
     shard_keys_max: usize,
 }
 
-/// What the replicated state brought, wrapped, and what of it was opened.
+/// The wrapped keys from the replicated state, and those of them that were unwrapped.
 #[derive(Default)]
 struct Levels {
     root: Option<RootKey>,
@@ -349,7 +347,7 @@ fn tag(mac: &Hmac<Sha256>, parts: &[&[u8]]) -> Tag {
     Tag(mac.finalize().into_bytes().into())
 }
 
-/// Recently used data keys. What goes first is decided by second chance, close to least recently used, so that a hit
+/// A cache of recently used data keys. It evicts by second chance, which is close to least recently used, so that a hit
 /// needs no write lock.
 #[derive(Default)]
 struct Shard {

@@ -31,10 +31,7 @@ pub enum UnwrapError {
     Open(#[source] OpenError),
     /// The frame is sound, but what it holds is not a key of this version's format.
     #[error("a wrapped key holds {bytes} bytes instead of 36")]
-    Length {
-        /// How many there are.
-        bytes: usize,
-    },
+    Length { bytes: usize },
     /// The key inside is not the one that was announced.
     #[error("key {announced} was announced, key {found} is inside")]
     OtherKey {

@@ -1,5 +1,5 @@
-//! What the process does so that keys do not leave its memory: no core dump, and no other process of the same user may
-//! read it. No key lives here.
+//! Keeps keys inside the process's memory: it turns off core dumps and stops other processes of the same user from
+//! reading that memory. This module holds no key.
 
 use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
 use std::io;

@@ -1,4 +1,4 @@
-//! The one sealing primitive. Whatever rests or travels sealed is a frame made here; `aead.rs` alone names what encrypts it.
+//! The one sealing primitive. It makes every sealed frame that a node stores or sends. Only `aead.rs` names the cipher.
 //!
 //! ```text
 //! header  = "PLT1" | alg u8 | kind u8 | key id[16] | key version u32 BE | uniq[32]                       58 bytes
@@ -7,9 +7,9 @@
 //! frame   = header | com | AES-256-GCM(k, nonce = 0^96, aad = header | com | context, plaintext)
 //! ```
 //!
-//! No nonce is ever managed: each `k` seals exactly one message, because `uniq` is in what it is derived from. `com`
-//! commits to the key and is compared first, in constant time. The context is not in the frame: whoever opens it says
-//! what it must be, so a frame that was moved to another place does not open. `docs/formats.md` publishes test vectors.
+//! There are no nonces to manage: each `k` seals exactly one message, because it is derived from `uniq`. `com` commits
+//! to the key and is compared first, in constant time. The frame does not contain the context. The caller of `open`
+//! supplies it, so a frame that was moved to another place does not open. `docs/formats.md` publishes test vectors.
 
 use super::aead::{self, KEY_BYTES, TAG_BYTES};
 use crate::entropy::{Entropy, random};
@@ -140,10 +140,9 @@ impl From<KeyOwner> for Owner {
     }
 }
 
-/// What a frame is bound to, besides its key. It is not stored in the frame: whoever opens must know it.
+/// What a frame is bound to, besides its key. The frame does not store it, so the caller of [`open`] must know it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Context<'a> {
-    /// The network.
     pub cluster: ClusterId,
     /// To whom the content belongs.
     pub owner: Owner,
@@ -151,7 +150,6 @@ pub struct Context<'a> {
     pub object: &'a [u8],
     /// Its version, 0 where there are none.
     pub object_version: u64,
-    /// What it is.
     pub kind: Kind,
     /// The version of the plaintext's own format, from 1.
     pub schema: u16,
@@ -162,10 +160,7 @@ pub struct Context<'a> {
 pub enum OpenError {
     /// Cut short.
     #[error("the frame has {bytes} bytes, fewer than any frame")]
-    Truncated {
-        /// How many there are.
-        bytes: usize,
-    },
+    Truncated { bytes: usize },
     /// The magic is missing.
     #[error("these bytes are not a sealed frame")]
     NotAFrame,
@@ -188,7 +183,6 @@ pub enum OpenError {
     OtherKey {
         /// The key that is needed.
         found: KeyId,
-        /// Its version.
         version: u32,
     },
     /// The right key's number, but not its commitment: the frame was moved from another place, or its head is damaged.

@@ -54,7 +54,6 @@ pub enum SlotFileError {
     NoneSound {
         /// The first copy.
         path: PathBuf,
-        /// What is wrong.
         #[source]
         source: SlotError,
     },
@@ -63,7 +62,6 @@ pub enum SlotFileError {
     Read {
         /// The first copy.
         path: PathBuf,
-        /// Why.
         #[source]
         source: FsError,
     },
@@ -72,7 +70,6 @@ pub enum SlotFileError {
     Write {
         /// The copy that was being written.
         path: PathBuf,
-        /// Why.
         #[source]
         source: FsError,
     },

@@ -58,9 +58,7 @@ pub enum SourceError {
     /// It is not there, or may not be read.
     #[error("cannot read {path}")]
     Read {
-        /// The file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
@@ -74,48 +72,29 @@ pub enum SourceError {
     },
     /// A directory, a pipe, a device.
     #[error("{path} is not a regular file")]
-    NotAFile {
-        /// The path.
-        path: PathBuf,
-    },
+    NotAFile { path: PathBuf },
     /// Others than the owner may read or write it.
     #[error("{path} is open to others than its owner (mode {mode:03o})")]
     Exposed {
-        /// The file.
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
     },
     /// Too much for a secret.
     #[error("{path} is larger than 1024 bytes")]
-    TooLarge {
-        /// The file.
-        path: PathBuf,
-    },
+    TooLarge { path: PathBuf },
     /// Not 32 bytes in any of the three forms.
     #[error("{path} does not hold a key of 32 bytes, plain, in hexadecimal or in base64")]
-    NotAKey {
-        /// The file.
-        path: PathBuf,
-    },
+    NotAKey { path: PathBuf },
     /// 32 equal bytes are not random.
     #[error("{path} holds the same byte 32 times, which is no random key")]
-    NotRandom {
-        /// The file.
-        path: PathBuf,
-    },
+    NotRandom { path: PathBuf },
     /// Empty, a short word, or not one line of text.
     #[error("{path} does not hold one line of at least 12 characters")]
-    NotAPassphrase {
-        /// The file.
-        path: PathBuf,
-    },
+    NotAPassphrase { path: PathBuf },
     /// The process was not started with credentials.
     #[error("credential {name} is configured, but systemd gave this process no credentials directory")]
-    NoCredentials {
-        /// The credential.
-        name: String,
-    },
+    NoCredentials { name: String },
     /// A name that could lead elsewhere.
     #[error("a credential's name has letters, digits, dots, hyphens and underscores, and does not begin with a dot")]
     CredentialName,

@@ -1,4 +1,4 @@
-//! Slots: where the two keys at the top are kept, wrapped under something that is not in the data directory.
+//! Key slots. A slot stores the root key or a storage key, wrapped under a secret that is not in the data directory.
 //!
 //! ```text
 //! head = "PLTS" | version u8 = 1 | purpose u8 | secret u8 | reserved u8 = 0
@@ -11,8 +11,8 @@
 //! key from a passphrase or phrase: Argon2id(secret, salt, parameters); from a key: HKDF-Expand(key, "plt1 slot" | salt)
 //! ```
 //!
-//! The digest tells a damaged slot from a wrong secret; it is no protection, the seal is. Reading and writing the files
-//! is `slot_file`, fetching the secret is `slot_source`.
+//! The digest distinguishes a damaged slot from a wrong secret. Only the seal protects the key. `slot_file` reads and
+//! writes the files, and `slot_source` fetches the secret.
 
 use super::keys::{KEY_BYTES, RootKey, StorageKey};
 use super::recovery_phrase::RecoveryPhrase;
@@ -202,7 +202,7 @@ impl SlotError {
     }
 }
 
-/// A wrapped top key. Not secret by itself, but whoever has it may guess at the passphrase.
+/// A wrapped root or storage key. It is not secret by itself, but an attacker who has it can try passphrases offline.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Slot {
     head: Head,
@@ -220,12 +220,10 @@ struct Head {
     serial: u64,
 }
 
-/// Whose slot it is, and which rewriting of it.
+/// The node that a slot belongs to, and the slot's serial number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SlotPlace {
-    /// The network.
     pub cluster: ClusterId,
-    /// The node.
     pub node: NodeId,
     /// One more than the serial of the slot it replaces, from 1: of two sound copies the higher is the newer.
     pub serial: u64,

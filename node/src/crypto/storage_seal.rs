@@ -1,13 +1,12 @@
-//! What rests on this node's disk, sealed under its storage key: log payloads, rows of the state, journal entries.
+//! Seals log payloads, state rows and journal entries on this node's disk under its storage key.
 //!
 //! ```text
 //! owner = node id; object: log payload = index u64 BE | row = row key | journal entry = journal id[16]
 //! object version: journal entry = sequence, else 0
 //! ```
 //!
-//! A frame is bound to its place, so a row copied over another, a log entry moved to another index, and anything taken
-//! from another node's disk do not open. What a row *was* at an earlier time does open: the content digest of the state
-//! finds that, not the seal.
+//! A frame is bound to its place. A row copied over another, a log entry moved to another index, and data from another
+//! node's disk do not open. An earlier version of the same row does open; the state's content digest detects that.
 
 use super::keys::StorageKey;
 use super::seal::{Context, Kind, OpenError, Owner, open, seal as seal_frame};

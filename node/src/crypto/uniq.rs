@@ -1,14 +1,13 @@
-//! Where `uniq` comes from: the 32 bytes that make each message's key its own.
+//! Generates `uniq`, the 32 bytes that give each message its own key.
 //!
 //! ```text
 //! uniq = BLAKE3-keyed(seed, counter u64 LE | plaintext)        seed: 32 random bytes per source, made at its start
 //! ```
 //!
-//! A source is seeded once and counts; it costs about what one question to the operating system costs
-//! (docs/decisions/sealing.md), without the system call. The plaintext is mixed in on purpose: should a virtual machine
-//! be rolled back while it runs, seed and counter repeat, and a plain counter or stream would then seal two plaintexts
-//! under one key. Here two equal `uniq` need equal plaintexts, and the same plaintext under the same key is the same
-//! frame.
+//! A source is seeded once and then counts. It costs about as much as asking the operating system for random bytes
+//! (docs/decisions/sealing.md), without the system call. It mixes in the plaintext on purpose. If a running virtual
+//! machine is rolled back, seed and counter repeat, and a plain counter or stream would seal two plaintexts under one
+//! key. Here two `uniq` values are equal only for equal plaintexts, which give the same frame under the same key.
 
 use crate::entropy::{Entropy, random};
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,12 +1,13 @@
-//! The journal of reads: an entry is on this disk before the answer that it is about leaves the node.
+//! The journal of reads. The node writes an entry to its disk before it answers the read.
 //!
 //! ```text
 //! note ──► queue ──► writer thread: many entries, one write, one fdatasync ──► answers go out
 //!                          │ segments journal/<first sequence>.seg
 //! submitter ◄──────────────┘ NoteReads of at most 256 entries ──► the replicated trail ──► old segments removed
 //! ```
-//! Entries are sealed with the node's storage key. The trail drops what it has seen by (node, journal, sequence), so a
-//! batch that is sent again is harmless. A journal directory that was lost gets a new id: sequences never repeat.
+//! Entries are sealed with the node's storage key. The trail drops duplicates by (node, journal, sequence), so
+//! resending a batch is harmless. If the journal directory is lost, the new one gets a new id, so sequences never
+//! repeat.
 
 pub(crate) mod segment;
 mod writer;
@@ -26,13 +27,9 @@ const QUEUE_MAX: usize = 4096;
 /// A read that is to be noted; the journal adds the sequence.
 #[derive(Clone, Debug)]
 pub struct Read {
-    /// Who.
     pub actor: Actor,
-    /// When.
     pub at: ClusterTime,
-    /// What.
     pub object: Object,
-    /// Whose.
     pub patient: Option<PatientId>,
     /// Which version the answer shows; `None`: the read is refused.
     pub shown: Option<u32>,
@@ -49,7 +46,7 @@ pub enum NoteError {
     Broken,
 }
 
-/// What the journal looks like from outside.
+/// How far the journal is written and submitted.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Backlog {
     /// Last sequence on disk.
@@ -111,7 +108,6 @@ impl Journal {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner).cut()
     }
 
-    /// Its id.
     pub fn id(&self) -> JournalId {
         self.id
     }

@@ -1,10 +1,11 @@
-//! Segments on disk: `length u32 BE | CRC-32 of length and frame u32 BE | frame`, one after the other, then room.
+//! Journal segments on disk. A segment holds records of `length u32 BE | CRC-32 of length and frame u32 BE | frame`,
+//! followed by preallocated space.
 //!
-//! Room is written ahead, full of [`ROOM`]: a note that makes no file longer needs no sync of what the file system knows of the
-//! file, which costs two to three times as much.
+//! The preallocated space is filled with [`ROOM`]. A note that does not lengthen the file needs no sync of the file's
+//! metadata, which costs two to three times as much.
 //!
-//! A disk that loses what it called durable may have fewer notes than the trail. Notes that were made before that showed have
-//! numbers that the trail has seen, and move behind them:
+//! A disk that loses synced data may have fewer notes than the trail. Notes written before the node notices this have
+//! sequence numbers that the trail has already seen, so the journal moves them to later numbers:
 //! ```text
 //! copies ─► `behind` says what the trail has ─► copies become segments ─► those before are removed
 //! ```
@@ -81,7 +82,6 @@ struct Open {
 pub struct Cut {
     /// The last note that is kept.
     pub after: u64,
-    /// How many bytes.
     pub bytes: u64,
     /// Whether a whole note was among them: a crash seldom leaves that, damage does.
     pub had_whole: bool,

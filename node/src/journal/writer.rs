@@ -1,4 +1,4 @@
-//! The thread that writes: whatever queued up during one sync shares the next one.
+//! The journal's writer thread. All entries that queue up during one sync share the next one.
 
 use super::segment::Segments;
 use super::{Backlog, NoteError, Read};
@@ -55,7 +55,7 @@ fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<Backlog>, group: &m
         }
     };
     for request in group.drain(..) {
-        // Whoever hung up needs no answer.
+        // A caller that hung up needs no answer.
         let _ = request.answer.send(answer);
     }
 }

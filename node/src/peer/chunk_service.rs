@@ -1,5 +1,5 @@
-//! `plantao.peer.v1.ChunkService`: the chunks of this node for others. What it holds, keeps and proves is decided in
-//! `images::LocalChunks` and `chunks`; no key is here.
+//! `plantao.peer.v1.ChunkService`: serves this node's chunks to other nodes. `images::LocalChunks` and `chunks` decide
+//! what the node stores and proves. This service has no keys.
 
 use super::gate::{Caller, Gate};
 use crate::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 
-/// Chunks that are taken or given at once, whoever asks: 64 MiB of memory at most. A peer sends eight at a time.
+/// Chunks in flight at once, for all peers together: at most 64 MiB of memory. A peer sends eight at a time.
 const UNDER_WAY_MAX: usize = 64;
 
 /// Serves one node.

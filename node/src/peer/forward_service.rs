@@ -1,4 +1,4 @@
-//! `plantao.peer.v1.ForwardService`: finished envelopes and read questions on their way to the leader, and who is who.
+//! `plantao.peer.v1.ForwardService`: passes proposals and ReadIndex requests towards the leader, and answers Hello.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! Who is let in on the peer plane: a numbered node of this cluster and incarnation, under its own number, that was not
-//! removed. What it asks for comes after.
+//! Admits calls to the peer plane. The caller must be a numbered node of this cluster and incarnation, must use its own
+//! number, and must not have been removed. The services check the request itself afterwards.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -35,7 +35,7 @@ impl Gate {
         Self { us, consensus, seen: Arc::default(), past: Arc::default(), rows: None }
     }
 
-    /// Refuses whoever these rows say was removed, also when this node never saw it as a member.
+    /// Also refuses nodes that these rows list as removed, even if this node never saw them as members.
     pub fn with_rows(self, rows: Arc<dyn StateStore>) -> Self {
         Self { rows: Some(rows), ..self }
     }
@@ -95,7 +95,6 @@ impl Gate {
 pub struct Caller(u64);
 
 impl Caller {
-    /// That number.
     pub fn node(self) -> u64 {
         self.0
     }

@@ -1,4 +1,4 @@
-//! Calls that stay open for many requests: each is answered before the next is looked at.
+//! Serves streaming calls that carry many requests. The server answers each request before it reads the next.
 
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt, TryStreamExt};

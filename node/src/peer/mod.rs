@@ -1,5 +1,5 @@
-//! The peer plane: what nodes ask of each other. Thin: every call is checked at the gate, converted, and handed to
-//! `consensus`; nothing is decided here.
+//! The peer plane: the services that nodes call on each other. Each service checks the call at the gate, converts it,
+//! and hands it to `consensus`. The services decide nothing.
 
 pub mod chunk_service;
 pub mod forward_service;

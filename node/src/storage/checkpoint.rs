@@ -1,5 +1,5 @@
-//! CHECKPOINT: which engine directory is the state, and what it held when it was last made durable. It lies outside the
-//! engine, because an engine opens "fine" with rows missing. Rows never live here.
+//! The CHECKPOINT file: which engine directory is the state, and what it held at its last sync. The file lies outside
+//! the engine, because an engine can open without an error although rows are missing. It holds no rows.
 //!
 //! ```text
 //! slot A at 0, slot B at 4096, 4096 bytes each:
@@ -25,7 +25,6 @@ const BODY_BYTES: usize = 8 + 8 + 16 + 8 + 8 + 1 + 8 + META_BYTES;
 /// Whose state a directory holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Owner {
-    /// The cluster.
     pub cluster: ClusterId,
     /// Its incarnation, raised by each quorum recovery.
     pub incarnation: u64,

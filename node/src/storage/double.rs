@@ -1,11 +1,12 @@
-//! A small record in a file of its own, in two slots: a torn write hits the older one. What the record means never belongs here.
+//! Stores a small record in a file with two slots, so that a torn write damages only the older one. This module does
+//! not interpret the record.
 //!
 //! ```text
 //! file = slot 0, zeros up to 16384, slot 1, zeros up to 32768
 //! slot = {"format":1,"sequence":n,"content":…} | line feed | BLAKE3 of the JSON in hexadecimal | line feed
 //! ```
-//! Sequence `n` is written to slot `n % 2`. A reader takes the valid slot with the higher sequence. What stands behind the second
-//! line feed is left from longer content, and is not read.
+//! Sequence `n` is written to slot `n % 2`. A reader takes the valid slot with the higher sequence. It ignores bytes
+//! after the second line feed, which are left over from longer content.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Durable habits with files, and the named paths of a data directory. What the bytes mean never belongs here.
+//! Durable file operations, and the named paths of a data directory. This module does not interpret the files.
 //!
 //! ```text
 //! write_durably:  temporary file in the same directory ─► write ─► fdatasync ─► rename ─► fsync of the directory
@@ -24,30 +24,19 @@ pub enum FsError {
     Io {
         /// What was tried, as a verb.
         operation: &'static str,
-        /// On what.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
     /// Longer than the reader takes.
     #[error("{path} is larger than {bytes_max} bytes")]
-    TooLarge {
-        /// Which file.
-        path: PathBuf,
-        /// The bound.
-        bytes_max: u64,
-    },
+    TooLarge { path: PathBuf, bytes_max: u64 },
     /// Not a file at all, or a link.
     #[error("{path} is not a regular file")]
-    NotAFile {
-        /// Which path.
-        path: PathBuf,
-    },
+    NotAFile { path: PathBuf },
     /// Others than the owner may read or write it.
     #[error("{path} is open to others than its owner (mode {mode:03o}): it must be 600 or 400")]
     Exposed {
-        /// Which file.
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
@@ -86,8 +75,8 @@ pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
 
 /// Writes over what a file has from `from` on, and syncs it. For bytes that were read there, and found to be as they should.
 ///
-/// After a sync that failed, the system takes what it could not write for written and goes on showing it from memory. Whoever
-/// is started then reads bytes that the next power cut takes away, and no later sync saves them.
+/// After a failed sync, the kernel marks the unwritten pages as clean and keeps serving them from memory. A process
+/// that starts later reads bytes that the next power cut loses, and no later sync saves them.
 pub fn write_over(path: &Path, from: u64, bytes: &[u8]) -> Result<(), FsError> {
     let file = OpenOptions::new().write(true).open(path).map_err(failed("open", path))?;
     file.write_all_at(bytes, from).map_err(failed("write", path))?;

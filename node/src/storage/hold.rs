@@ -1,5 +1,5 @@
-//! Keeps entries in the log until the archive has them. Raft purges the log up to a snapshot as soon as it learns of one, so
-//! the builder of a snapshot waits here first.
+//! Keeps entries in the log until the archive has them. Raft purges the log up to a snapshot as soon as it learns of
+//! one, so the snapshot builder waits here first.
 
 use std::time::Duration;
 use tokio::sync::{Notify, watch};

@@ -1,4 +1,5 @@
-//! Who this node is: written first and outside of log and state, so that an emptied disk is noticed.
+//! This node's identity file. It is written first and lies outside log and state, so that the node notices a wiped
+//! disk.
 //!
 //! The file is one line of JSON and one line with its BLAKE3, for a person to read and a machine to check.
 
@@ -16,7 +17,6 @@ const BYTES_MAX: u64 = 64 << 10;
 /// The identity of one data directory. Never changed but by quorum recovery, never copied.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeIdentity {
-    /// The network.
     pub cluster: ClusterId,
     /// Its name.
     pub cluster_name: String,
@@ -64,12 +64,7 @@ pub enum IdentityError {
     },
     /// There is one already.
     #[error("this directory belongs to node {node} ({name}) already")]
-    Present {
-        /// Whose it is.
-        node: NodeId,
-        /// Its name.
-        name: String,
-    },
+    Present { node: NodeId, name: String },
 }
 
 impl IdentityError {

@@ -1,5 +1,5 @@
-//! Every prefix of a stored key. What domain rows mean is known to `plantao_domain::rows` only; here is just the line
-//! between its keys and the store's own, so that they cannot collide.
+//! The prefixes of all stored keys. Only `plantao_domain::rows` interprets domain rows. This module separates their
+//! keys from the store's own, so that they cannot collide.
 //!
 //! ```text
 //! 0x00                                        the meta row, one

@@ -1,8 +1,8 @@
-//! Up to which format level this node reads and writes, and the mark of a raised one in its identity
-//! (docs/decisions/formats.md).
+//! The newest format level that this node reads and writes, and the mark in its identity file that records a raised
+//! level (docs/decisions/formats.md).
 //!
-//! The mark is written *before* the entry that raises the level is applied, and it changes the format of the identity file:
-//! so a program that knows nothing of levels does not start on such a directory either.
+//! The node writes the mark *before* it applies the entry that raises the level. The mark changes the format of the
+//! identity file, so a program that predates levels also refuses the directory.
 
 pub use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST};
 
@@ -55,7 +55,8 @@ impl LevelError {
     }
 }
 
-/// What this node reads, and where it marks what it came to. Shared by the applier and the services.
+/// The format levels that this node supports, and the identity file in which it marks a raised one. The applier and the
+/// services share it.
 pub struct Levels {
     newest: u32,
     place: Option<(PathBuf, Mutex<NodeIdentity>)>,

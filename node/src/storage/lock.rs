@@ -24,16 +24,11 @@ impl Drop for DirectoryLock {
 pub enum LockError {
     /// Another process works in it. Stop that one first.
     #[error("the data directory is in use by another process, which holds {path}")]
-    Held {
-        /// The lock file.
-        path: PathBuf,
-    },
+    Held { path: PathBuf },
     /// The lock file cannot be opened or locked.
     #[error("cannot lock {path}")]
     Io {
-        /// The lock file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
@@ -52,7 +47,6 @@ impl DirectoryLock {
         }
     }
 
-    /// The lock file.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -1,5 +1,5 @@
-//! The Raft log as consensus sees it: ours on disk, or one that somebody else brings, as a simulation does to lose what was
-//! not synced.
+//! The Raft log as consensus sees it: either our log on disk, or one that the caller supplies. The simulation supplies
+//! one that loses unsynced writes.
 
 use super::wal::{Ballot, EntryId, LogEntry, Wal, WalError, WalState};
 use std::fmt;
@@ -10,8 +10,8 @@ use tokio::sync::oneshot;
 /// Called once, with the outcome of the sync.
 pub type Synced = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
-/// A log that somebody else brings. It promises what [`Wal`] does: entries are readable when the call returns, each `synced` is
-/// called after the sync of everything before it, and nothing blocks.
+/// A log that the caller supplies. It makes the same promises as [`Wal`]: entries are readable when the call returns,
+/// each `synced` is called after everything before it is synced, and nothing blocks.
 pub trait ForeignLog: Send + Sync + 'static {
     /// As [`Wal::state`].
     fn state(&self) -> WalState;

@@ -1,4 +1,4 @@
-//! What rests on this node's disk: the Raft log and vote, the state that the log makes, snapshots.
+//! This node's storage: the Raft log and vote, the state built from the log, and snapshots.
 
 pub mod checkpoint;
 pub(crate) mod double;

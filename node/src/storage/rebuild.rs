@@ -1,6 +1,6 @@
-//! Start of the state: what was found, what to do about it (a pure decision), and doing it. Whatever does not equal
-//! what its meta and CHECKPOINT say is set aside and rebuilt from the newest verified snapshot, or empty; the log, or a
-//! peer's snapshot, supplies the rest.
+//! Opens the state at a start: it inspects the directory, decides what to do in a pure function, and does it. A state
+//! that does not match its meta row and CHECKPOINT is set aside. The node rebuilds it from the newest verified
+//! snapshot, or starts empty. The log or a peer's snapshot supplies the rest.
 //!
 //! ```text
 //! state/CHECKPOINT        which generation is the state; two slots
@@ -68,7 +68,6 @@ pub enum Start {
     },
     /// What was found was set aside.
     Rebuilt {
-        /// Why.
         reason: Distrust,
         /// What the rows are at now: the newest verified snapshot, `None` for an empty state.
         from: Option<EntryId>,
@@ -92,10 +91,7 @@ pub enum Distrust {
     Marked,
     /// Start after start died while opening it.
     #[error("{attempts} starts ended while the engine was opened")]
-    NeverOpened {
-        /// How many.
-        attempts: u64,
-    },
+    NeverOpened { attempts: u64 },
     /// The rows are laid out as an earlier version did; nothing is wrong with them.
     #[error("it has the layout of an earlier version")]
     EarlierLayout,
@@ -140,12 +136,7 @@ pub enum Distrust {
 pub enum OpenError {
     /// The directory is another's; nothing in it was touched. Check the data directory that is configured.
     #[error("the state directory belongs to node {node} of cluster {cluster}")]
-    Foreign {
-        /// Its cluster.
-        cluster: ClusterId,
-        /// Its node.
-        node: NodeId,
-    },
+    Foreign { cluster: ClusterId, node: NodeId },
     /// The identity is older than the state: a data directory was put together from parts. Nothing was touched.
     #[error("the state is of incarnation {found}, the identity of incarnation {ours}")]
     NewerIncarnation {
@@ -251,7 +242,7 @@ fn judge_rows(found: &Scan, meta: &StateMeta) -> Result<(), Distrust> {
     Ok(())
 }
 
-/// What a directory turned out to be before its rows were read.
+/// The result of opening a directory, before its rows are verified.
 pub enum Found {
     /// New, or rebuilt.
     Opened(Opened),

@@ -1,6 +1,6 @@
-//! Two marks beside the identity, about incarnations of the network: a recovered quorum that was begun here and is not
-//! finished, and that the network went on without this node. A node with either does not run. What is decided and in which
-//! order it is written is `cmd::quorum`'s (docs/decisions/members-and-recovery.md).
+//! Two marker files beside the identity. One records a quorum recovery that began here and has not finished. The other
+//! records that the network continued in a newer incarnation without this node. A node with either marker does not run.
+//! `cmd::quorum` decides what to write and in which order (docs/decisions/members-and-recovery.md).
 //!
 //! Each is one line of JSON and one line with its BLAKE3, as the identity is.
 
@@ -13,7 +13,7 @@ use std::path::Path;
 const FORMAT: u32 = 1;
 const BYTES_MAX: u64 = 1 << 20;
 
-/// A recovery, written down before anything else is touched: repeating it does the same, to the byte.
+/// A quorum recovery, recorded before anything else changes, so that repeating it writes exactly the same bytes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BegunRecovery {

@@ -1,5 +1,5 @@
-//! What the state store asks of the node's storage key: sealing one value so that it opens only under its own row key.
-//! The cipher never lives here; `crypto` implements the trait.
+//! The interface through which the state store seals a value, so that it opens only under its own row key. `crypto`
+//! implements it.
 
 /// The bytes were not made by this node's storage key for this row key, or were changed since.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]

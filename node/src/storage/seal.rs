@@ -1,4 +1,4 @@
-//! What the Raft log asks of the sealing layer. No cipher and no key live here: `crypto` brings both.
+//! The interface through which the Raft log seals its payloads. `crypto` supplies the cipher and the key.
 
 /// Seals log payloads at rest, bound to their index, under the node's storage key.
 pub trait PayloadSeal: Send + Sync {

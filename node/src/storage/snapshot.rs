@@ -1,5 +1,5 @@
-//! Snapshot files: all rows at one log index, made from a frozen view, sent in parts, verified before they count. What a part is
-//! stands in `parts`; what rows mean, and when a snapshot is due, is decided elsewhere.
+//! Snapshot files. A snapshot holds all rows at one log index. It is built from a frozen view, sent in parts, and
+//! verified before use. `parts` defines the parts. Other modules interpret the rows and decide when a snapshot is due.
 //!
 //! ```text
 //! file:  "PLTSNAP1" | snapshot id[16] | frame 0 (header) | frame 1 … N (rows) | frame N+1 (end)

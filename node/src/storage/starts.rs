@@ -1,9 +1,9 @@
-//! How often this directory was started, with a random number for each start, and whether it turned out to be an old copy, or one
-//! with entries that the others lost.
+//! Counts the starts of this data directory and gives each a random number. It also records whether the directory
+//! turned out to be an old copy, or to hold entries that the other nodes lost.
 //!
-//! The others remember the last start that they heard of. A directory that was put back, or runs on two machines, goes on from
-//! an earlier start: its list has another number where theirs has the one they know. The record stands in both slots of its
-//! file, because a node that lost it would look like an old copy.
+//! Peers remember the last start that they heard of. A directory that was restored, or that runs on two machines,
+//! continues from an earlier start, so its list has a different number where the peers expect the known one. The record
+//! is written to both slots of its file, because a node that lost it would look like an old copy.
 
 use std::fmt;
 use std::path::Path;
@@ -14,8 +14,8 @@ use super::double::DoubleFile;
 use super::fs::FsError;
 use super::identity::NodeIdentity;
 
-/// Starts whose numbers are kept. They are in every message of Raft, so they are few: whoever was away for more of them compares
-/// entries and votes only.
+/// How many start numbers are kept. Every Raft message carries them, so they are few. A peer that missed more starts
+/// compares only entries and votes.
 pub const START_IDS_MAX: usize = 8;
 
 /// The content of the file `starts`.
@@ -35,7 +35,7 @@ pub(crate) struct Record {
     outvoted: bool,
 }
 
-/// What showed that a directory is an old copy.
+/// The evidence that a directory is an old copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OldCopy {
@@ -45,7 +45,7 @@ pub struct OldCopy {
     pub told_by: u64,
 }
 
-/// What an old copy lacks of what its node had.
+/// What an old copy lacks, compared with the node that it was copied from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Lacks {

@@ -1,5 +1,5 @@
-//! The queryable state: the rows that the log makes, at exactly one log index. It is a cache of the log, so whatever
-//! cannot be trusted is set aside and rebuilt. Rules never live here, and no engine is named here.
+//! The queryable state: the rows built from the log, at exactly one log index. It is a cache of the log, so the node
+//! sets aside and rebuilds a state that it cannot trust. This module contains no rules and names no engine.
 //!
 //! ```text
 //! StateStore (this file)         what the rest of the node uses, as Arc<dyn StateStore>
@@ -113,18 +113,12 @@ pub enum Error {
     },
     /// The caller is at fault: see [`ROW_BYTES_MAX`] and [`MEMBERSHIP_BYTES_MAX`].
     #[error("a value of {bytes} bytes is longer than the limit of {limit}")]
-    TooLong {
-        /// Its size.
-        bytes: usize,
-        /// The limit.
-        limit: usize,
-    },
+    TooLong { bytes: usize, limit: usize },
     /// The engine reported a fault.
     #[error("the state engine cannot {operation}")]
     Engine {
         /// What was tried: `read`, `write`, `sync`, …
         operation: &'static str,
-        /// Its error.
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },

@@ -1,8 +1,8 @@
 //! The only file that names fjall: the engine of units. Sealing, counting and trust never live here.
 //!
-//! The keys are cut into ranges with a tree each (docs/decisions/state.md). Most rows come in the order of their keys,
-//! kind by kind: a table of one kind lies behind those before it and is moved down as it is, where a table of all kinds
-//! overlaps every other and is merged again and again.
+//! The keys are split into ranges with one tree each (docs/decisions/state.md). Within each kind, most rows arrive in
+//! key order. A table of one kind therefore follows the earlier tables, and compaction moves it down unchanged. A table
+//! of all kinds would overlap every other table and be merged repeatedly.
 
 use super::fs::sync_dir;
 use super::keyspaces::RANGES;

@@ -1,12 +1,13 @@
-//! A frozen view for whoever can wait: read as fast as it goes, millions of rows take the processor, the locks and the disk from
-//! everything that a person waits for.
+//! Throttles the scan of a frozen view for background work. At full speed, a scan of millions of rows takes CPU time,
+//! locks and disk bandwidth from the requests that people wait for.
 
 use super::state::{Error, Frozen, StateMeta};
 use plantao_domain::view::Row;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Rests before each part for half as long as the one before took, whatever was done with it included, unless the view is pressed.
+/// Throttles a scan. Before each batch it sleeps for half the time that the last batch took, including the caller's
+/// work on it, unless concurrent writes are about to overflow the view's buffer.
 pub(crate) struct ThrottledScan {
     view: Box<dyn Frozen>,
     /// When the last part was asked for.

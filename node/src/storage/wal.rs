@@ -1,16 +1,17 @@
-//! The Raft log and vote of this node, sealed at rest. What an entry means never belongs here, nor does openraft: this
-//! module and its parts are the only ones that name the log engine.
+//! The Raft log and vote of this node, sealed at rest. This module does not interpret entries and does not name
+//! openraft. Only it and its submodules name the log engine.
 //!
 //! ```text
 //! Wal (async, many handles) ──► image: state and recent entries, readable at once
 //!                          └──► writer thread ──► engine (raft-log) ──► fdatasync ──► callbacks
 //!                                            └──► watermark, outside the log
 //! ```
-//! - An append is called back after its sync, a vote returns after its own and the watermark's.
-//! - A failed write or sync poisons the log: every later call errs, for a page that could not be written may be dropped
-//!   and read back clean.
-//! - What may never have reached the disk, because the process before ended at a sync that failed, is written again first.
-//! - A log that is behind its watermark is never opened: a voter that forgot an entry or a vote breaks Raft silently.
+//! - An append's callback runs after its sync. Saving a vote returns after the log and the watermark are synced.
+//! - A failed write or sync poisons the log, and every later call fails. The kernel may drop a page that it could not
+//!   write, and later reads would show no error.
+//! - At a start, the log first rewrites its end, because the previous process may have exited after a failed sync.
+//! - The node never opens a log that is behind its watermark: a voter that forgot an entry or a vote breaks Raft
+//!   silently.
 
 use std::fmt;
 use std::io;
@@ -77,7 +78,6 @@ impl fmt::Display for EntryId {
 /// A vote: whom this node voted for in which term, and whether a quorum did too. It only goes up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Ballot {
-    /// The term.
     pub term: u64,
     /// The candidate's number.
     pub node: u64,
@@ -110,9 +110,7 @@ impl fmt::Debug for LogEntry {
 /// How far the log has come. `last` is the last entry, or `purged` if none is left after it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct WalState {
-    /// The vote.
     pub vote: Option<Ballot>,
-    /// The last entry.
     pub last: Option<EntryId>,
     /// The last entry that was purged.
     pub purged: Option<EntryId>,

@@ -1,5 +1,5 @@
-//! How far the Raft log had come, kept outside the log: the witness against a log that lost its end, its vote, or
-//! itself. What the log holds never belongs here.
+//! Records how far the Raft log had come, in a file outside the log. With it the node detects a log that has lost its
+//! end or its vote, or that is missing altogether. The file holds no entries.
 //!
 //! ```text
 //! file   = slot 0, zeros up to 4096, slot 1, zeros up to 8192
@@ -30,7 +30,6 @@ const SLOT_BYTES: usize = CHECKED_BYTES + 4;
 /// Whose log it is. A log of another cluster or node is never opened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogIdentity {
-    /// The cluster.
     pub cluster: ClusterId,
     /// The node's number in it.
     pub node: NodeId,
@@ -43,7 +42,6 @@ pub struct Mark {
     pub last: Option<EntryId>,
     /// The last purged entry.
     pub purged: Option<EntryId>,
-    /// The vote.
     pub vote: Option<Ballot>,
 }
 
@@ -58,25 +56,17 @@ pub enum WatermarkError {
     },
     /// Both slots fail their check.
     #[error("both slots of the watermark {path} are damaged")]
-    Damaged {
-        /// The file.
-        path: PathBuf,
-    },
+    Damaged { path: PathBuf },
     /// It exists already, so a log was here before.
     #[error("there is a watermark already at {path}")]
-    Exists {
-        /// The file.
-        path: PathBuf,
-    },
+    Exists { path: PathBuf },
     /// The file cannot be read or replaced.
     #[error("cannot use the watermark")]
     File(#[source] FsError),
     /// A slot cannot be written or synced.
     #[error("cannot write the watermark {path}")]
     Write {
-        /// The file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },

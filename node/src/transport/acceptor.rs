@@ -1,5 +1,6 @@
-//! From a TCP port to checked connections. Handshakes run beside the accept loop, each under a time limit, so that a
-//! silent or slow caller holds up nobody; what is full is refused at once.
+//! Accepts TCP connections and turns them into authenticated TLS connections. Handshakes run beside the accept loop,
+//! each with a timeout, so a silent or slow caller blocks no other. When a limit is reached, the acceptor refuses at
+//! once.
 //!
 //! ```text
 //! accept ─► room for a connection? share of its address? ─► handshake ≤ 5 s ─► share of its identity? ─► tonic
@@ -74,9 +75,7 @@ impl AcceptorOptions {
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {address}")]
 pub struct BindError {
-    /// Where.
     pub address: SocketAddr,
-    /// Why.
     #[source]
     pub source: io::Error,
 }
@@ -168,7 +167,8 @@ impl Acceptor {
     }
 }
 
-/// The stream for `serve_with_incoming_shutdown`. It never yields an error: whoever fails the handshake is closed.
+/// The stream for `serve_with_incoming_shutdown`. It never yields an error: the acceptor closes a connection whose
+/// handshake fails.
 #[derive(Debug)]
 pub struct Incoming {
     connections: mpsc::Receiver<TlsConnection>,
@@ -190,7 +190,6 @@ pub struct PeerIdentity {
     pub identity: Identity,
     /// Last second of the certificate, Unix time.
     pub not_after: i64,
-    /// Which certificate.
     pub fingerprint: Fingerprint,
     /// Everything that its certificate says.
     pub leaf: Arc<Leaf>,
@@ -386,13 +385,13 @@ impl HandshakeContext {
     }
 }
 
-/// How many of something each key holds, at most `max`.
+/// Counts the connections or handshakes of each key, up to `max`.
 struct Shares<K: Ord> {
     counts: Mutex<BTreeMap<K, usize>>,
     max: usize,
 }
 
-/// One of a key's; given back when dropped.
+/// One unit of a key's quota. Dropping it releases the unit.
 struct Share<K: Ord> {
     shares: Arc<Shares<K>>,
     key: K,

@@ -1,4 +1,5 @@
-//! What a port knows about callers beyond their chain: leases, and open invitations. `leases` and `join` keep it current.
+//! The leases and open invitations that a listener checks besides a caller's certificate chain. `leases` and `join`
+//! keep them current.
 
 use plantao_client::identity::Identity;
 use plantao_client::transport::{Fingerprint, Leaf};

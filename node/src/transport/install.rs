@@ -1,11 +1,12 @@
-//! Certificates, roots and revocation lists that come over the admin plane. What comes is checked as if it were in use
-//! before a byte of a file changes, written so that a crash leaves a pair that fits, and taken by the ordinary reload.
+//! Installs certificates, roots and revocation lists that arrive over the admin plane. The node validates them fully
+//! before it changes any file. It writes them so that a crash leaves a matching key and certificate, and the ordinary
+//! reload then picks them up.
 //!
 //! ```text
 //! key.next, certificate.next written and synced ─► key.next → key ─► certificate.next → certificate
 //! after a crash: only certificate.next is left ─► the key is in place already, end it;  key.next is left ─► drop both
 //! ```
-//! Nothing here knows who asks or what an RPC is.
+//! This module knows nothing of callers or RPCs.
 
 use super::reload::{Part, ReloadError, TlsReloader};
 use super::system_time;
@@ -19,7 +20,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Why something was not installed. What was in use is in use.
+/// Why an installation failed. The credentials in use stay in use.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// No request is open here: it was answered, or the node started again and forgot the key.
@@ -52,18 +53,14 @@ pub enum InstallError {
     /// A file cannot be written where the configuration says.
     #[error("cannot write {}", path.display())]
     Write {
-        /// Which.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
     /// The files in use cannot be read, so what comes cannot be checked beside them.
     #[error("cannot read {}", path.display())]
     Read {
-        /// Which.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },

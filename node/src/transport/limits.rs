@@ -1,5 +1,5 @@
-//! What one connection may take of the server. Peers have settings of their own: the load of clients reaches them
-//! neither through a shared listener nor through a shared limit.
+//! Limits on the server resources that one connection may use. Peers have their own listener and their own limits, so
+//! the load of clients does not affect them.
 
 use super::plane::{Plane, PlaneLayer};
 use plantao_client::transport::{FRAME_BYTES_MAX, HEADER_BYTES_MAX};

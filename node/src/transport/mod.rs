@@ -5,8 +5,8 @@
 //! files ─► TlsReloader ─┬► ServerTls ─► Acceptor ─► TlsConnection ─► tonic server(plane) ─► PlaneLayer ─► services
 //!                       └► ClientTls ─► PeerChannels: one connection per (node, lane)
 //! ```
-//! There is no listener without TLS. Who a caller is comes from its certificate alone, is parsed once per connection,
-//! and travels with each request as [`PeerIdentity`]. What it may do inside its plane is `domain::access`'s business.
+//! Every listener uses TLS. A caller's identity comes only from its certificate, is parsed once per connection, and
+//! travels with each request as [`PeerIdentity`]. `domain::access` decides what the caller may do inside its plane.
 
 mod acceptor;
 mod admissions;

@@ -1,6 +1,7 @@
-//! Channels to other nodes, one connection per lane, so that bytes of one purpose never wait behind those of another.
-//! Each expects one node number in TLS: an address that was given to another machine is noticed before a byte of Raft
-//! flows. So a node may be looked for at any address, and [`PeerChannels::send_to`] says where it was found.
+//! Channels to other nodes, with one connection per lane, so that one kind of traffic never waits behind another. Each
+//! channel expects one node number in TLS, so it detects an address that now belongs to another machine before any Raft
+//! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::send_to`] records where it was
+//! found.
 
 use plantao_client::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
 use std::any::Any;

@@ -1,5 +1,6 @@
-//! The three planes: which identity may speak on which listener at all. A wrong one gets through the handshake, because
-//! only a status can tell it what to do, and is refused at each request before any service sees it.
+//! The three planes, and which identities may use each listener. A caller with the wrong identity passes the handshake,
+//! because only a gRPC status can tell it what to do. The layer then refuses each of its requests before a service sees
+//! it.
 
 use super::acceptor::PeerIdentity;
 use super::system_time;

@@ -1,6 +1,6 @@
-//! The certificates of a caller that another node was shown. They travel with its request, so that the node which serves it checks
-//! them as if they had been shown to it: chain, time, revocation. What only the handshake proves, that the caller has the key, the
-//! other node answers for.
+//! The identity of a caller whose request another node relays. The caller's certificates travel with the request, and
+//! the serving node checks chain, validity and revocation as if the caller had connected directly. Only the handshake
+//! proves that the caller has the key, so the relaying node vouches for that.
 
 use super::acceptor::{PeerIdentity, PresentedChain};
 use plantao_client::transport::{Leaf, LeafError};

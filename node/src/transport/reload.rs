@@ -1,5 +1,5 @@
-//! Certificates, keys, roots and revocation lists that change under a running node. New files are read, checked and
-//! prepared in full before anything is swapped: bad ones change nothing and are reported until they are good.
+//! Reloads certificates, keys, roots and revocation lists while the node runs. The reloader reads and validates new
+//! files completely before it swaps anything. Bad files change nothing, and it reports them until they are fixed.
 //!
 //! ```text
 //! every few seconds:  certificate, key, roots ─► good and new? ─► swapped together    ┐ each keeps what is in use
@@ -104,7 +104,7 @@ impl ReloadStatus {
 
 type Outcome = Result<Reloaded, Arc<ReloadError>>;
 
-/// What is replaced apart from the other.
+/// The two parts that are reloaded independently of each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Part {
     /// Certificate, key and roots.
@@ -113,7 +113,7 @@ pub(super) enum Part {
     List,
 }
 
-/// What a reload remembers of those before it.
+/// What earlier reloads left for the next one.
 #[derive(Default)]
 struct ReloadHistory {
     /// Text of the last failure, so that one is logged once.

@@ -1,5 +1,6 @@
-//! The server's side of TLS: our certificate, and the rule for callers: a chain to our roots, valid now, meant for
-//! clients, with an identity of our cluster. Swapped whole at a reload, roots included.
+//! The server side of TLS: our certificate, and the checks on callers. A caller needs a chain to our roots that is
+//! valid now, is meant for clients, and names an identity of our cluster. A reload swaps the whole configuration, roots
+//! included.
 
 use super::Admissions;
 use super::acceptor::{PeerIdentity, PresentedChain};
@@ -19,7 +20,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
 use std::time::{Duration, SystemTime};
 
-/// Why credentials that load are still no server's.
+/// Why credentials that load cannot be used for a server.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerTlsError {
     /// A person's or a program's certificate.

@@ -63,7 +63,7 @@ fn is_half(consensus: &Consensus) -> bool {
     last.membership().get_joint_config().len() > 1 && last.log_id() == committed.log_id()
 }
 
-/// Sends the first entry of a change through whoever leads, and never the second one; gives that leader.
+/// Sends the first entry of a change through the current leader, and never the second one. Returns that leader.
 async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
     let end = deadline();
     loop {
@@ -92,7 +92,7 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
     }
 }
 
-/// Has whoever leads finish the change, as the task of every node does, until exactly these vote.
+/// Has the current leader finish the change, as the task of every node does, until exactly these nodes vote.
 async fn finished(cluster: &Cluster, wanted: &[u64]) {
     let end = deadline();
     loop {

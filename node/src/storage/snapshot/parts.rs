@@ -1,13 +1,13 @@
-//! The parts of a snapshot, in clear: how they are made, and what is checked of each before it is taken. Files and senders are
-//! `snapshot`'s.
+//! Builds the plaintext parts of a snapshot, and checks each part before it is accepted. `snapshot` handles files and
+//! transfers.
 //!
 //! ```text
 //! part:  0x00 | version u8 = 1 | id[16] | meta row bytes[142] | membership                       header
 //!        0x01 | (key length u16 | value length u32 | key | value)*                               rows, in key order
 //!        0x02 | row parts u32 | rows u64 | BLAKE3 over (length u32 | part) of all before [32]    end
 //! ```
-//! The id is a digest of the header's meta, and parts are cut by one rule, so every node makes the same parts of the same rows, and
-//! an interrupted transfer goes on from any other node.
+//! The id is a digest of the header's meta, and one rule cuts the parts. Every node therefore makes the same parts from
+//! the same rows, and an interrupted transfer can resume from any other node.
 
 use crate::storage::state::meta::{self, META_BYTES, Reader};
 use crate::storage::state::{EntryId, StateMeta, digest, fill};
@@ -37,7 +37,7 @@ pub fn snapshot_id(meta: &StateMeta) -> SnapshotId {
     id
 }
 
-/// Checks parts in order: what all readers, the writer and the receiver share.
+/// Checks the parts of one snapshot in order. The readers, the writer and the receiver all use it.
 #[derive(Clone, Default)]
 pub(super) struct PartVerifier {
     /// The part that is taken next.

@@ -1,9 +1,10 @@
-//! Rows as the rules read them, kept in memory for a while: an apply asks for the same few rows (cluster, unit, patient,
-//! head of the trail) again and again, and asks the engine twice for each row that it adds. Only what was read is kept, and what
-//! was not there until the engine is written to: by then most of it is. Nothing here reads or writes an engine.
+//! An in-memory cache of the rows that the rules read. Applies read the same few rows (cluster, unit, patient, head of
+//! the trail) repeatedly, and ask the engine twice for each row that they add. The cache holds only rows that were
+//! read. It also remembers absent keys until the next write to the engine, by which time most of them exist. It never
+//! calls an engine itself.
 //!
-//! What is kept is what the engine holds, always: rows are noted under the shared lock of one index, and changed under
-//! the exclusive one, in the same step as the engine.
+//! The cache always matches the engine. Readers fill it under the shared lock of one index, and writers change it under
+//! the exclusive lock, in the same step as the engine.
 
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
@@ -30,7 +31,6 @@ impl Weighter<Vec<u8>, Arc<[u8]>> for ByBytes {
     }
 }
 
-/// See the module.
 pub(super) struct RowCache {
     rows: Cache<Vec<u8>, Arc<[u8]>, ByBytes>,
     absent: Mutex<BTreeSet<Vec<u8>>>,

@@ -1,5 +1,5 @@
-//! What is asked of an engine: ordered raw bytes, atomic batches and a sync. It is narrow so that the
-//! rails are written once, above it. Nothing here seals, counts or decides; an engine's word is never trusted alone.
+//! The interface of a storage engine: ordered raw bytes, atomic batches and a sync. It is narrow so that the safety
+//! checks are written once, above it. An engine does not seal, count or decide, and the store verifies what it returns.
 
 use super::Error;
 use plantao_domain::view::Order;

@@ -1,5 +1,5 @@
-//! A whole engine directory at once: filling a fresh one, and verifying one that was found. What to do about a bad one
-//! is decided in `rebuild`.
+//! Operations on a whole engine directory: filling a new one and verifying an existing one. `rebuild` decides what to
+//! do about a bad one.
 
 use super::engine::{Engine, EngineError, RawBatch, RawView, guarded};
 use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, Trust, digest, meta, rows};
@@ -38,7 +38,7 @@ pub fn engines() -> OpenEngine {
     })
 }
 
-/// An open engine and its directory, which goes away with the last user once it is retired.
+/// An open engine and its directory. Once the cell is retired, its last user removes the directory.
 pub(crate) struct Cell {
     engine: Option<Box<dyn Engine>>,
     dir: PathBuf,

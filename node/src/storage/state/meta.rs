@@ -1,4 +1,5 @@
-//! The bytes of the meta row, the same in snapshots: what the rows are at. Decoding is total.
+//! Encodes the meta row, which records the log index and the digests of the rows. Snapshots use the same bytes.
+//! Decoding never panics.
 //!
 //! ```text
 //! version u8 = 1 | applied u8 (0 none, 1 some) | term u64 | leader u64 | index u64 | chain[32] | rows u64

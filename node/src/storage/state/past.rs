@@ -1,13 +1,13 @@
-//! Rows as they were, while applies go on: what a frozen view needs besides the rows as they are. No engine has to keep
-//! versions for it (docs/decisions/state.md).
+//! The undo buffer of a frozen view. It keeps the old values of rows that change while the view is read, so that no
+//! engine has to keep versions (docs/decisions/state.md).
 //!
 //! ```text
 //! freeze   the last key of each range of keys: what comes behind it later is not seen
 //! apply    what a changed row was, the first time, unless the view has passed it or never sees it; of a new row its mark
 //! step     the next rows as they are without the marked ones, and over them what they were; what is passed is forgotten
 //! ```
-//! Most rows come behind all others of their kind, and cost nothing. Those of a patient come between others: a full network adds
-//! hundreds of thousands of them while a view of a million is read, so a new row costs its mark and no more.
+//! Most new rows sort after all others of their kind and cost nothing. A patient's rows sort between others, and a busy
+//! network adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only its mark.
 
 use super::engine::RawView;
 use super::{Error, rows};
@@ -22,11 +22,11 @@ pub(super) const KEPT_BYTES_MAX: usize = 32 * 1024 * 1024;
 const STEP_ROWS: usize = 128;
 const STEP_BYTES: usize = 128 * 1024;
 
-/// What a new row is known by: its key's digest, half of it. Two keys with one mark are not to be had; a view that lacked a row for
-/// it would not have its digest, and be made again.
+/// Identifies a new row by half the digest of its key. Collisions are infeasible. If one hid a row, the view's digest
+/// would not match and the view would be made again.
 type Mark = [u8; 16];
 
-/// What a view has yet to pass, and what changed of it.
+/// The position of a frozen view, and the old values of the changed rows that it has yet to read.
 pub(super) struct UndoBuffer {
     /// For each of `RANGES`, its last key when the view was frozen.
     ends: Vec<Option<Vec<u8>>>,

@@ -1,5 +1,5 @@
-//! How one domain row lies in an engine: sealed, and in parts when it is long. Which rows there are and what they mean
-//! is not known here.
+//! How an engine stores one domain row: sealed, and split into parts if it is long. This module does not interpret
+//! rows.
 //!
 //! ```text
 //! stored under the row's key:   empty                                        the value is empty

@@ -1,12 +1,13 @@
-//! The rails above an engine: sealing, splitting, counting, the content digest, the meta row in the same batch, poison
-//! after a fault, frozen views, installation by a fresh directory. No engine is named here.
+//! The safety layer above an engine. It seals, splits and counts rows, maintains the content digest, and writes the
+//! meta row in the same batch. It also poisons the store after a fault, provides frozen views, and installs snapshots
+//! into a new directory. It names no engine.
 //!
 //! ```text
 //! locks, in this order:  checkpoints (one at a time) ─► applies (one writer) ─► checkpoint (CHECKPOINT file)
 //!                        ─► live (rows + meta of one index)
 //! ```
-//! Readers hold `live` shared for one call, an apply holds it exclusively while it notes its rows or writes what waits, so no
-//! reader ever sees half a batch, or the head of a long row with the parts of another version.
+//! Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
+//! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
 
 use super::cache::RowCache;
 use super::engine::guarded;
@@ -93,7 +94,7 @@ struct Prepared {
     has_membership: bool,
 }
 
-/// See the module.
+/// The [`StateStore`] on top of an engine.
 pub(crate) struct SealedState {
     dir: PathBuf,
     kind: EngineKind,
@@ -372,7 +373,8 @@ impl Drop for SealedState {
     }
 }
 
-/// The rows at one index, for as long as `live` is held: what was read lately from memory, and a fault stops the store.
+/// The rows at one index, for as long as `live` is held. It serves recently read rows from memory, and a fault poisons
+/// the store.
 struct GuardedView<'a> {
     live: &'a Live,
     store: &'a SealedState,

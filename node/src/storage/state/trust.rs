@@ -1,5 +1,6 @@
-//! Whether the rows are known to be those that were written. An engine opens "fine" with rows missing, so a start reads all of
-//! them. With many rows that takes seconds, in which a node can already vote and take entries, but must apply none.
+//! Tracks whether the rows are verified. An engine can open without an error although rows are missing, so the node
+//! reads all rows at each start. With many rows that takes seconds. Meanwhile the node can vote and accept entries, but
+//! must not apply any.
 //!
 //! ```text
 //! opened ─► Pending: what the rows are at is known, and nobody reads or writes them ─► all rows read ─┬► Given
@@ -11,7 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// The rows were found to be others than were written, or the start was given up: nothing is applied to them.
+/// The rows differ from those that were written, or the start was abandoned. The node applies nothing to them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the rows of the state were not verified")]
 pub struct Untrusted;
@@ -57,7 +58,7 @@ struct Shared {
     verdict: watch::Sender<Verdict>,
 }
 
-/// What is known of a store's rows. Cheap to clone.
+/// The verification state of a store's rows. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Trust(Arc<Shared>);
 

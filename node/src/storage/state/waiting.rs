@@ -1,13 +1,14 @@
-//! Rows that were applied and that the engine does not have yet, and what is known of the engine's rows without asking it.
-//! Rows wait for each other, because an engine pays for each write, however small, and sorted rows cost it less
+//! The write buffer: applied rows that the engine does not have yet, and what is known of the engine's rows without
+//! asking it. Rows are batched because each write to an engine has a fixed cost, and sorted rows cost it less
 //! (docs/decisions/state.md).
 //!
 //! ```text
 //! apply ─► rows ── enough, or a checkpoint, a frozen view, a close ─► given to the engine in one write, with their meta
 //! get   ◄─ rows, else what was given last; a key behind all that the engine had before that is not there
 //! ```
-//! New rows mostly have the last key of their kind, so the question whether one is there already costs no search. After a crash
-//! everything that waited is missing at once: the engine has the rows of one earlier index, whole, and the log brings the rest.
+//! Most new rows have the highest key of their kind, so checking whether one already exists needs no search. A crash
+//! loses the whole buffer at once. The engine then holds the complete rows of an earlier index, and the log supplies
+//! the rest.
 
 use super::engine::{RawBatch, RawView, guarded};
 use super::{Error, StateMeta, fill, rows};
@@ -17,7 +18,7 @@ use plantao_domain::view::Order;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-/// See the module. Nothing in it is sealed.
+/// Applied rows that wait to be written to the engine. They are not sealed yet.
 #[derive(Default)]
 pub(super) struct WriteBuffer {
     rows: Changes,
@@ -34,7 +35,7 @@ pub(super) struct WriteBuffer {
     ends: BTreeMap<u8, End>,
 }
 
-/// Of a kind of rows, a key that none of the engine's lies behind.
+/// An upper bound on the engine's keys of one kind of rows.
 #[derive(Clone, Default)]
 struct End {
     now: Vec<u8>,

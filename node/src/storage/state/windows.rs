@@ -1,11 +1,11 @@
-//! Rows that are searched for neighbours, kept in memory for a while by windows of their keys: each booking asks three
-//! agendas what stands near its time, and asking the engine for so short a range costs as much as writing many rows.
+//! An in-memory cache for short range searches, organised in windows of keys. Each booking searches three agendas for
+//! entries near its time, and so short a range query costs the engine as much as writing many rows.
 //!
 //! ```text
 //! window = the first bytes of a key, as many as the domain says (rows::window_bytes); holds all marks that begin so
 //! ```
-//! What is kept is what a reader sees, rows that still wait for the engine included: windows are filled under the shared lock
-//! of one index, and changed under the exclusive one, with each apply. Nothing here reads an engine.
+//! The cache matches what a reader sees, including rows in the write buffer. Readers fill windows under the shared lock
+//! of one index, and each apply changes them under the exclusive lock. The cache never calls an engine itself.
 
 use plantao_domain::rows::window_bytes;
 use plantao_domain::view::{Order, Row};
@@ -27,7 +27,8 @@ const ENTRY_BYTES: usize = 128;
 /// Windows of the usual size that fit.
 const WINDOWS: usize = 4 * 1024;
 
-/// The marks of one window, without the bytes that they share: one block, because each booking makes three of them anew.
+/// The marks of one window without their common prefix. They share one allocation, because each booking rebuilds three
+/// windows.
 #[derive(Clone, PartialEq, Eq)]
 struct Tails {
     /// Length of each; 0 while there is none.
@@ -73,7 +74,6 @@ impl Weighter<Vec<u8>, Tails> for ByBytes {
     }
 }
 
-/// See the module.
 pub(super) struct WindowCache(Cache<Vec<u8>, Tails, ByBytes>);
 
 impl WindowCache {

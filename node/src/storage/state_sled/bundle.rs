@@ -1,6 +1,6 @@
-//! Rows that lie beside each other, as one value of sled: what a bundle is, and how changes go into one. sled pays for
-//! each of its values with a copy of up to sixteen others and some sixty bytes of memory, however small the value is
-//! (docs/decisions/state.md). Which bundles there are, and in what order they are written, is the engine's.
+//! A bundle stores adjacent rows as one sled value. This module defines its format and merges changes into it. Each
+//! sled value, however small, costs a copy of up to sixteen others and about sixty bytes of memory
+//! (docs/decisions/state.md). The engine decides which bundles exist and in which order it writes them.
 //!
 //! ```text
 //! bundle: (key length u16 BE | value length u32 BE | key | value)+        in key order, each key once

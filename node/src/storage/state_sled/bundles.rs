@@ -1,5 +1,5 @@
-//! Rows over bundles: where a row is found, how a range of rows is read, and which bundles a batch changes. What is inside of one
-//! is `bundle`'s; where they lie, and how they are read as they were, is the engine's.
+//! Maps rows to bundles: it finds a row, reads a range, and works out which bundles a batch changes. `bundle` defines
+//! the content of one bundle, and the engine stores and reads them.
 
 use super::super::state::engine::{EngineError, Visit};
 use super::bundle::{self, Change, Keyed};

@@ -1,8 +1,9 @@
-//! The log engine, `raft-log`: files, syncs and the torn end that a crash leaves. What a record says stands in `record`, where an entry
-//! is in `spans`. Blocking; called by the writer's thread and, for reads, by blocking tasks.
+//! Wraps the log engine, `raft-log`, which handles files, syncs and the torn end that a crash leaves. `record` defines
+//! the records, and `spans` maps entries to them. All calls block; the writer thread makes them, and blocking tasks
+//! make the reads.
 //!
-//! The engine numbers our records where it would number entries. It is never told to cut: a record says where the log ends, and what
-//! was behind that counts no more.
+//! The engine numbers our records where it would number entries. We never ask it to truncate. Instead a record says
+//! where the log ends, and earlier entries beyond that end no longer count.
 
 use std::io;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! What can go wrong with the log, and what a person is to do about it.
+//! The errors of the log, and what an operator should do about each.
 
 use std::fmt;
 use std::io;
@@ -17,14 +17,12 @@ pub enum WalError {
     /// Since then nothing is written any more.
     #[error("a write or sync of the raft log failed, so the log has stopped")]
     Failed {
-        /// Why.
         #[source]
         source: Arc<io::Error>,
     },
     /// Without its witness the log is not to go on.
     #[error("the watermark of the raft log could not be written, so the log has stopped")]
     Watermark {
-        /// Why.
         #[source]
         source: Arc<WatermarkError>,
     },
@@ -44,18 +42,11 @@ pub enum WalError {
     VoteGoesBack,
     /// Nothing was appended.
     #[error("the payload of entry {index} has {bytes} bytes, of at most {PAYLOAD_BYTES_MAX}")]
-    TooLarge {
-        /// Which entry.
-        index: u64,
-        /// Its size.
-        bytes: usize,
-    },
+    TooLarge { index: u64, bytes: usize },
     /// Its seal does not hold: damage since it was written, or another storage key.
     #[error("entry {index} of the raft log does not open")]
     Sealed {
-        /// Which entry.
         index: u64,
-        /// Why.
         #[source]
         source: OpenError,
     },
@@ -64,7 +55,6 @@ pub enum WalError {
     Unreadable {
         /// The first one that is missing.
         index: u64,
-        /// Why.
         #[source]
         source: Arc<io::Error>,
     },
@@ -76,10 +66,7 @@ pub enum WalError {
 pub enum OpenWalError {
     /// A log, or its watermark, is there already.
     #[error("the raft log in {directory} exists already and has been used")]
-    Exists {
-        /// The log's directory.
-        directory: PathBuf,
-    },
+    Exists { directory: PathBuf },
     /// The watermark is there, the log is not: the disk was wiped or replaced.
     #[error(
         "the raft log in {directory} is gone, while the watermark says that node {node} had one: it may have promised \
@@ -87,7 +74,6 @@ pub enum OpenWalError {
          the cluster and join with an empty data directory under a fresh id"
     )]
     LogMissing {
-        /// The log's directory.
         directory: PathBuf,
         /// Whose log it was.
         node: u64,
@@ -97,17 +83,13 @@ pub enum OpenWalError {
         "there is neither a raft log in {directory} nor a watermark: if this node was ever part of a cluster, its disk \
          was wiped, and it must join with an empty data directory under a fresh id"
     )]
-    NeverCreated {
-        /// The log's directory.
-        directory: PathBuf,
-    },
+    NeverCreated { directory: PathBuf },
     /// The log is there, but nothing says how far it had come.
     #[error(
         "the raft log in {directory} has no valid watermark, so nobody can tell whether its end is missing: the node \
          must not vote with it; join with an empty data directory under a fresh id"
     )]
     NoWatermark {
-        /// The log's directory.
         directory: PathBuf,
         /// What is wrong with it.
         #[source]
@@ -119,7 +101,6 @@ pub enum OpenWalError {
          directory is another node's", found.node, found.cluster, expected.node, expected.cluster
     )]
     WrongIdentity {
-        /// The log's directory.
         directory: PathBuf,
         /// Who this node is.
         expected: LogIdentity,
@@ -135,7 +116,6 @@ pub enum OpenWalError {
         Shown(log)
     )]
     BehindWatermark {
-        /// The log's directory.
         directory: PathBuf,
         /// Whose log it is.
         node: u64,
@@ -152,7 +132,6 @@ pub enum OpenWalError {
          with it; remove it from the cluster and join with an empty data directory under a fresh id"
     )]
     Damaged {
-        /// The log's directory.
         directory: PathBuf,
         /// Which entries are still whole.
         survey: Box<Survey>,
@@ -165,27 +144,19 @@ pub enum OpenWalError {
         "the raft log in {directory} lacks entries before its last one: a file of it is gone; the node must not vote \
          with it; remove it from the cluster and join with an empty data directory under a fresh id"
     )]
-    Hole {
-        /// The log's directory.
-        directory: PathBuf,
-    },
+    Hole { directory: PathBuf },
     /// Every byte is as it was written, but the storage key is another one.
     #[error("entry {index} of the raft log in {directory} does not open: is this the storage key of this node?")]
     Sealed {
-        /// The log's directory.
         directory: PathBuf,
         /// The entry that was tried.
         index: u64,
-        /// Why.
         #[source]
         source: OpenError,
     },
     /// Another process has it open.
     #[error("the raft log in {directory} is in use by another process")]
-    InUse {
-        /// The log's directory.
-        directory: PathBuf,
-    },
+    InUse { directory: PathBuf },
     /// A file cannot be used.
     #[error("cannot use the files of the raft log")]
     File(#[source] FsError),
@@ -195,9 +166,7 @@ pub enum OpenWalError {
     /// The directory cannot be read, or a thread not be started.
     #[error("cannot open the raft log in {directory}")]
     Io {
-        /// The log's directory.
         directory: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
@@ -210,7 +179,6 @@ pub enum Promise {
     LastEntry,
     /// The last purged entry.
     PurgedEntry,
-    /// The vote.
     Vote,
 }
 

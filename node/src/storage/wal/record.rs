@@ -1,5 +1,5 @@
-//! What the log's records say, and how it looks in bytes: entries that follow each other share a record and one seal, so that a busy
-//! node neither seals nor keeps in mind each of them by itself (docs/decisions/raft-log.md).
+//! The byte format of the log's records. Consecutive entries share one record and one seal, so that a busy node does
+//! not seal and index each entry separately (docs/decisions/raft-log.md).
 //!
 //! ```text
 //! place   'P' record u64 term u64 leader u64 end u64                 where the log ends with this record
@@ -7,9 +7,9 @@
 //! vote    'V' term u64 node u64 committed u8
 //! sealed, in clear: (length u32 | payload) for each entry
 //! ```
-//! The engine drops a last record that ends early, as a crash leaves it, and refuses any other damage. So that damage never looks
-//! like an early end, whatever decides how long a record is has a check of its own: count and length of a run their CRC-32, and
-//! each value a leading tag, so that a flipped type or option byte is seen at once.
+//! The engine drops a last record that ends early, as a crash leaves it, and refuses any other damage. Damage must
+//! never look like an early end, so every field that determines a record's length has its own check. The count and
+//! length of a run have a CRC-32. Each value has a leading tag, which exposes a flipped type or option byte at once.
 
 use super::{Ballot, EntryId, LogEntry, PayloadSeal};
 use crate::storage::seal::OpenError;
@@ -28,7 +28,7 @@ const TAG_PLACE: u8 = b'P';
 const TAG_RUN: u8 = b'R';
 const TAG_VOTE: u8 = b'V';
 
-/// Where the log ends with a record. Records are numbered, so what comes later is greater, wherever it ends.
+/// Where the log ends after a record. Records are numbered, so a later record sorts higher even if it shortens the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Place {
     pub(super) record: u64,

@@ -1,4 +1,5 @@
-//! In which record each entry is. A cut in the middle of a record leaves that record as it is, so it may have more entries than count.
+//! Maps each entry to its record. A truncation in the middle of a record leaves the record unchanged, so a record may
+//! hold entries that no longer count.
 //!
 //! ```text
 //! record 7   [100 … 109]              100 … 104 count
@@ -10,14 +11,13 @@ use super::EntryId;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// From its first entry to that of the next span, or to the end.
+/// The entries of one record that count: from its first entry up to that of the next span, or to the end of the log.
 #[derive(Clone, Copy, Debug)]
 struct Span {
     first: EntryId,
     record: u64,
 }
 
-/// See the module.
 #[derive(Default, Debug)]
 pub(super) struct Spans {
     spans: VecDeque<Span>,

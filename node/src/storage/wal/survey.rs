@@ -1,6 +1,6 @@
-//! What can still be read of a log that is not opened: which entries are whole, and which are not. Reads and never writes: nothing
-//! is cut, repaired or guessed. What it finds says nothing of votes, so no node votes with it; it tells a person where each
-//! entry is to be had (docs/decisions/raft-log.md).
+//! Finds out which entries of a damaged log are still intact. It only reads: it truncates, repairs and guesses nothing.
+//! The result says nothing about votes, so no node votes with it. It tells an operator where each entry can be
+//! recovered (docs/decisions/raft-log.md).
 //!
 //! ```text
 //! file ─► record ─► record ─► damage: the next place where a whole record begins ─► record …

@@ -1,9 +1,8 @@
-//! The end of the log that the process before this one may have left in the system's memory only: it is written again before
-//! anybody builds on it. A node that was told "not written", and ended for it, would otherwise acknowledge after its next
-//! start what a power cut takes away.
+//! Rewrites the end of the log at a start, because the previous process may have left it only in the page cache. A node
+//! that exited after a failed sync would otherwise acknowledge entries that a power cut can still lose.
 //!
-//! What is written was read a moment before, and a disk may read wrong once. So it is looked at in between: a wrong bit that
-//! only one read had must not become the log.
+//! The bytes to rewrite come from a read, and a disk may return wrong data once. So this module verifies them before it
+//! writes them, and a bit that flipped in one read does not enter the log.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -124,7 +124,8 @@ async fn the_watermark_follows_the_log_by_itself() {
     println!("the watermark followed after {:?}", synced.elapsed());
 }
 
-/// An entry that comes alone is written by whoever brings it, others by the log's thread. The engine refuses one that does not follow.
+/// The caller's thread writes a lone entry, and the log's thread writes the others. The engine refuses an entry that
+/// does not follow the last one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_follow_each_other_whoever_writes_them() {
     let directory = fast_directory();

@@ -1,4 +1,4 @@
-//! Who writes the log, and the thread that keeps the watermark close behind it.
+//! The log's writer thread, and the thread that keeps the watermark close behind it.
 //!
 //! ```text
 //! append, vote, truncate, purge ──► queue ──► writer: seal ─► engine: one sync for all that queued up ─► callbacks
@@ -6,12 +6,12 @@
 //!                                                            watermark: with each vote and truncation,
 //!                                                            else within a second
 //! ```
-//! The writer is a thread of its own because an append may fill a file and then makes the next one. Waking it takes as long as
-//! sealing, so an entry that comes alone goes to the engine from where it comes.
+//! The writer has its own thread because an append may fill a file and must then create the next one. Waking that
+//! thread takes as long as sealing, so the caller's thread passes a lone entry to the engine itself.
 //!
-//! The order on disk is what makes the watermark safe to believe: it follows the log when it goes up, and precedes it
-//! when the log is cut. So a crash between the two leaves a log that is ahead, which is fine, and never one that
-//! looks as if it had lost something.
+//! The order of writes makes the watermark safe to believe: it follows the log when the log grows, and precedes it when
+//! the log is truncated. A crash between the two writes leaves a log that is ahead, which is fine. It never leaves one
+//! that seems to have lost entries.
 
 use std::cell::Cell;
 use std::io;
@@ -214,8 +214,8 @@ impl Job {
     }
 }
 
-/// What the watermark is to say next. The file has a lock of its own, taken first, so that noting a sync never waits
-/// for the watermark's.
+/// Writes the watermark and holds its next value. The file has its own lock, taken first, so that recording a sync of
+/// the log never waits for a sync of the watermark.
 pub(super) struct WatermarkWriter {
     file: Mutex<Watermark>,
     pending: Mutex<Pending>,

@@ -129,7 +129,7 @@ async fn a_list_in_the_file_is_taken_by_itself_and_at_the_start() {
     check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
 }
 
-/// Whoever can write the file, or hides newer ones, must not bring a revoked certificate back.
+/// An attacker who can write the file, or who hides newer ones, must not bring a revoked certificate back.
 #[test]
 fn a_bad_list_keeps_what_is_in_force_and_is_reported() {
     let mut network = Network::new();
