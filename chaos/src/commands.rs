@@ -1,10 +1,13 @@
 //! `chaos` as a program: its commands, and what it ends with.
 
-use crate::{
-    compare, etcd, failover, flips, ground, growth, large_image, links, many_chunks, mutants, nine, overload, power,
-    races, relay, run, scarce, straggler, thin_line, wires,
-};
+use crate::{links, mutants, races, relay, run};
 use clap::{Parser, Subcommand};
+use plantao_chaos_common::ground::{self, CommandRun};
+use plantao_chaos_common::wires;
+use plantao_chaos_measure::{
+    compare, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scarce, straggler,
+    thin_line,
+};
 use std::process::ExitCode;
 
 /// Faults and thin lines against real processes, with figures.
@@ -78,26 +81,27 @@ enum Command {
 /// Does what the command line says.
 #[tokio::main]
 pub async fn main() -> ExitCode {
-    let done = match Arguments::parse().command {
-        Command::Run(arguments) => run::run(&arguments).await,
-        Command::Mutants(arguments) => mutants::run(&arguments).await,
-        Command::Failover(arguments) => failover::run(&arguments).await,
-        Command::Power(arguments) => power::run(&arguments).await,
-        Command::Races(arguments) => races::run(&arguments).await,
-        Command::Links(arguments) => links::run(&arguments).await,
-        Command::Overload(arguments) => overload::run(&arguments).await,
-        Command::Scarce(arguments) => scarce::run(&arguments).await,
-        Command::Straggler(arguments) => straggler::run(&arguments).await,
-        Command::Nine(arguments) => nine::run(&arguments).await,
-        Command::Compare(arguments) => compare::run(&arguments).await,
-        Command::Growth(arguments) => growth::run(&arguments).await,
-        Command::ThinLine(arguments) => thin_line::run(&arguments).await,
-        Command::ManyChunks(arguments) => many_chunks::run(&arguments).await,
-        Command::Flips(arguments) => flips::run(&arguments).await,
-        Command::Relay(arguments) => relay::serve(&arguments).await,
-        Command::LargeImage(arguments) => large_image::run(&arguments).await,
+    let command = Arguments::parse().command;
+    let running: CommandRun<'_> = match &command {
+        Command::Run(arguments) => Box::pin(run::run(arguments)),
+        Command::Mutants(arguments) => Box::pin(mutants::run(arguments)),
+        Command::Failover(arguments) => failover::run(arguments),
+        Command::Power(arguments) => power::run(arguments),
+        Command::Races(arguments) => Box::pin(races::run(arguments)),
+        Command::Links(arguments) => Box::pin(links::run(arguments)),
+        Command::Overload(arguments) => overload::run(arguments),
+        Command::Scarce(arguments) => scarce::run(arguments),
+        Command::Straggler(arguments) => straggler::run(arguments),
+        Command::Nine(arguments) => nine::run(arguments),
+        Command::Compare(arguments) => compare::run(arguments),
+        Command::Growth(arguments) => growth::run(arguments),
+        Command::ThinLine(arguments) => thin_line::run(arguments),
+        Command::ManyChunks(arguments) => many_chunks::run(arguments),
+        Command::Flips(arguments) => flips::run(arguments),
+        Command::Relay(arguments) => Box::pin(relay::serve(arguments)),
+        Command::LargeImage(arguments) => large_image::run(arguments),
     };
-    done.unwrap_or_else(|error| report(&error))
+    running.await.unwrap_or_else(|error| report(&error))
 }
 
 #[expect(clippy::print_stderr, reason = "the last word of a command")]

@@ -6,7 +6,7 @@
 //!                 ├──── pause ────┤                  everything healed ─► liveness: writes must flow, copies must agree
 //! ```
 
-use crate::seed::Chance;
+use plantao_chaos_common::seed::Chance;
 use serde::Serialize;
 use std::time::Duration;
 

@@ -5,12 +5,12 @@
 //! loss 0 2 5 10 20 30 % between all nodes ─► each direction of each pair cut ─► each node flapping      healed between two phases
 //! ```
 
-use crate::aftermath::Aftermath;
 use crate::faults::{Fault, Whom};
-use crate::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
 use crate::process::cuts::Cuts;
 use crate::process::site::Site;
 use anyhow::Context;
+use plantao_chaos_common::aftermath::Aftermath;
+use plantao_chaos_common::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
 use plantao_client::ConnectOptions;
 use plantao_node::local_network::load::{Load, LoadOptions};
 use serde::Serialize;

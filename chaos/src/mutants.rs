@@ -3,9 +3,9 @@
 //! bug, must pass without one: a check that always cries proves nothing.
 
 use crate::faults::{Kind, Profile};
-use crate::ground::{Ground, beside, exit, say, until_signal};
 use crate::simulated::{SEED_TIME_MAX, Told, nodes_of, one};
 use anyhow::ensure;
+use plantao_chaos_common::ground::{Ground, beside, exit, say, until_signal};
 use plantao_domain::planted::{Bug, MARK};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};

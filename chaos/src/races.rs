@@ -6,16 +6,16 @@
 //! links    ├ cut off: one node, a pair, one way ┤ whole ├ cut off … ┤     until the last race is over
 //! ```
 
-use crate::aftermath::{copies_are_equal, say_copies};
-use crate::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
 use crate::history::{Booking, Operation, Outcome, Slot};
 use crate::model::refusal;
 use crate::process::cuts::Cuts;
 use crate::process::site::Site;
-use crate::seed::Chance;
 use crate::workload::{AGENDA_START_MS, agenda_of, write};
 use anyhow::{Context, bail};
 use futures_util::stream::{self, StreamExt};
+use plantao_chaos_common::aftermath::{copies_are_equal, say_copies};
+use plantao_chaos_common::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
+use plantao_chaos_common::seed::Chance;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node::local_network::checks::{OverlapReport, overlaps};
 use plantao_proto::public::v1;

@@ -6,10 +6,10 @@
 //! ```
 //! The relay is this program in a process of its own (`chaos relay`), steered by lines: `delay LEAST MOST`, in milliseconds.
 
-use crate::ground::say;
-use crate::seed::Chance;
 use anyhow::{Context, bail};
 use bytes::{Bytes, BytesMut};
+use plantao_chaos_common::ground::say;
+use plantao_chaos_common::seed::Chance;
 use std::io::{BufRead, Write};
 use std::net::SocketAddr;
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitCode, Stdio};

@@ -1,11 +1,11 @@
 //! What is said of a seed: a line for people, a report and a history for programs, a plot for eyes.
 
 use crate::checks::Findings;
-use crate::ground::say;
 use crate::history::{self, Call, Outcome};
 use crate::plot;
 use crate::run::{Course, Run, Span, Story, Verdict, again};
 use anyhow::Context;
+use plantao_chaos_common::ground::say;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,6 +1,6 @@
 //! Bit rot of stored chunks, which are files named by their digest: made, and looked for.
 
-use crate::seed::Chance;
+use plantao_chaos_common::seed::Chance;
 use plantao_node::crypto::chunk_seal::chunk_id;
 use std::fs;
 use std::io;

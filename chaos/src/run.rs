@@ -8,9 +8,9 @@
 
 use crate::checks::Findings;
 use crate::faults::{Fault, Kind, Profile};
-use crate::ground::{EXIT_CANNOT, Ground, exit, say, until_signal};
 use crate::history::Call;
 use crate::{process, report, simulated};
+use plantao_chaos_common::ground::{EXIT_CANNOT, Ground, exit, say, until_signal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,9 +1,9 @@
 //! `chaos run --world sim`: a process of `chaos-sim` for each seed, some at a time, and what they say.
 
-use crate::ground::{EXIT_CANNOT, beside, exit, say};
 use crate::run::Run;
 use crate::sim::KINDS;
 use anyhow::{Context, bail, ensure};
+use plantao_chaos_common::ground::{EXIT_CANNOT, beside, exit, say};
 use serde_json::Value;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};

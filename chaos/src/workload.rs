@@ -16,10 +16,10 @@ pub(crate) use clinic::{AGENDA_START_MS, Clinic, NEEDLE, day_of};
 pub(crate) use images::{Album, Look, Photographer, Sight, look as look_at};
 pub(crate) use requests::{agenda_of, record_of, write};
 
-use crate::ground::nanos;
 use crate::history::{Begun, Booking, Call, Life, Operation, Outcome, Recorder, Stage};
 use crate::model::refusal;
-use crate::seed::Chance;
+use plantao_chaos_common::ground::nanos;
+use plantao_chaos_common::seed::Chance;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;

@@ -1,52 +1,30 @@
-//! The daemon: replication, storage, sealing, and the services of one node.
+//! The daemon `plantaod`: its command lines, on top of the crates in the folders beside `src`.
 //!
-//! Layers, each may use those below it: `cmd` → `app` → `api`, `admin` → `notices` → `protection`, `outages`, `leases` → `drill` → `archive` → `health`, `join`, `peer` → `images`,
-//! `members`, `survivor`, `upgrade` → `requests` → `consensus` → `chunks`, `journal`, `storage`, `transport`, `crypto` →
-//! `telemetry`, `clock`, `entropy`, `work`. Only `app` wires components. Each component names its settings, with the words of
-//! `config`, which lists them all.
-#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
+//! ```text
+//! cmd ─► app ─► services ─► data ─► raft ─► store ─► base          cmd ─► local (processes of the demo)
+//! ```
+//! Each crate may use those to its right. This one re-exports their modules, so a path such as `plantao_node::storage` does not
+//! depend on the crate that holds the module.
 
-mod about;
-pub mod admin;
-pub mod api;
-pub mod app;
-pub mod archive;
-pub mod chunks;
-pub mod clock;
 pub mod cmd;
-pub mod config;
-pub mod consensus;
-pub mod crypto;
-mod deadline;
-pub mod disk_space;
-pub mod drill;
-pub mod entropy;
 #[doc(hidden)]
 pub mod fuzzing;
-pub mod health;
-pub mod images;
-pub mod join;
-pub mod journal;
-pub mod lead;
-mod leases;
-pub mod local_network;
-mod machine;
-pub mod members;
-mod metrics;
-pub mod notices;
-mod outages;
-pub mod peer;
-pub mod proof;
-mod protection;
-mod refusal;
-pub mod requests;
-pub mod storage;
-pub mod survivor;
-pub mod tasks;
-pub mod telemetry;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
-pub mod transport;
-pub mod upgrade;
-pub mod work;
+
+pub use plantao_node_app::{app, config};
+pub use plantao_node_base::{clock, entropy, work};
+pub use plantao_node_data::{archive, drill, images, proof, requests};
+pub use plantao_node_local::local_network;
+pub use plantao_node_raft::{consensus, disk_space, transport};
+pub use plantao_node_services::{
+    admin, api, health, join, lead, members, notices, survivor, tasks, telemetry, upgrade,
+};
+pub use plantao_node_store::{chunks, crypto, journal, storage};
+
+/// The peer plane: what nodes ask of each other.
+pub mod peer {
+    pub use plantao_node_data::images::chunk_service::{self, PeerChunkService};
+    pub use plantao_node_raft::peer::*;
+}

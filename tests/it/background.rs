@@ -1,34 +1,35 @@
-//! Whatever runs for as long as a node does has a name and a policy, in `node/src/tasks.rs`.
+//! Whatever runs for as long as a node does has a name and a policy, in `node/services/src/tasks.rs`.
 
 use crate::tidy::sources;
 use std::collections::BTreeMap;
 
 /// Where the node starts tasks beside those: each ends with what it was started for.
 const ENDING: &[(&str, &str)] = &[
-    ("node/src/admin/", "an operator's order, which goes on when he hangs up"),
-    ("node/src/api/", "a caller's stream, or a write that goes on when he hangs up"),
+    ("node/services/src/admin/", "an operator's order, which goes on when he hangs up"),
+    ("node/services/src/api/", "a caller's stream, or a write that goes on when he hangs up"),
     ("node/src/cmd/run.rs", "waits for the end of the node, which ends with it"),
-    ("node/src/consensus/proposal_batch.rs", "catches the panic of each call by itself"),
-    ("node/src/consensus/read_index.rs", "catches the panic of each call by itself"),
-    ("node/src/consensus/stalled_transfer.rs", "one handover of the lead, which is watched to its end"),
-    ("node/src/health/service.rs", "a caller's stream"),
-    ("node/src/images/", "one upload, or one reader"),
-    ("node/src/work.rs", "a queue, whose owner hears of its end"),
+    ("node/raft/src/consensus/proposal_batch.rs", "catches the panic of each call by itself"),
+    ("node/raft/src/consensus/read_index.rs", "catches the panic of each call by itself"),
+    ("node/raft/src/consensus/stalled_transfer.rs", "one handover of the lead, which is watched to its end"),
+    ("node/services/src/health/service.rs", "a caller's stream"),
+    ("node/data/src/images/", "one upload, or one reader"),
+    ("node/base/src/work.rs", "a queue, whose owner hears of its end"),
 ];
 
-/// Calls of `tokio::spawn` in `code`, without those of its tests.
+/// Calls of `tokio::spawn` and `work::spawn` in `code`, without those of its tests.
 fn spawns(code: &str) -> usize {
-    code.split("mod tests {").next().unwrap_or_default().matches("tokio::spawn(").count()
+    let code = code.split("mod tests {").next().unwrap_or_default();
+    code.matches("tokio::spawn(").chain(code.matches("work::spawn(")).count()
 }
 
 #[test]
 fn nothing_runs_as_long_as_a_node_without_a_name_and_a_policy() {
-    assert_eq!(spawns("tokio::spawn(a); tokio::spawn(b);\nmod tests { tokio::spawn(c); }"), 2);
+    assert_eq!(spawns("tokio::spawn(a); work::spawn(b);\nmod tests { tokio::spawn(c); }"), 2);
     let mut unused: BTreeMap<&str, &str> = ENDING.iter().copied().collect();
     let mut found = Vec::new();
     for (path, code) in sources() {
         // A network of processes for tests and demonstrations is no node.
-        let of_node = path.starts_with("node/src/") && !path.contains("tests") && !path.contains("/local_network");
+        let of_node = path.starts_with("node/") && !path.contains("tests") && !path.starts_with("node/local/");
         if !of_node || spawns(&code) == 0 {
             continue;
         }

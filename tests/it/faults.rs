@@ -303,7 +303,7 @@ async fn alone_it_reads_and_writes_nothing(world: &mut World) -> Id {
     record
 }
 
-/// The file that a journal of reads begins with its next note (`node/src/journal/segment.rs`: a segment is named by its first
+/// The file that a journal of reads begins with its next note (`node/store/src/journal/segment.rs`: a segment is named by its first
 /// sequence, and each entry is its length, a checksum and a frame; room follows).
 fn next_segment(journal: &Path) -> PathBuf {
     let names = fs::read_dir(journal).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());

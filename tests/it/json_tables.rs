@@ -49,8 +49,13 @@ fn every_golden_document_is_as_the_page_says() {
 /// The words between quotes in sources that are no tests, and the names of fields: where keys come from.
 fn words_of_sources() -> (String, BTreeSet<String>) {
     let ours = |path: &str| {
-        let places =
-            ["cli/src/", "client/src/import/", "client/src/bench/", "node/src/cmd/", "node/src/storage/recovery.rs"];
+        let places = [
+            "cli/src/",
+            "client/src/import/",
+            "client/src/bench/",
+            "node/src/cmd/",
+            "node/store/src/storage/recovery.rs",
+        ];
         places.iter().any(|place| path.starts_with(place)) && path.ends_with(".rs") && !path.contains("samples")
     };
     let all: String = texts().into_iter().filter(|(path, _)| ours(path)).map(|(_, text)| text + "\n").collect();

@@ -1,5 +1,5 @@
-//! What a machine can hold of the style and of the shape of the tree: one owner for each foreign idea, the arrows
-//! between crates, no trace of a machine, documents that point to things that exist.
+//! What a machine can hold of the style and of the shape of the tree: one owner for each foreign idea, no trace of a
+//! machine, documents that point to things that exist. `layers.rs` has the arrows between crates and modules.
 //!
 //! Every rule here first proves, on a made-up text, that it would find what it forbids.
 
@@ -144,7 +144,7 @@ fn names_crate(code: &str, name: &str) -> bool {
         || has_word(code, &format!("use {name}"))
 }
 
-fn assert_none(rule: &str, found: &[String]) {
+pub(crate) fn assert_none(rule: &str, found: &[String]) {
     assert!(found.is_empty(), "{rule}:\n  {}", found.join("\n  "));
 }
 
@@ -163,31 +163,31 @@ fn the_reader_of_rust_keeps_code_and_drops_the_rest() {
 
 /// Each foreign crate and the only places that may name it, as beginnings of paths (`/name/`: anywhere in the path).
 const OWNERS: &[(&str, &[&str])] = &[
-    ("sled", &["node/src/storage/state_sled.rs"]),
-    ("fjall", &["node/src/storage/state_fjall.rs"]),
-    ("raft_log", &["node/src/storage/wal.rs", "node/src/storage/wal/"]),
-    ("openraft", &["node/src/consensus/"]),
-    ("aes_gcm", &["node/src/crypto/"]),
+    ("sled", &["node/store/src/storage/state_sled.rs"]),
+    ("fjall", &["node/store/src/storage/state_fjall.rs"]),
+    ("raft_log", &["node/store/src/storage/wal.rs", "node/store/src/storage/wal/"]),
+    ("openraft", &["node/raft/src/consensus/"]),
+    ("aes_gcm", &["node/store/src/crypto/"]),
     (
         "ring",
         &[
-            "node/src/crypto/aead.rs",
-            "node/src/crypto/factors.rs",
-            "client/src/archive/signature.rs",
-            "client/src/pki/vault.rs",
+            "node/store/src/crypto/aead.rs",
+            "node/store/src/crypto/factors.rs",
+            "client/core/src/archive/signature.rs",
+            "client/core/src/pki/vault.rs",
             "/transport/",
         ],
     ),
-    ("x25519_dalek", &["node/src/crypto/"]),
-    ("object_store", &["client/src/archive/bucket.rs"]),
-    ("reqwest", &["client/src/archive/bucket.rs"]),
-    ("argon2", &["node/src/crypto/"]),
-    ("hkdf", &["node/src/crypto/"]),
-    ("lettre", &["node/src/notices/smtp.rs"]),
+    ("x25519_dalek", &["node/store/src/crypto/"]),
+    ("object_store", &["client/core/src/archive/bucket.rs"]),
+    ("reqwest", &["client/core/src/archive/bucket.rs"]),
+    ("argon2", &["node/store/src/crypto/"]),
+    ("hkdf", &["node/store/src/crypto/"]),
+    ("lettre", &["node/services/src/notices/smtp.rs"]),
     ("rustls", &["/transport/", "/transport.rs"]),
     ("tokio_rustls", &["/transport/", "/transport.rs"]),
-    ("rcgen", &["client/src/pki/"]),
-    ("minicbor", &["domain/", "node/src/"]),
+    ("rcgen", &["client/core/src/pki/"]),
+    ("minicbor", &["domain/", "node/"]),
     ("fuser", &["chaos/src/disk/"]),
     ("turmoil", &["chaos/src/sim/"]),
     ("mad_turmoil", &["chaos/src/sim_main.rs"]),
@@ -212,7 +212,7 @@ fn every_foreign_idea_has_one_owner() {
 
 /// Files that name a generated message and a type of the rules and translate nothing: the composition root, and what passes
 /// sealed envelopes on. The list only shrinks: an entry that is not needed any more fails the test too.
-const NAME_BOTH: &[&str] = &["node/src/consensus/forward.rs"];
+const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward.rs"];
 
 #[test]
 fn only_convert_files_name_both_the_wire_and_the_rules() {
@@ -225,44 +225,6 @@ fn only_convert_files_name_both_the_wire_and_the_rules() {
         .collect();
     let allowed: BTreeSet<String> = NAME_BOTH.iter().map(ToString::to_string).collect();
     assert_eq!(both, allowed, "files that name both plantao_proto and plantao_domain");
-}
-
-#[test]
-fn arrows_between_crates_are_those_of_the_architecture() {
-    let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
-        ("proto", [].as_slice()),
-        ("domain", &[]),
-        ("text", &[]),
-        ("client", &["proto"]),
-        // To the client: docs/decisions/crates.md.
-        ("node", &["client", "domain", "proto", "text"]),
-        ("cli", &["client", "proto", "text"]),
-        ("web", &["client", "proto", "text"]),
-        // To the wire: docs/decisions/crates.md.
-        ("chaos", &["client", "domain", "node", "proto"]),
-        ("tests", &["chaos", "cli", "client", "domain", "node", "proto", "web"]),
-    ]);
-    let manifest = |name: &str| -> toml::Table {
-        std::fs::read_to_string(root().join(name).join("Cargo.toml")).unwrap().parse().unwrap()
-    };
-    let members = manifest(".")["workspace"]["members"].as_array().unwrap().clone();
-    let members: BTreeSet<&str> = members.iter().map(|member| member.as_str().unwrap()).collect();
-    assert_eq!(members, allowed.keys().copied().collect(), "the members of the workspace");
-    let mut found = Vec::new();
-    for (member, allowed) in allowed {
-        let manifest = manifest(member);
-        for table in ["dependencies", "dev-dependencies", "build-dependencies"] {
-            let Some(table) = manifest.get(table).and_then(|table| table.as_table()) else {
-                continue;
-            };
-            for ours in table.keys().filter_map(|name| name.strip_prefix("plantao-")) {
-                if !allowed.contains(&ours) {
-                    found.push(format!("{member} → {ours}"));
-                }
-            }
-        }
-    }
-    assert_none("an arrow that the architecture does not have", &found);
 }
 
 #[test]
@@ -288,72 +250,6 @@ fn the_rules_are_pure() {
             .extend(words.chain(modules.iter().filter(|name| code.contains(**name))).map(|it| format!("{path}: {it}")));
     }
     assert_none("the domain reaches for time, chance, the outside or an order that is not ours", &found);
-}
-
-/// The first name of each path below `crate::` in `code`, also in braces.
-fn imports_of(code: &str) -> BTreeSet<String> {
-    let name = |path: &str| path.trim_start().chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
-    let mut found = BTreeSet::new();
-    for (at, _) in code.match_indices("crate::") {
-        let path = &code[at + "crate::".len()..];
-        let Some(group) = path.strip_prefix('{') else {
-            found.insert(name(path));
-            continue;
-        };
-        let mut depth = 0;
-        found.insert(name(group));
-        for (at, c) in group.char_indices() {
-            match c {
-                '{' => depth += 1,
-                '}' if depth == 0 => break,
-                '}' => depth -= 1,
-                ',' if depth == 0 => drop(found.insert(name(&group[at + 1..]))),
-                _ => {}
-            }
-        }
-    }
-    found.remove("");
-    found
-}
-
-/// The arrows that are left when whatever imports nothing of the rest, or is imported by nothing of it, is taken away.
-fn circles(mut imports: BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
-    loop {
-        let imported: BTreeSet<String> = imports.values().flatten().cloned().collect();
-        let is_between = |name: &String, of: &BTreeSet<String>| !of.is_empty() && imported.contains(name);
-        let left: BTreeSet<String> =
-            imports.iter().filter(|(name, of)| is_between(name, of)).map(|(name, _)| name.clone()).collect();
-        if left.len() == imports.len() {
-            return imports.iter().flat_map(|(name, of)| of.iter().map(move |of| format!("{name} → {of}"))).collect();
-        }
-        imports.retain(|name, _| left.contains(name));
-        imports.values_mut().for_each(|of| of.retain(|name| left.contains(name)));
-    }
-}
-
-/// A folder of `domain/src` is an area, a file belongs to all of them (`domain/src/lib.rs` has the order).
-#[test]
-fn areas_of_the_domain_import_each_other_in_no_circle() {
-    let of = |names: &[&str]| names.iter().map(ToString::to_string).collect::<BTreeSet<String>>();
-    assert_eq!(imports_of("use crate::{a::{b, c}, d}; crate::e::f(); pub(crate) use g;"), of(&["a", "d", "e"]));
-    let made_up = [("top", &["a"][..]), ("a", &["b"]), ("b", &["a", "ground"]), ("ground", &[])];
-    let made_up = made_up.map(|(name, imports)| (name.to_owned(), of(imports)));
-    assert_eq!(circles(made_up.into()), ["a → b", "b → a"]);
-
-    let mut imports: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (path, code) in sources() {
-        let Some(path) = path.strip_prefix("domain/src/").filter(|path| *path != "lib.rs") else { continue };
-        let name = path.split(['/', '.']).next().unwrap_or(path);
-        imports.entry(name.to_owned()).or_default().extend(imports_of(&code));
-    }
-    assert!(imports.len() > 20, "only {} areas and files", imports.len());
-    for (name, of) in &mut imports {
-        of.remove(name);
-    }
-    let lost = imports.iter().flat_map(|(name, of)| of.iter().map(move |of| (name, of)));
-    let lost = lost.filter(|(_, of)| !imports.contains_key(*of)).map(|(name, of)| format!("{name}: crate::{of}"));
-    assert_none("import from the file that has it, not from the crate's root", &lost.collect::<Vec<_>>());
-    assert_none("areas that import each other", &circles(imports));
 }
 
 #[test]
@@ -458,7 +354,7 @@ fn anchor(heading: &str) -> String {
 }
 
 /// `text` of a page without what stands in fences.
-fn outside_fences(text: &str) -> String {
+pub(crate) fn outside_fences(text: &str) -> String {
     let mut fenced = false;
     let lines = text.lines().filter(|line| {
         let fence = line.trim_start().starts_with("```");
@@ -579,31 +475,31 @@ fn numbers_in(code: &str) -> BTreeSet<u32> {
 /// The files that give codes their numbers, and what stands before one; nowhere else is one made.
 const CODE_FILES: &[(&str, &str)] = &[
     ("domain/src/outcome.rs", "=>"),
-    ("node/src/requests/error.rs", "=>"),
-    ("node/src/images/error.rs", "=>"),
-    ("node/src/lead/error.rs", "=>"),
-    ("node/src/storage/recovery.rs", "=>"),
+    ("node/data/src/requests/error.rs", "=>"),
+    ("node/data/src/images/error.rs", "=>"),
+    ("node/services/src/lead/error.rs", "=>"),
+    ("node/store/src/storage/recovery.rs", "=>"),
     ("node/src/cmd/quorum/error.rs", "=>"),
-    ("node/src/members/check.rs", "=>"),
+    ("node/services/src/members/check.rs", "=>"),
     ("proto/src/strict.rs", "=>"),
-    ("node/src/admin/cluster.rs", "warn("),
-    ("node/src/admin/archive/warnings.rs", "warn("),
-    ("node/src/admin/certificates/mod.rs", "warn("),
-    ("node/src/transport/install.rs", "=>"),
-    ("node/src/admin/copies.rs", "u32 ="),
-    ("node/src/join/convert.rs", "u16 ="),
-    ("node/src/storage/level.rs", "=>"),
-    ("node/src/survivor.rs", "=>"),
-    ("node/src/upgrade.rs", "=>"),
+    ("node/services/src/admin/cluster.rs", "warn("),
+    ("node/services/src/admin/archive/warnings.rs", "warn("),
+    ("node/services/src/admin/certificates/mod.rs", "warn("),
+    ("node/raft/src/transport/install.rs", "=>"),
+    ("node/services/src/admin/copies.rs", "u32 ="),
+    ("node/services/src/join/convert.rs", "u16 ="),
+    ("node/store/src/storage/level.rs", "=>"),
+    ("node/services/src/survivor.rs", "=>"),
+    ("node/services/src/upgrade.rs", "=>"),
     ("client/src/import/fault.rs", "Some("),
     ("client/src/import/mod.rs", "Some("),
     ("cli/src/failure.rs", "=>"),
     ("cli/src/cmd/bench.rs", "code:"),
     ("cli/src/cmd/restore/mod.rs", "u32 ="),
-    ("node/src/health/events.rs", "u32 ="),
+    ("node/services/src/health/events.rs", "u32 ="),
     ("cli/src/exit.rs", "u32 ="),
-    ("node/src/admin/notices/mod.rs", "u16 ="),
-    ("node/src/transport/plane.rs", "to_owned(),"),
+    ("node/services/src/admin/notices/mod.rs", "u16 ="),
+    ("node/raft/src/transport/plane.rs", "to_owned(),"),
 ];
 
 #[test]
@@ -637,5 +533,5 @@ fn every_metric_is_described_and_every_described_metric_exists() {
         .iter()
         .map(|(name, _, _)| name.strip_prefix("plantao_").expect("names begin with plantao_"))
         .collect();
-    assert_eq!(declared, described, "names in telemetry/metrics.rs and rows of docs/metrics.md");
+    assert_eq!(declared, described, "names in node/data/src/metrics.rs and rows of docs/metrics.md");
 }

@@ -7,7 +7,7 @@ use plantao_text::codes::{self, Code};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// Where errors have their numbers.
+/// The folders in which errors have their numbers, with the crates inside them.
 const CRATES: [&str; 4] = ["domain", "node", "proto", "client"];
 
 /// What stands beside an error in the code.
@@ -84,7 +84,7 @@ fn beside_errors() -> BTreeMap<u32, Beside> {
     let mut found = BTreeMap::new();
     for name in CRATES {
         let mut files = Vec::new();
-        sources(&root().join(name).join("src"), &mut files);
+        sources(&root().join(name), &mut files);
         for path in files {
             let text = std::fs::read_to_string(path).unwrap();
             let Some(codes) = body(&text, "fn code(&self)") else { continue };

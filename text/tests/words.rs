@@ -88,6 +88,7 @@ fn what_reaches_a_person_without_a_number_has_its_portuguese() {
     let root = crate_root().parent().unwrap();
     let (mut sources, mut english) = (Vec::new(), BTreeSet::new());
     files(&root.join("client/src"), &mut sources);
+    files(&root.join("client/core/src"), &mut sources);
     for path in sources.iter().filter(|path| !path.starts_with(root.join("client/src/bench"))) {
         english.extend(sentences(&std::fs::read_to_string(path).unwrap(), "#[error("));
     }

@@ -2,10 +2,10 @@
 
 use super::end::End;
 use super::{Findings, Lie};
-use crate::seed::Chance;
 use crate::workload::{Album, Look, Sight, look_at};
 use anyhow::Context;
 use bytes::Bytes;
+use plantao_chaos_common::seed::Chance;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;

@@ -293,7 +293,7 @@ mod tests {
     // search over all orders says is said here too.
     #[test]
     fn it_agrees_with_trying_every_order() {
-        let mut chance = crate::seed::Chance::of(3, 1);
+        let mut chance = plantao_chaos_common::seed::Chance::of(3, 1);
         let (mut yes, mut no) = (0, 0);
         for _ in 0..3_000 {
             let calls: Vec<_> = (0..5)

@@ -8,7 +8,7 @@
 //! ```
 
 use super::{Cut, Keep};
-use crate::seed::Chance;
+use plantao_chaos_common::seed::Chance;
 use rustix::io::Errno;
 use std::fs::{self, File, OpenOptions};
 use std::io;

@@ -9,7 +9,7 @@
 
 use super::content::Content;
 use super::{Cut, Keep};
-use crate::seed::Chance;
+use plantao_chaos_common::seed::Chance;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};

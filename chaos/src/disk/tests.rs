@@ -5,7 +5,7 @@
 use super::mount::Mounted;
 use super::store::ROOT;
 use super::{Cut, Disk, Keep};
-use crate::seed::Chance;
+use plantao_chaos_common::seed::Chance;
 use plantao_domain::audit::Object;
 use plantao_domain::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role};
 use plantao_node::crypto::{JournalSeal, StorageKey, StorageSeal};

@@ -2,14 +2,14 @@
 //! removed with the value, whatever happened.
 
 use super::cuts::Cuts;
-use crate::disks::{self, LossyDisk};
 use crate::faults::Kind;
-use crate::ground::Standing;
 use crate::relay::Relay;
 use crate::rot;
-use crate::seed::Chance;
-use crate::wires::{Cannot, Wires};
 use anyhow::{Context, bail};
+use plantao_chaos_common::disks::{self, LossyDisk};
+use plantao_chaos_common::ground::Standing;
+use plantao_chaos_common::seed::Chance;
+use plantao_chaos_common::wires::{Cannot, Wires};
 use plantao_node::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
 use std::collections::BTreeMap;
 use std::fs::{self, File};

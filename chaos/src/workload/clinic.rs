@@ -2,9 +2,9 @@
 //! eight quarters of an hour. Everything follows from the seed, so programs need not tell each other.
 
 use super::{World, requests};
-use crate::ground::nanos;
 use crate::history::{Call, Life, Operation, Outcome, Recorder, Slot};
-use crate::seed::Chance;
+use plantao_chaos_common::ground::nanos;
+use plantao_chaos_common::seed::Chance;
 use plantao_client::Id;
 use plantao_proto::public::v1;
 use std::time::Duration;

@@ -4,9 +4,9 @@
 
 use super::clinic::NEEDLE;
 use super::{Clinic, World};
-use crate::ground::nanos;
-use crate::seed::Chance;
 use bytes::Bytes;
+use plantao_chaos_common::ground::nanos;
+use plantao_chaos_common::seed::Chance;
 use plantao_client::images::{NewImage, PutError, PutOptions, ReadError};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1;

@@ -1,0 +1,175 @@
+//! `chaos compare`: a network of ours and three members of etcd, on the same machine, disk and certificates, in turn, with the
+//! same programs. Ours does more for each operation: it seals and audits, checks the clinic's rules, and keeps digests. What a
+//! node of ours did not keep up with counts as well: speed that leaves the off-site copy behind is none. How fast one program
+//! alone is served depends on whether its node leads, so it is measured at both.
+//!
+//! ```text
+//! for each kind and number of programs:   etcd, ours, etcd, ours, …   medians of the rates, CPU of the three servers
+//! ```
+
+use crate::etcd::{Deed, Etcd};
+use crate::turns::{self, CONNECTIONS, Place, Side, Turn, WARMUP, processor_seconds, ratio, side, word};
+use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
+use plantao_client::bench::{BenchKind, BenchOptions};
+use plantao_client::transport::CredentialsPaths;
+use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+/// What was done in so long a node may still have before it when programs end.
+const BEHIND_MAX: Duration = Duration::from_millis(500);
+
+/// What, with how many, how often.
+#[derive(Debug, clap::Args)]
+pub struct Compare {
+    /// Programs that wait for each answer, one run for each number.
+    #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "1,64,256",
+        value_parser = clap::value_parser!(u16).range(1..=4_096))]
+    clients: Vec<u16>,
+    /// How long each run is measured.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=600))]
+    seconds: u64,
+    /// Runs of each side; the median counts.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=100))]
+    runs: u8,
+    /// Raft timers of ours.
+    #[arg(long, value_enum, default_value_t = Timers::Lan)]
+    timers: Timers,
+    /// `etcd`; default: the one that is installed.
+    #[arg(long, value_name = "FILE", default_value = "etcd")]
+    etcd: PathBuf,
+    #[command(flatten)]
+    ground: Ground,
+}
+
+#[derive(Debug, Serialize)]
+struct Row {
+    kind: BenchKind,
+    clients: u16,
+    place: Place,
+    etcd: Side,
+    plantao: Side,
+    /// Ours by theirs.
+    rate_ratio: f64,
+    /// Entries that the slowest node of ours had not applied when the programs ended; the worst of the runs.
+    behind: u64,
+}
+
+#[derive(Debug, Serialize)]
+struct Figures {
+    schema_version: u32,
+    seconds: u64,
+    runs: u8,
+    value_bytes: usize,
+    rows: Vec<Row>,
+    /// Whether no node was further behind than [`BEHIND_MAX`].
+    held: bool,
+}
+
+/// Runs it.
+pub fn run(arguments: &Compare) -> CommandRun<'_> {
+    Box::pin(async move {
+        let standing = arguments.ground.stand()?;
+        until_signal(measure(arguments, &standing)).await
+    })
+}
+
+async fn measure(arguments: &Compare, standing: &Standing) -> anyhow::Result<ExitCode> {
+    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
+    let options = NetworkOptions::clinic(standing.program.clone(), cluster, arguments.timers);
+    let mut network = LocalNetwork::create(&standing.directory, &options).await?;
+    let servers: Vec<&Path> = network.nodes().iter().map(plantao_node_local::local_network::Node::tls_dir).collect();
+    let context = network.context("sistema");
+    let client = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
+    let etcd = Etcd::start(&arguments.etcd, &standing.directory.join("etcd"), &servers, &client).await?;
+    etcd.fill().await?;
+    let theirs = etcd.processes();
+    let duration = Duration::from_secs(arguments.seconds);
+    say(&format!(
+        "three nodes each, mutual TLS, fsync, {} runs of {} s in turn, medians",
+        arguments.runs, arguments.seconds
+    ));
+    say("                                 etcd                                plantao");
+    say("kind   clients at           ops/s  p50 ms  p99 ms  CPU s/1000     ops/s  p50 ms  p99 ms  CPU s/1000   ratio");
+    let (mut rows, mut held) = (Vec::new(), true);
+    for (kind, deed) in [(BenchKind::Write, Deed::Put), (BenchKind::Book, Deed::Book), (BenchKind::Read, Deed::Get)] {
+        for (clients, place) in places(&arguments.clients) {
+            let programs = usize::from(clients);
+            let (mut of_etcd, mut of_ours, mut behind) = (Vec::new(), Vec::new(), 0);
+            for _ in 0..arguments.runs {
+                let before = processor_seconds(&theirs)?;
+                let answers = etcd.run(place, deed, programs, CONNECTIONS, WARMUP, duration).await?;
+                of_etcd.push(Turn {
+                    ops_per_second: answers.ops_per_second,
+                    p50_ms: answers.p50_us as f64 / 1_000.0,
+                    p99_ms: answers.p99_us as f64 / 1_000.0,
+                    ops: answers.ops,
+                    errors: answers.errors,
+                    server_seconds: processor_seconds(&theirs)? - before,
+                });
+                let (turn, left) = turns::ours(&network, place, kind, programs, duration).await?;
+                behind = behind.max(left);
+                of_ours.push(turn);
+            }
+            let (etcd, plantao) = (side(&of_etcd, duration), side(&of_ours, duration));
+            let row = Row { kind, clients, place, etcd, plantao, rate_ratio: ratio(&plantao, &etcd), behind };
+            say(&line(&row));
+            held &= row.keeps_up();
+            rows.push(row);
+        }
+    }
+    arguments.ground.write(&Figures {
+        schema_version: 1,
+        seconds: arguments.seconds,
+        runs: arguments.runs,
+        value_bytes: BenchOptions::new(BenchKind::Write).value_bytes,
+        rows,
+        held,
+    })?;
+    say(&format!("every node kept up: {}", yes(held)));
+    drop(etcd);
+    network.stop_all().await?;
+    Ok(exit(held))
+}
+
+impl Row {
+    fn keeps_up(&self) -> bool {
+        self.behind as f64 <= self.plantao.ops_per_second * BEHIND_MAX.as_secs_f64()
+    }
+}
+
+/// One program has one node, and that leads or does not; more talk to all.
+fn places(clients: &[u16]) -> Vec<(u16, Place)> {
+    let of = |clients: &u16| match clients {
+        1 => vec![(1, Place::Leader), (1, Place::Follower)],
+        more => vec![(*more, Place::All)],
+    };
+    clients.iter().flat_map(of).collect()
+}
+
+fn line(row: &Row) -> String {
+    let side = |side: &Side| {
+        format!(
+            "{:>8.0} {:>7.2} {:>7.2} {:>11.2}",
+            side.ops_per_second, side.p50_ms, side.p99_ms, side.server_cpu_seconds_per_1000
+        )
+    };
+    let kind = word(row.kind);
+    let failed = row.etcd.errors + row.plantao.errors;
+    let failed = if failed == 0 { String::new() } else { format!("   {failed} errors") };
+    let behind = if row.keeps_up() { String::new() } else { format!("   {} entries behind", row.behind) };
+    let place = match row.place {
+        Place::All => "all",
+        Place::Leader => "leader",
+        Place::Follower => "follower",
+    };
+    format!(
+        "{kind:<6} {:>7} {place:<8}  {}  {} {:>7.2}{failed}{behind}",
+        row.clients,
+        side(&row.etcd),
+        side(&row.plantao),
+        row.rate_ratio
+    )
+}

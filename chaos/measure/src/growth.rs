@@ -1,0 +1,319 @@
+//! `chaos growth`: the same load on a network that holds a million records and a hundred thousand bookings and on one with a tenth
+//! of it, in turn on one machine. What an operation costs must not grow with what is held, nor memory beyond its bound.
+//!
+//! ```text
+//! fill both ─► writes, bookings, reads:  small, large, large, small, …  medians ─► writes while the large one makes a snapshot
+//!          └► how long nodes of the large one take to start
+//! ```
+//! The small one is not empty: a network in its first minute has no answers to forget and no tables to merge yet, which every write
+//! costs later, however much is held. A snapshot reads everything and comes seldom, so it is measured by itself.
+
+use crate::starts::{self, Starts};
+use crate::turns::{self, Place, Side, Turn, ratio, side, word};
+use anyhow::Context;
+use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
+use plantao_chaos_common::operator::resident_peak;
+use plantao_client::ConnectOptions;
+use plantao_client::bench::{self, BenchKind, BenchOptions, BenchReport};
+use plantao_node::storage::fs::DataDir;
+use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::fs;
+use std::process::ExitCode;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// What is compared.
+const KINDS: [BenchKind; 3] = [BenchKind::Write, BenchKind::Book, BenchKind::Read];
+/// The small network holds one of so many.
+const SMALL_SHARE: u64 = 10;
+/// Of the small network's rate that the large one keeps at least.
+const RATE_MIN: f64 = 0.8;
+/// How many times as long one write of a hundred may take while a snapshot is made.
+const SNAPSHOT_P99_MAX: f64 = 2.0;
+/// Writes after which a node has made a snapshot, however much it holds, with some to spare.
+const SNAPSHOT_WRITES_MAX: u64 = 600_000;
+/// How long one may take.
+const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
+/// Of a node of the large network while it is measured.
+const MEMORY_MAX: u64 = 300 << 20;
+/// After it was filled: nodes give memory back when they need it no more, but not at once.
+const REST: Duration = Duration::from_secs(30);
+/// Programs that fill it.
+const FILLERS: usize = 256;
+/// How long they work at most before it is said how far they are.
+const FILL_SECONDS_MAX: u64 = 20;
+/// What they add in a second, about: the last step is as short as what is left.
+const FILL_RATE: u64 = 3_000;
+
+/// How much, with how many, how often.
+#[derive(Debug, clap::Args)]
+pub struct Growth {
+    /// Records of the large network; the small one has a tenth.
+    #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
+    records: u64,
+    /// Its bookings.
+    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+    bookings: u64,
+    /// Programs that wait for each answer.
+    #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u16).range(1..=4_096))]
+    clients: u16,
+    /// How long each turn is measured.
+    #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..=600))]
+    seconds: u64,
+    /// Turns of each side; the median counts.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
+    runs: u8,
+    /// Only how long nodes of the large network take to start.
+    #[arg(long)]
+    starts_only: bool,
+    #[command(flatten)]
+    ground: Ground,
+}
+
+#[derive(Debug, Serialize)]
+struct Row {
+    kind: BenchKind,
+    small: Side,
+    large: Side,
+    /// The large network's by the small one's.
+    rate_ratio: f64,
+}
+
+/// Writes on the large network while a snapshot of it is made.
+#[derive(Debug, Serialize)]
+struct Meanwhile {
+    write: Side,
+    /// One write of a hundred, by the same without a snapshot.
+    p99_ratio: f64,
+}
+
+/// Resident bytes of a node.
+#[derive(Clone, Copy, Debug, Serialize)]
+struct Memory {
+    /// The most while it was measured.
+    most: u64,
+    /// The most since it was started: while it was filled as fast as it goes, and while snapshots were made.
+    ever: u64,
+}
+
+#[derive(Debug, Serialize)]
+struct Figures {
+    schema_version: u32,
+    /// What the large network held before the first turn.
+    records: u64,
+    bookings: u64,
+    clients: u16,
+    rows: Vec<Row>,
+    /// `None`: no snapshot took as long as a turn.
+    during_snapshot: Option<Meanwhile>,
+    /// Of each node of the large network.
+    memory: BTreeMap<String, Memory>,
+    memory_goal_bytes: u64,
+    starts: Starts,
+    held: bool,
+}
+
+/// With `--starts-only`.
+#[derive(Debug, Serialize)]
+struct StartFigures {
+    schema_version: u32,
+    records: u64,
+    bookings: u64,
+    starts: Starts,
+    held: bool,
+}
+
+/// Runs it.
+pub fn run(arguments: &Growth) -> CommandRun<'_> {
+    Box::pin(async move {
+        let standing = arguments.ground.stand()?;
+        match arguments.starts_only {
+            true => until_signal(measure_starts(arguments, &standing)).await,
+            false => until_signal(measure(arguments, &standing)).await,
+        }
+    })
+}
+
+async fn measure_starts(arguments: &Growth, standing: &Standing) -> anyhow::Result<ExitCode> {
+    fs::create_dir_all(&standing.directory)?;
+    let mut large = network(standing, "large").await?;
+    let records = fill(&large, BenchKind::Write, arguments.records).await?;
+    let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
+    let starts = starts::measure(&mut large).await?;
+    arguments.ground.write(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
+    large.stop_all().await?;
+    Ok(exit(starts.held))
+}
+
+async fn measure(arguments: &Growth, standing: &Standing) -> anyhow::Result<ExitCode> {
+    fs::create_dir_all(&standing.directory)?;
+    let mut small = network(standing, "small").await?;
+    let mut large = network(standing, "large").await?;
+    fill(&small, BenchKind::Write, arguments.records / SMALL_SHARE).await?;
+    fill(&small, BenchKind::Book, arguments.bookings / SMALL_SHARE).await?;
+    let records = fill(&large, BenchKind::Write, arguments.records).await?;
+    let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
+    // What it takes to be filled as fast as it goes is told apart, once it was given back.
+    quiet([&small, &large]).await?;
+    sleep(REST).await;
+    say(&format!(
+        "{records} records, {bookings} bookings, and a tenth of them; {} programs, {} turns of {} s each, medians",
+        arguments.clients, arguments.runs, arguments.seconds
+    ));
+    say("           small                           large");
+    say("kind       ops/s   p99 ms  CPU s/1000      ops/s   p99 ms  CPU s/1000   ratio");
+    let filled = peaks(&large)?;
+    let rows = compare(arguments, [&small, &large]).await?;
+    rows.iter().for_each(|row| say(&line(row)));
+    let measured = peaks(&large)?;
+    let during_snapshot = during_snapshot(arguments, &large, &rows[0].large).await?;
+    match &during_snapshot {
+        Some(Meanwhile { write, p99_ratio }) => say(&format!(
+            "writes while a snapshot is made: {:.0} ops/s, p99 {:.2} ms, {p99_ratio:.2} times the usual",
+            write.ops_per_second, write.p99_ms
+        )),
+        None => say("no snapshot took as long as a turn"),
+    }
+    let memory = memory(&measured, &[filled, peaks(&large)?]);
+    for (node, Memory { most, ever }) in &memory {
+        say(&format!("{node:<10} at most {:>4} MiB meanwhile, {:>4} MiB ever", most >> 20, ever >> 20));
+    }
+    let is_fast = rows.iter().all(|row| row.rate_ratio >= RATE_MIN && row.large.errors == 0);
+    let is_even = during_snapshot.as_ref().is_none_or(|it| it.p99_ratio <= SNAPSHOT_P99_MAX);
+    let is_small = memory.values().all(|memory| memory.most <= MEMORY_MAX);
+    say(&format!(
+        "at least {RATE_MIN} of the small network's rates: {}; p99 during a snapshot at most {SNAPSHOT_P99_MAX} times the usual: {}; at most {} MiB meanwhile: {}",
+        yes(is_fast),
+        yes(is_even),
+        MEMORY_MAX >> 20,
+        yes(is_small)
+    ));
+    small.stop_all().await?;
+    let starts = starts::measure(&mut large).await?;
+    let held = is_fast && is_even && is_small && starts.held;
+    let (clients, memory_goal_bytes) = (arguments.clients, MEMORY_MAX);
+    arguments.ground.write(&Figures {
+        schema_version: 2,
+        records,
+        bookings,
+        clients,
+        rows,
+        during_snapshot,
+        memory,
+        memory_goal_bytes,
+        starts,
+        held,
+    })?;
+    large.stop_all().await?;
+    Ok(exit(held))
+}
+
+async fn network(standing: &Standing, name: &str) -> anyhow::Result<LocalNetwork> {
+    let cluster = name.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
+    let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Lan);
+    Ok(LocalNetwork::create(&standing.directory.join(name), &options).await?)
+}
+
+/// Adds until there are at least so many; gives how many.
+async fn fill(network: &LocalNetwork, kind: BenchKind, count: u64) -> anyhow::Result<u64> {
+    let mut held = 0;
+    while held < count {
+        let seconds = ((count - held) / FILL_RATE).clamp(1, FILL_SECONDS_MAX);
+        let report = work(network, kind, seconds).await?;
+        held += report.ops;
+        say(&format!("{}: {held:>9} of {count}, {:>6.0} a second", word(kind), report.ops_per_second));
+    }
+    network.settle().await?;
+    Ok(held)
+}
+
+/// As much as it takes.
+async fn work(network: &LocalNetwork, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
+    let duration = Duration::from_secs(seconds);
+    let options = BenchOptions { clients: FILLERS, duration, warmup: Duration::ZERO, ..BenchOptions::new(kind) };
+    Ok(bench::run(&network.connect(&ConnectOptions::default())?, &options).await?)
+}
+
+/// Whether a node writes a snapshot just now.
+fn makes_snapshot(network: &LocalNetwork) -> bool {
+    network.nodes().iter().any(|node| {
+        let files = fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
+        files.into_iter().any(|file| file.file_name().to_string_lossy().contains(".building"))
+    })
+}
+
+/// Waits until nobody makes a snapshot.
+async fn quiet(networks: [&LocalNetwork; 2]) -> anyhow::Result<()> {
+    let ended = async {
+        while networks.into_iter().any(makes_snapshot) {
+            sleep(Duration::from_millis(200)).await;
+        }
+    };
+    timeout(SNAPSHOT_TIME_MAX, ended).await.context("a snapshot does not end")
+}
+
+/// Writes until a snapshot is made, and then as the turns before did for as long as it takes.
+async fn during_snapshot(arguments: &Growth, large: &LocalNetwork, usual: &Side) -> anyhow::Result<Option<Meanwhile>> {
+    let mut written = 0;
+    while !makes_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
+        written += work(large, BenchKind::Write, 2).await?.ops;
+    }
+    let (duration, clients) = (Duration::from_secs(arguments.seconds), usize::from(arguments.clients));
+    let mut taken = Vec::new();
+    while makes_snapshot(large) && taken.len() < usize::from(arguments.runs) {
+        let (turn, _) = turns::ours(large, Place::All, BenchKind::Write, clients, duration).await?;
+        taken.push(turn);
+    }
+    let write = side(&taken, duration);
+    Ok((!taken.is_empty()).then(|| Meanwhile { write, p99_ratio: write.p99_ms / usual.p99_ms }))
+}
+
+/// The most resident bytes of each node since the call before.
+fn peaks(network: &LocalNetwork) -> anyhow::Result<BTreeMap<String, u64>> {
+    let nodes = network.nodes().iter().map(|node| {
+        let peak = resident_peak(node)?;
+        let pid = node.pid().context("a node does not run")?;
+        fs::write(format!("/proc/{pid}/clear_refs"), "5").context("the peak cannot be set back")?;
+        Ok((node.name().to_owned(), peak))
+    });
+    nodes.collect()
+}
+
+/// Of each node, from what it had while it was measured, before and after.
+fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) -> BTreeMap<String, Memory> {
+    let nodes = measured.iter().map(|(name, most)| {
+        let ever = others.iter().filter_map(|peaks| peaks.get(name)).fold(*most, |ever, peak| ever.max(*peak));
+        (name.clone(), Memory { most: *most, ever })
+    });
+    nodes.collect()
+}
+
+/// Kind after kind in each round, so that no kind has an hour of its own; who is first changes from round to round.
+async fn compare(arguments: &Growth, networks: [&LocalNetwork; 2]) -> anyhow::Result<Vec<Row>> {
+    let duration = Duration::from_secs(arguments.seconds);
+    let clients = usize::from(arguments.clients);
+    let mut taken = KINDS.map(|_| [Vec::new(), Vec::new()]);
+    for round in 0..usize::from(arguments.runs) {
+        for (kind, taken) in KINDS.into_iter().zip(&mut taken) {
+            for at in [round % 2, (round + 1) % 2] {
+                quiet(networks).await?;
+                let (turn, _) = turns::ours(networks[at], Place::All, kind, clients, duration).await?;
+                taken[at].push(turn);
+            }
+        }
+    }
+    let row = |(kind, [small, large]): (BenchKind, [Vec<Turn>; 2])| {
+        let (small, large) = (side(&small, duration), side(&large, duration));
+        Row { kind, small, large, rate_ratio: ratio(&large, &small) }
+    };
+    Ok(KINDS.into_iter().zip(taken).map(row).collect())
+}
+
+fn line(row: &Row) -> String {
+    let side = |side: &Side| {
+        format!("{:>8.0} {:>8.2} {:>11.2}", side.ops_per_second, side.p99_ms, side.server_cpu_seconds_per_1000)
+    };
+    format!("{:<6}  {}   {} {:>7.2}", word(row.kind), side(&row.small), side(&row.large), row.rate_ratio)
+}

@@ -1,0 +1,21 @@
+//! The commands of `chaos` that measure real processes and that no gate runs, one module for each.
+//!
+//! The test build does not optimise this crate. Each `run` returns a boxed future, so that its code is compiled here and not in
+//! the optimised crate that awaits it. Take figures from a release build.
+#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
+
+pub mod compare;
+pub mod etcd;
+pub mod failover;
+pub mod flips;
+pub mod growth;
+pub mod large_image;
+pub mod many_chunks;
+pub mod nine;
+pub mod overload;
+pub mod power;
+pub mod scarce;
+mod starts;
+pub mod straggler;
+pub mod thin_line;
+mod turns;

@@ -1,0 +1,110 @@
+//! How long a network that holds much takes to come back: one node whose vote is needed, and all nodes at once. After a start a node
+//! verifies every row; it votes, takes entries and passes requests on before it is through.
+
+use anyhow::Context;
+use plantao_chaos_common::ground::{millis, say, yes};
+use plantao_client::retry::RetryPolicy;
+use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_node_local::local_network::LocalNetwork;
+use plantao_proto::public::v1::{RegisterUnitRequest, Unit};
+use serde::Serialize;
+use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+/// How long a write may wait for a node that comes back.
+const WRITE_TIME_MAX: Duration = Duration::from_secs(3);
+/// After that it is given up.
+const START_TIME_MAX: Duration = Duration::from_secs(600);
+const PAUSE: Duration = Duration::from_millis(20);
+
+/// From the start of the processes.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct Start {
+    /// Until a write was acknowledged through each unit that was started.
+    write_ms: u64,
+    /// Until all rows were verified.
+    ready_ms: u64,
+}
+
+/// Both cases.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct Starts {
+    /// A unit comes back while the third node is away, so that nothing is written without it.
+    one: Start,
+    /// All nodes lost power.
+    all: Start,
+    write_max_ms: u64,
+    pub(crate) held: bool,
+}
+
+/// Kills and starts nodes; all of them run again at the end.
+pub(crate) async fn measure(network: &mut LocalNetwork) -> anyhow::Result<Starts> {
+    let leader = network.leader().await?;
+    let others: Vec<usize> = (0..network.nodes().len()).filter(|at| *at != leader).collect();
+    let is_unit = |at: &usize| network.nodes()[*at].spec().keyed;
+    let back = others.iter().copied().find(is_unit).context("no unit follows")?;
+    for at in &others {
+        network.kill(*at).await?;
+    }
+    let one = start(network, &[back]).await?;
+    for at in others {
+        network.start(at).await?;
+    }
+    network.settle().await?;
+    network.kill_all().await?;
+    let every: Vec<usize> = (0..network.nodes().len()).collect();
+    let all = start(network, &every).await?;
+    let held = one.write_ms <= millis(WRITE_TIME_MAX);
+    say(&format!("one node starts: a write after {} ms, ready after {} ms", one.write_ms, one.ready_ms));
+    say(&format!("all nodes start: a write after {} ms, ready after {} ms", all.write_ms, all.ready_ms));
+    say(&format!("a write through one that starts within {WRITE_TIME_MAX:?}: {}", yes(held)));
+    Ok(Starts { one, all, write_max_ms: millis(WRITE_TIME_MAX), held })
+}
+
+async fn start(network: &mut LocalNetwork, which: &[usize]) -> anyhow::Result<Start> {
+    let begun = Instant::now();
+    let mut writes = JoinSet::new();
+    for at in which {
+        network.spawn(*at)?;
+        let node = &network.nodes()[*at];
+        if !node.spec().keyed {
+            continue;
+        }
+        let mut context = network.context("sistema");
+        context.endpoints = vec![node.public()];
+        let retry = RetryPolicy { attempt_timeout: Duration::from_secs(1), pause_max: PAUSE, ..RetryPolicy::default() };
+        let through = Cluster::open(&context, &ConnectOptions { retry, ..ConnectOptions::default() })?;
+        writes.spawn(async move {
+            let written = timeout(START_TIME_MAX, write(through)).await;
+            written.context("nothing can be written through a node that was started")??;
+            anyhow::Ok(begun.elapsed())
+        });
+    }
+    for at in which {
+        network.ready(*at).await?;
+    }
+    let ready_ms = millis(begun.elapsed());
+    let mut write_ms = 0;
+    while let Some(written) = writes.join_next().await {
+        write_ms = write_ms.max(millis(written??));
+    }
+    Ok(Start { write_ms, ready_ms })
+}
+
+/// Returns once one is acknowledged.
+async fn write(through: Cluster) -> anyhow::Result<()> {
+    loop {
+        let id = Id::random()?;
+        let unit = Unit {
+            id: id.to_wire(),
+            slug: format!("start-{}", &id.to_string()[..8]),
+            name: "Start".to_owned(),
+            document: Vec::new().into(),
+        };
+        if through.register_unit(RegisterUnitRequest { header: None, unit: Some(unit) }).await.is_ok() {
+            return Ok(());
+        }
+        sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,177 @@
+//! Turns: a few seconds of load on one side, then on the other, again and again. The speed of a machine drifts by more than most
+//! things are apart, so what is compared is measured in turn, and the median of each side counts.
+
+use anyhow::Context;
+use plantao_client::bench::{self, BenchKind, BenchOptions};
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_local::local_network::{LocalNetwork, Node};
+use serde::Serialize;
+use std::time::Duration;
+
+/// As the figures that were published for orientation were made.
+pub(crate) const CONNECTIONS: usize = 16;
+pub(crate) const WARMUP: Duration = Duration::from_secs(1);
+/// Of `/proc/<pid>/stat`: what Linux counts processor time in, on every machine that runs it.
+const TICKS_PER_SECOND: f64 = 100.0;
+
+/// Whom programs talk to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Place {
+    /// Everybody in turn.
+    All,
+    /// Who leads.
+    Leader,
+    /// A node that does not lead.
+    Follower,
+}
+
+impl Place {
+    /// Whether a program talks to this one.
+    pub(crate) const fn takes(self, is_leader: bool) -> bool {
+        match self {
+            Self::All => true,
+            Self::Leader => is_leader,
+            Self::Follower => !is_leader,
+        }
+    }
+}
+
+/// What one turn gave.
+pub(crate) struct Turn {
+    pub(crate) ops_per_second: f64,
+    pub(crate) p50_ms: f64,
+    pub(crate) p99_ms: f64,
+    pub(crate) ops: u64,
+    pub(crate) errors: u64,
+    /// Processor time of all servers from before it until nothing was left to do.
+    pub(crate) server_seconds: f64,
+}
+
+/// One side: medians over its turns.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct Side {
+    pub(crate) ops_per_second: f64,
+    pub(crate) p50_ms: f64,
+    pub(crate) p99_ms: f64,
+    /// Of the three servers, for a thousand operations; what the programs use is not in it.
+    pub(crate) server_cpu_seconds_per_1000: f64,
+    pub(crate) errors: u64,
+}
+
+/// A turn on a network of ours, and how many entries its slowest node had still before it when the programs ended.
+pub(crate) async fn ours(
+    network: &LocalNetwork,
+    place: Place,
+    kind: BenchKind,
+    clients: usize,
+    duration: Duration,
+) -> anyhow::Result<(Turn, u64)> {
+    let options =
+        BenchOptions { clients, duration, warmup: WARMUP, connections_max: CONNECTIONS, ..BenchOptions::new(kind) };
+    let leader = network.leader().await?;
+    let mut context = network.context("sistema");
+    let nodes = network.nodes().iter().enumerate();
+    let places = nodes.filter(|(at, node)| node.spec().keyed && place.takes(*at == leader));
+    context.endpoints = places.map(|(_, node)| node.public()).collect();
+    let connections = options.connections_per_endpoint(context.endpoints.len());
+    let cluster = Cluster::open(&context, &ConnectOptions { connections, ..ConnectOptions::default() })?;
+    let servers: Vec<u32> = network.nodes().iter().filter_map(Node::pid).collect();
+    let before = processor_seconds(&servers)?;
+    let report = bench::run(&cluster, &options).await?;
+    let behind = network.behind().await?.into_values().max().unwrap_or(0);
+    // The processor's time of what is left to do belongs to what was done.
+    network.settle().await?;
+    let turn = Turn {
+        ops_per_second: report.ops_per_second,
+        p50_ms: report.p50,
+        p99_ms: report.p99,
+        ops: report.ops,
+        errors: report.errors,
+        server_seconds: processor_seconds(&servers)? - before,
+    };
+    Ok((turn, behind))
+}
+
+/// The processor's time covers warming up and preparing too, the operations only the measured time: the warm-up counts with the
+/// same rate, what is prepared (at most 1,200 operations) is not told apart.
+pub(crate) fn side(turns: &[Turn], duration: Duration) -> Side {
+    let stretch = (duration + WARMUP).as_secs_f64() / duration.as_secs_f64();
+    let middle = |value: fn(&Turn) -> f64| {
+        let mut values: Vec<f64> = turns.iter().map(value).collect();
+        values.sort_by(f64::total_cmp);
+        values.get(values.len() / 2).copied().unwrap_or(0.0)
+    };
+    let per_thousand = middle(|turn| turn.server_seconds * 1_000.0 / (turn.ops.max(1) as f64));
+    Side {
+        ops_per_second: middle(|turn| turn.ops_per_second),
+        p50_ms: middle(|turn| turn.p50_ms),
+        p99_ms: middle(|turn| turn.p99_ms),
+        server_cpu_seconds_per_1000: per_thousand / stretch,
+        errors: turns.iter().map(|turn| turn.errors).sum(),
+    }
+}
+
+/// How many times as fast; 0 where there is nothing to compare with.
+pub(crate) fn ratio(side: &Side, than: &Side) -> f64 {
+    if than.ops_per_second > 0.0 { side.ops_per_second / than.ops_per_second } else { 0.0 }
+}
+
+/// The word for a kind in tables.
+pub(crate) const fn word(kind: BenchKind) -> &'static str {
+    match kind {
+        BenchKind::Write => "write",
+        BenchKind::Book => "book",
+        _ => "read",
+    }
+}
+
+/// Seconds that these processes have used in all, in and for the system.
+pub(crate) fn processor_seconds(processes: &[u32]) -> anyhow::Result<f64> {
+    let mut ticks = 0;
+    for process in processes {
+        let path = format!("/proc/{process}/stat");
+        let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {path}"))?;
+        ticks += ticks_in(&text).with_context(|| format!("{path} has no times"))?;
+    }
+    Ok(ticks as f64 / TICKS_PER_SECOND)
+}
+
+/// The 14th and the 15th field; the 2nd, the program's name, may hold spaces and ends with the last bracket.
+fn ticks_in(stat: &str) -> Option<u64> {
+    let (_, rest) = stat.rsplit_once(')')?;
+    let mut fields = rest.split_ascii_whitespace().skip(11);
+    let user: u64 = fields.next()?.parse().ok()?;
+    let system: u64 = fields.next()?.parse().ok()?;
+    Some(user + system)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_are_found_whatever_the_program_is_called() {
+        let stat = "7 (a ) b) S 1 7 7 0 -1 4194560 1 0 0 0 120 34 0 0 20 0 1 0 5 6 7";
+        assert_eq!(ticks_in(stat), Some(154));
+        assert_eq!(ticks_in("7 (a"), None);
+        assert!(processor_seconds(&[std::process::id()]).unwrap() >= 0.0);
+    }
+
+    #[test]
+    fn a_side_is_the_median_of_its_turns() {
+        let turn = |ops: u64, server_seconds: f64| Turn {
+            ops_per_second: ops as f64,
+            p50_ms: 1.0,
+            p99_ms: 2.0,
+            ops,
+            errors: 1,
+            server_seconds,
+        };
+        let side = side(&[turn(1_000, 2.0), turn(3_000, 3.0), turn(2_000, 8.0)], Duration::from_secs(1));
+        assert_eq!((side.ops_per_second, side.errors), (2_000.0, 3));
+        // Half of it was the warm-up.
+        assert_eq!(side.server_cpu_seconds_per_1000, 1.0);
+    }
+}

@@ -1,0 +1,30 @@
+//! How a program talks to the cluster: mutual TLS with an identity in the certificate, channels with failover, retries that keep
+//! one request id, typed calls, images in and out, the authority and the files of an archive.
+//!
+//! ```text
+//! images ─► services (typed calls) ─► retry ─► connect (sticky, failover) ─► transport (mutual TLS)
+//! ```
+//! The node is built on this crate, so a change here rebuilds all of it. Code that only tools need belongs in `plantao-client`,
+//! which re-exports these modules. Nothing here decides a rule of the clinic, opens a data directory, or prints.
+
+pub mod archive;
+pub mod config;
+pub mod connect;
+pub mod error;
+mod files;
+pub mod id;
+pub mod identity;
+pub mod images;
+mod network_clock;
+pub mod pki;
+pub mod retry;
+pub mod services;
+pub mod time;
+pub mod transport;
+pub mod words;
+pub mod work;
+
+pub use connect::{AdminNode, Cluster, ConnectOptions};
+pub use error::Error;
+pub use id::{Id, id_for_label};
+pub use services::Written;

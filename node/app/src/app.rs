@@ -1,0 +1,388 @@
+//! The composition root: the only place that wires components.
+//!
+//! ```text
+//! start: lock ─► identity ─► storage slot ─► certificates ─► ports ─► log, snapshots, state ─► Raft ─► keys ─► journal
+//!        ─► requests ─► chunks ─► services ─► tasks
+//! stop:  not ready ─► no new requests ─► lead handed over ─► archive ─► Raft ─► checkpoint ─► lock
+//! ```
+//! Ports are bound before anything slow, so that a wrong address is told at once; certificates come before them, because a
+//! port without an identity is of no use. Whatever fails on the way ends the start with what, why and what to do.
+
+mod background;
+mod listeners;
+mod opening;
+mod platform;
+mod relay;
+mod services;
+mod starting;
+mod storage;
+
+use crate::config::Config;
+use anyhow::Context;
+use futures_util::future::BoxFuture;
+use plantao_client_core::transport::Network;
+use plantao_domain::{JournalId, NodeId, rows};
+use plantao_node_base::entropy::random;
+use plantao_node_data::archive::{ArchivePeers, ArchiveSender, Archiver, Parts as ArchiveParts};
+use plantao_node_data::drill::Drills;
+use plantao_node_data::images::keeping::{Keeper, KeepingOptions};
+use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts};
+use plantao_node_data::proof::OwnEvidence;
+use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
+use plantao_node_raft::consensus::{Consensus, Stopped};
+use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Plane, PlaneLayer, TlsReloader};
+use plantao_node_services::api::Serving;
+use plantao_node_services::lead::ForcedElection;
+use plantao_node_services::members::Members;
+use plantao_node_services::survivor::{Order, Survivors};
+use plantao_node_services::tasks::{Supervisor, TaskReport};
+use plantao_node_services::telemetry::{RequestCounts, metrics};
+use plantao_node_store::chunks::scrub::ScrubOptions;
+use plantao_node_store::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver};
+use plantao_node_store::crypto::JournalSeal;
+use plantao_node_store::journal::{Journal, Options as JournalOptions};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::state::StateStore;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+use tonic_health::server::HealthReporter;
+use tracing::{info, warn};
+
+use listeners::{Listener, Listeners};
+use opening::superseded;
+pub use opening::{Core, certificates, log_identity, owner, passphrase_cost, slot_secret, storage_key};
+pub use platform::{Platform, Storage, Store};
+
+/// How long open requests may take once the node stops.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);
+/// How long a node that stops waits for its archive. The next start archives the rest.
+const LAST_ARCHIVE_TIME_MAX: Duration = Duration::from_secs(1);
+
+/// The addresses that a node listens on; with port 0 in the configuration, the real ones.
+#[derive(Clone, Copy, Debug)]
+pub struct Addresses {
+    /// For programs and people of the units.
+    pub public: SocketAddr,
+    /// For operators.
+    pub admin: SocketAddr,
+    /// For nodes.
+    pub peer: SocketAddr,
+}
+
+/// A running node.
+pub struct App {
+    core: Core,
+    requests: Requests,
+    images: Images,
+    evidence: OwnEvidence,
+    keeper: Keeper,
+    members: Members,
+    giver: ArchiveSender,
+    archive_peers: ArchivePeers,
+    drills: Drills,
+    addresses: Addresses,
+    stopping: CancellationToken,
+    listeners: Listeners,
+    tasks: Supervisor,
+    report: TaskReport,
+    serving: Serving,
+    /// Requests of programs, and of operators.
+    request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
+    forced: ForcedElection,
+    /// What an operator has this node do once it has stopped.
+    orders: mpsc::Receiver<Order>,
+}
+
+impl App {
+    /// Starts everything.
+    ///
+    /// # Errors
+    /// Anything that keeps the node from serving safely, with what to do.
+    pub fn start<'a>(config: &'a Config, platform: &'a Platform) -> BoxFuture<'a, anyhow::Result<Self>> {
+        Self::start_with_report(config, platform, TaskReport::default())
+    }
+
+    /// As [`Self::start`], for a test that makes tasks fail.
+    #[doc(hidden)]
+    pub fn start_with_report<'a>(
+        config: &'a Config,
+        platform: &'a Platform,
+        report: TaskReport,
+    ) -> BoxFuture<'a, anyhow::Result<Self>> {
+        // In a box all of the node is compiled here, and not once more wherever it is awaited.
+        Box::pin(Self::start_unboxed(config, platform, report))
+    }
+
+    async fn start_unboxed(config: &Config, platform: &Platform, report: TaskReport) -> anyhow::Result<Self> {
+        let started = std::time::Instant::now();
+        let (clock, network) = (platform.clock.clone(), &platform.network);
+        let tls = certificates(config, &clock)?;
+        let public = bind(network, Plane::Public, config.listen.public, &tls).await?;
+        let admin = bind(network, Plane::Admin, config.listen.admin, &tls).await?;
+        let peer = bind(network, Plane::Peer, config.listen.peer, &tls).await?;
+        let addresses = Addresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
+        let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
+        let stopping = CancellationToken::new();
+        let listener = |acceptor, plane, counts| {
+            Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
+        };
+        let mut listeners = Listeners::new(
+            [
+                listener(public, Plane::Public, Arc::clone(&request_counts.0)),
+                listener(admin, Plane::Admin, Arc::clone(&request_counts.1)),
+                listener(peer, Plane::Peer, Arc::default()),
+            ],
+            report.clone(),
+            stopping.clone(),
+        );
+        if let Some(address) = config.listen.metrics {
+            metrics::serve(address)?;
+        }
+        let health = HealthReporter::new();
+        let (core, early) = starting::open(config, &tls, platform, &mut listeners, &health).await?;
+        let journal = open_journal(config, &core)?;
+        let requests = Requests::new(RequestParts {
+            node: core.identity.node,
+            consensus: core.consensus.clone(),
+            forwarder: core.forwarder.clone(),
+            state: Arc::clone(&core.state),
+            keyring: Arc::clone(&core.keyring),
+            journal,
+            clock: clock.clone(),
+            entropy: core.entropy.clone(),
+            requests_max: config.limits.requests_max,
+            treats_within: config.people.treats_within,
+        });
+        requests.install_keys().context("the keys of the network cannot be read from the state")?;
+        let bandwidth =
+            Bandwidth::new(config.links.caps.clone(), config.links.zone.clone(), clock.clone(), core.consensus.clone());
+        let images = Images::new(ImageParts {
+            requests: requests.clone(),
+            identity: core.tls.identity(),
+            chunks: LocalChunks::new(
+                core.identity.node,
+                open_chunks(config, &core, platform.storage.chunks()).await,
+                Arc::clone(&core.state),
+            ),
+            peers: ChunkPeers::new(core.affiliation(), core.consensus.clone(), core.channels.clone(), bandwidth),
+            entropy: core.entropy.clone(),
+        });
+        let evidence = OwnEvidence::new(
+            Arc::clone(&core.state),
+            config.node.data_dir.clone(),
+            &config.node.medium,
+            config.chunks.simulated_media,
+            started,
+        );
+        let keeper = Keeper::new(
+            requests.clone(),
+            core.tls.identity(),
+            images.chunks().clone(),
+            images.peers().clone(),
+            keeping_options(config),
+        );
+        let members = Members::new(requests.clone(), core.tls.identity(), config.members.replace_silent_after);
+        let (survivors, orders) = Survivors::new(
+            requests.clone(),
+            core.identity.cluster_name.clone(),
+            core.affiliation(),
+            core.channels.clone(),
+        );
+        let archive_peers = ArchivePeers::new(
+            requests.clone(),
+            core.identity.cluster_name.clone(),
+            core.affiliation(),
+            core.channels.clone(),
+        );
+        let archive = ArchiveParts {
+            requests: requests.clone(),
+            identity: Arc::clone(&core.identity),
+            log: core.log.clone(),
+            snapshots: Arc::clone(&core.snapshots),
+            signer: core.storage_seal.archive_signer(),
+            peers: archive_peers.clone(),
+            entropy: core.entropy.clone(),
+        };
+        let giver = ArchiveSender::new(Archiver::new(config, archive), images.clone());
+        let drills =
+            Drills::new(config, images.clone(), giver.clone(), archive_peers.clone(), node_actor(&core.tls.identity()));
+        let mut app = Self {
+            core,
+            requests,
+            images,
+            evidence,
+            keeper,
+            members,
+            giver,
+            archive_peers,
+            drills,
+            addresses,
+            listeners,
+            tasks: Supervisor::new(report.clone(), stopping.clone()),
+            report,
+            stopping,
+            serving: Serving::new(health.clone()),
+            request_counts,
+            forced: ForcedElection::default(),
+            orders,
+        };
+        app.serve(config, health, survivors, started)?;
+        drop(early);
+        app.start_tasks(config, started)?;
+        info!(
+            node = app.core.identity.node.0,
+            name = app.core.identity.name,
+            version = env!("CARGO_PKG_VERSION"),
+            sealed = app.core.keyring.is_sealed(),
+            took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX),
+            "node started"
+        );
+        Ok(app)
+    }
+
+    /// Where it listens.
+    pub fn addresses(&self) -> Addresses {
+        self.addresses
+    }
+
+    /// Its member of the Raft group, for a simulation that inspects it.
+    pub fn consensus(&self) -> &Consensus {
+        &self.core.consensus
+    }
+
+    /// Its rows.
+    pub fn state(&self) -> &Arc<dyn StateStore> {
+        &self.core.state
+    }
+
+    /// Its requests, for a test that proposes without a client.
+    #[doc(hidden)]
+    pub fn requests(&self) -> &Requests {
+        &self.requests
+    }
+
+    /// Its number.
+    pub fn node(&self) -> NodeId {
+        self.core.identity.node
+    }
+
+    /// Ends when the node can no longer be trusted to go on: the process must exit then.
+    pub fn fatal(&self) -> impl Future<Output = Stopped> + Send + use<> {
+        let raft = self.core.consensus.fatal();
+        let log = self.core.log.clone();
+        let mut journal = self.requests.journal().backlog();
+        let (data, ours) = (self.core.data.clone(), self.core.identity.incarnation);
+        let mut newest = self.core.consensus.incarnations().watch();
+        let report = self.report.clone();
+        async move {
+            let superseded = async {
+                let newer = newest.wait_for(|newest| *newest > ours).await.map(|newest| *newest);
+                newer.map(|newer| Stopped { reason: format!("{:#}", superseded(&data, newer)) })
+            };
+            tokio::select! {
+                stopped = raft => stopped,
+                Ok(stopped) = superseded => stopped,
+                error = log.failed() => Stopped { reason: format!("the log failed: {error}") },
+                // An error means that the journal is gone with the node.
+                Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
+                    Stopped { reason: "the journal of reads cannot be written".to_string() }
+                }
+                task = report.fatal() => Stopped { reason: format!("the background task {} failed", task.name()) },
+            }
+        }
+    }
+
+    /// Ends when an operator has this node go on without the majority: it is to be stopped then. Cancel safe.
+    pub async fn ordered(&mut self) -> Order {
+        match self.orders.recv().await {
+            Some(order) => order,
+            // The services are gone: the node stops anyway.
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Stops in order: not ready, no new requests, lead handed over, Raft, state flushed.
+    pub fn stop(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.serving.stop().await;
+            // The lead goes first, while this node still answers: writers wait for one round instead of an election.
+            self.core.hand_over().await;
+            self.stopping.cancel();
+            self.serving.end_streams().await;
+            let drained = timeout(DRAIN_TIME_MAX, self.listeners.drained()).await;
+            if drained.is_err() {
+                warn!("requests were still open; they are cut off");
+            }
+            self.listeners.shut().await;
+            self.giver.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
+            self.tasks.shutdown().await;
+            self.core.stop().await;
+            info!("node stopped");
+        })
+    }
+}
+
+fn keeping_options(config: &Config) -> KeepingOptions {
+    KeepingOptions {
+        scrub: ScrubOptions {
+            bytes_per_second: config.chunks.scrub_bytes_per_second,
+            interval: config.chunks.scrub_interval,
+        },
+        compare_interval: config.chunks.compare_interval,
+        delete_after: config.chunks.delete_after,
+        orphan_after: config.chunks.orphan_after,
+    }
+}
+
+async fn bind(
+    network: &Network,
+    plane: Plane,
+    address: SocketAddr,
+    tls: &Arc<TlsReloader>,
+) -> anyhow::Result<Acceptor> {
+    Acceptor::bind_on(network, AcceptorOptions::for_plane(plane, address), tls.server())
+        .await
+        .with_context(|| format!("the {plane} port cannot be opened; is another node running here?"))
+}
+
+/// Images never stop the agenda: a directory that cannot be used costs this node its copies, and nothing else.
+async fn open_chunks(config: &Config, core: &Core, witness: Option<Arc<dyn FileObserver>>) -> Option<ChunkStore> {
+    let options = DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
+    let (clock, entropy) = (core.clock.clone(), core.entropy.clone());
+    let opening =
+        plantao_node_base::work::blocking(move || ChunkDirectory::open_witnessed(options, clock, entropy, witness));
+    match opening.await {
+        Ok(Ok(directory)) => Some(ChunkStore::new(Arc::new(directory), config.chunks.workers)),
+        Ok(Err(error)) => {
+            let error = anyhow::Error::new(error);
+            tracing::error!(
+                error = format!("{error:#}"),
+                "the chunk directory cannot be used; this node keeps no images"
+            );
+            None
+        }
+        Err(_) => {
+            tracing::error!("opening the chunk directory was cut off; this node keeps no images");
+            None
+        }
+    }
+}
+
+fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {
+    let seal = Arc::clone(&core.storage_seal);
+    let journal = Journal::open(JournalOptions {
+        directory: DataDir::new(&config.node.data_dir).journal(),
+        bytes_max: config.limits.journal_bytes_max,
+        fresh_id: JournalId::from_bytes(random(&*core.entropy)),
+        seal: Box::new(move |id| JournalSeal::new(seal, id)),
+    })
+    .context("the journal of reads cannot be opened; set its directory aside to lose what it holds")?;
+    let known =
+        rows::journal_last(&*core.state, core.identity.node, journal.id()).context("the state cannot be read")?;
+    journal.continue_after(known).context("the journal of reads cannot be kept")?;
+    Ok(journal)
+}

@@ -1,0 +1,152 @@
+//! Starts what a node does by itself, each part as a task of `tasks`' list.
+
+use super::{App, Core, passphrase_cost, slot_secret};
+use crate::config::Config;
+use plantao_client_core::identity::Identity;
+use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
+use plantao_node_data::images::register_store;
+use plantao_node_data::requests::submit_reads;
+use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
+use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_links};
+use plantao_node_raft::disk_space::watch_disk_space;
+use plantao_node_services::join::{Unseal, fetch_root_key, seeds};
+use plantao_node_services::lead::{LeadPolicyDriver, note_tenures};
+use plantao_node_services::tasks::{Supervisor, Task};
+use plantao_node_services::telemetry::metrics;
+use plantao_node_store::crypto::SlotFile;
+use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::storage::fs::DataDir;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Instant;
+use tokio::sync::{Mutex, mpsc, watch};
+use tracing::warn;
+
+/// What a node does from when it votes, whether its rows are verified or not: it stays in touch with the others, and watches what it
+/// needs for that.
+pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config) {
+    let about = PeerAddresses { address: config.node.peer_address.clone(), seeds: seeds::read(&core.data) };
+    let parts = (core.consensus.clone(), core.affiliation(), core.channels.clone(), about);
+    tasks.supervise(Task::Links, move || {
+        let (consensus, us, channels, about) = parts.clone();
+        watch_links(consensus, us, channels, about)
+    });
+    let recognition = core.consensus.recognition().clone();
+    tasks.supervise(Task::Peers, move || recognition.clone().keep_peers());
+    let (directory, reserve, space) =
+        (config.node.data_dir.clone(), config.storage.reserve_bytes, core.consensus.disk_space().clone());
+    tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
+    let (tls, interval) = (Arc::clone(&core.tls), config.tls.reload_interval);
+    tasks.supervise(Task::Tls, move || Arc::clone(&tls).run(interval));
+}
+
+impl App {
+    pub(super) fn start_tasks(&mut self, config: &Config, started: Instant) -> anyhow::Result<()> {
+        let identity = self.core.tls.identity();
+        keep_in_touch(&mut self.tasks, &self.core, config);
+        self.lead(&identity);
+        self.keep_rows(config);
+        self.keep_images(&identity, config);
+        self.watch_itself(config, started);
+        let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
+        if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
+            let keep = Unseal {
+                place: SlotPlace { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
+                slot,
+                secret: slot_secret(config, source)?,
+                cost: passphrase_cost(config)?,
+                entropy: self.core.entropy.clone(),
+            };
+            let fetch =
+                fetch_root_key(self.requests.clone(), self.core.affiliation(), self.core.channels.clone(), keep);
+            self.tasks.once(Task::Unseal, fetch);
+        }
+        Ok(())
+    }
+
+    /// Who leads, and who belongs to the network.
+    fn lead(&mut self, identity: &Identity) {
+        let (requests, identity, forced) = (self.requests.clone(), identity.clone(), self.forced.clone());
+        let parts = (requests.clone(), identity.clone(), forced, self.core.consensus.clone());
+        self.tasks.supervise(Task::LeadHistory, move || {
+            let (requests, identity, forced, consensus) = parts.clone();
+            note_tenures(requests, identity, forced, Tenures::watch(consensus))
+        });
+        let (serving, about) = (self.serving.clone(), requests.clone());
+        self.tasks.supervise(Task::Health, move || serving.clone().follow(about.clone()));
+        let consensus = self.core.consensus.clone();
+        self.tasks.supervise(Task::Leader, move || {
+            let steward = LeadPolicyDriver::new(requests.clone(), identity.clone());
+            let (leader, clock) = LeaderTasks::new(consensus.clone(), steward);
+            async move {
+                tokio::join!(leader.run(), tell_clock(clock));
+            }
+        });
+        let members = self.members.clone();
+        self.tasks.supervise(Task::Members, move || members.clone().run());
+    }
+
+    /// Log, rows, snapshots, the archive, and the notes of who read what.
+    fn keep_rows(&mut self, config: &Config) {
+        let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
+        let has_begun = Arc::new(AtomicBool::new(false));
+        self.tasks.supervise(Task::SubmitReads, move || {
+            submit_reads(requests.clone(), identity.clone(), Arc::clone(&has_begun))
+        });
+        let (state, consensus) = (Arc::clone(&self.core.state), self.core.consensus.clone());
+        self.tasks.supervise(Task::Checkpoints, move || checkpoints(Arc::clone(&state), consensus.watch_progress()));
+        let parts = (self.core.consensus.clone(), Arc::clone(&self.core.state), Arc::clone(&self.core.snapshots));
+        let entries = config.raft.snapshot_entries;
+        self.tasks.supervise(Task::Snapshots, move || {
+            let (consensus, state, kept) = parts.clone();
+            snapshots(consensus, state, kept, entries)
+        });
+        let (archiver, drills) = (self.giver.archiver().clone(), self.drills.clone());
+        self.tasks.supervise(Task::Archive, move || archiver.clone().run());
+        self.tasks.supervise(Task::Drills, move || drills.clone().run());
+    }
+
+    /// Copies are repaired, read again and cleaned up after for as long as the node runs.
+    fn keep_images(&mut self, identity: &Identity, config: &Config) {
+        let (requests, identity) = (self.requests.clone(), identity.clone());
+        let (chunks, medium) = (self.images.chunks().clone(), config.node.medium.clone());
+        self.tasks.supervise(Task::RegisterStore, move || {
+            register_store(requests.clone(), identity.clone(), chunks.clone(), medium.clone())
+        });
+        let images = self.images.clone();
+        self.tasks.supervise(Task::Uploads, move || images.clone().tend());
+        let (findings, found) = mpsc::channel(FINDINGS_MAX);
+        // The lock is the receiver's way from a repair that failed to the next one; nobody else ever waits for it.
+        let (keeper, found) = (self.keeper.clone(), Arc::new(Mutex::new(found)));
+        self.tasks.supervise(Task::Repair, move || {
+            let (keeper, found) = (keeper.clone(), Arc::clone(&found));
+            async move { keeping::repair(keeper, &mut *found.lock().await).await }
+        });
+        let (keeper, stopping) = (self.keeper.clone(), self.stopping.clone());
+        self.tasks.supervise(Task::Scrub, move || keeping::scrub(keeper.clone(), findings.clone(), stopping.clone()));
+        let keeper = self.keeper.clone();
+        self.tasks.supervise(Task::Collect, move || keeping::collect(keeper.clone()));
+        let keeper = self.keeper.clone();
+        self.tasks.supervise(Task::PlaceAnew, move || keeping::place_anew(keeper.clone()));
+        let keeper = self.keeper.clone();
+        self.tasks.supervise(Task::EndUploads, move || keeping::end_uploads(keeper.clone()));
+    }
+
+    fn watch_itself(&mut self, config: &Config, started: Instant) {
+        let (requests, certificate) = (self.requests.clone(), self.core.tls.status());
+        self.tasks
+            .supervise(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
+        let disks = [("data", config.node.data_dir.clone()), ("chunks", config.chunk_dir())];
+        self.tasks.supervise(Task::DiskMetrics, move || metrics::watch_disks(disks.clone()));
+        let keeper = self.keeper.clone();
+        self.tasks.supervise(Task::CopyMetrics, move || metrics::watch_copies(keeper.clone()));
+    }
+}
+
+async fn tell_clock(mut clock: watch::Receiver<Option<ClockWarning>>) {
+    while clock.changed().await.is_ok() {
+        if let Some(warning) = *clock.borrow_and_update() {
+            warn!(?warning, "this leader's clock is off");
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! The three listeners of a node. Each has a handler that is swapped: first the one of a starting node, then the node's services.
+//! Callers keep their connections across the swap. Each port is a task of `tasks`' list, and the node stops if one fails.
+
+use futures_util::future::BoxFuture;
+use http::{Request, Response};
+use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
+use plantao_node_services::api::convert::error_status;
+use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
+use plantao_node_services::telemetry::{RequestCounts, RequestMeter};
+use std::convert::Infallible;
+use std::sync::{Arc, PoisonError, RwLock};
+use std::task::{Context, Poll};
+use tokio_util::sync::CancellationToken;
+use tonic::body::Body;
+use tonic::service::Routes;
+use tonic::{Code, Status};
+use tower::Service;
+use tracing::error;
+
+/// Answers the requests of one plane.
+pub(super) type Handler = Arc<dyn Fn(Request<Body>) -> BoxFuture<'static, Response<Body>> + Send + Sync>;
+
+/// The listeners of all planes and their servers.
+pub(super) struct Listeners {
+    public: Listener,
+    admin: Listener,
+    peer: Listener,
+    servers: Supervisor,
+    report: TaskReport,
+    stopping: CancellationToken,
+}
+
+impl Listeners {
+    /// Bound ports behind which nobody answers yet. Their servers drain when `stopping` is cancelled, and `report` hears of one that
+    /// ends before.
+    pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskReport, stopping: CancellationToken) -> Self {
+        Self { public, admin, peer, servers: Supervisor::new(report.clone(), stopping.clone()), report, stopping }
+    }
+
+    /// What is known of the node's tasks.
+    pub(super) fn report(&self) -> &TaskReport {
+        &self.report
+    }
+
+    /// Cancelled when the node stops.
+    pub(super) fn stopping(&self) -> &CancellationToken {
+        &self.stopping
+    }
+
+    /// From now on `handler` gets each new request of programs; those that are under way end as they began.
+    pub(super) fn public(&mut self, handler: Handler) {
+        self.public.open(handler, &mut self.servers, &self.stopping);
+    }
+
+    /// The same for operators.
+    pub(super) fn admin(&mut self, handler: Handler) {
+        self.admin.open(handler, &mut self.servers, &self.stopping);
+    }
+
+    /// The same for nodes.
+    pub(super) fn peer(&mut self, handler: Handler) {
+        self.peer.open(handler, &mut self.servers, &self.stopping);
+    }
+
+    /// Lets go of what answers. Callers are told to try another node until somebody answers again.
+    pub(super) fn close(&self) {
+        for listener in [&self.public, &self.admin, &self.peer] {
+            *listener.handler.0.write().unwrap_or_else(PoisonError::into_inner) = None;
+        }
+    }
+
+    /// Waits until all requests have ended.
+    pub(super) async fn drained(&mut self) {
+        self.servers.ended().await;
+    }
+
+    /// Cuts off what is still open.
+    pub(super) async fn shut(&mut self) {
+        self.servers.shutdown().await;
+    }
+}
+
+/// One listener.
+pub(super) struct Listener {
+    layer: PlaneLayer,
+    counts: Arc<RequestCounts>,
+    /// Until somebody answers: callers wait in the kernel's queue.
+    acceptor: Option<Acceptor>,
+    handler: SwappableService,
+}
+
+impl Listener {
+    /// A bound port.
+    pub(super) fn new(acceptor: Acceptor, layer: PlaneLayer, counts: Arc<RequestCounts>) -> Self {
+        Self { layer, counts, acceptor: Some(acceptor), handler: SwappableService::default() }
+    }
+
+    fn open(&mut self, handler: Handler, servers: &mut Supervisor, stopping: &CancellationToken) {
+        *self.handler.0.write().unwrap_or_else(PoisonError::into_inner) = Some(handler);
+        let Some(acceptor) = self.acceptor.take() else { return };
+        let plane = self.layer.plane();
+        let server = server(&ServerLimits::for_plane(plane), self.layer.clone())
+            .layer(RequestMeter::for_plane(plane).counting(Arc::clone(&self.counts)));
+        let (service, stop) = (self.handler.clone(), stopping.clone().cancelled_owned());
+        let serving = server.serve_with_incoming_shutdown(service, acceptor.incoming(), stop);
+        let task = match plane {
+            Plane::Public => Task::PublicPort,
+            Plane::Admin => Task::AdminPort,
+            Plane::Peer => Task::PeerPort,
+        };
+        servers.once(task, async move {
+            if let Err(error) = serving.await {
+                error!(task = task.name(), %error, "a port cannot be served");
+            }
+        });
+    }
+}
+
+/// The services of a plane as a handler.
+pub(super) fn services(routes: Routes) -> Handler {
+    let routes = routes.prepare();
+    Arc::new(move |request| {
+        let answer = routes.clone().call(request);
+        Box::pin(async move {
+            match answer.await {
+                Ok(response) => response,
+                Err(never) => match never {},
+            }
+        })
+    })
+}
+
+/// The current handler of a listener, if it has one.
+#[derive(Clone, Default)]
+struct SwappableService(Arc<RwLock<Option<Handler>>>);
+
+impl Service<Request<Body>> for SwappableService {
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let answer = self.0.read().unwrap_or_else(PoisonError::into_inner).as_ref().map(|answer| answer(request));
+        Box::pin(async move {
+            Ok(match answer {
+                Some(answer) => answer.await,
+                None => not_yet("this node is starting".to_owned()).into_http(),
+            })
+        })
+    }
+}
+
+/// What a node answers that cannot serve yet: programs take it as a reason to try another one, and know that nothing was done.
+pub(super) fn not_yet(text: String) -> Status {
+    error_status(Code::Unavailable, text, 2106, "wait a moment, or ask another node", true)
+}

@@ -1,0 +1,369 @@
+//! A node's directory, opened: lock, identity, keys, certificates, storage, and Raft on it. Everything below the services,
+//! for the node that runs and for commands on a stopped one. Nothing here listens on a port.
+
+use super::platform::Platform;
+use super::storage::{self, Opened, Place, Rows, Verification};
+use crate::config::Config;
+use anyhow::{Context, bail};
+use futures_util::future::BoxFuture;
+use plantao_client_core::identity::Identity;
+use plantao_client_core::transport::{CredentialsPaths, TlsVersions};
+use plantao_node_base::clock::SharedClock;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_raft::consensus::clocks::PeerClocks;
+use plantao_node_raft::consensus::log_store::LogStore;
+use plantao_node_raft::consensus::profile::Preference;
+use plantao_node_raft::consensus::{
+    Affiliation, Begun, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts, Recognition,
+    Succession, TransferError, incarnations, offline,
+};
+use plantao_node_raft::transport::{PeerChannels, TlsReloader};
+use plantao_node_store::crypto::{
+    Keyring, PassphraseCost, SlotFile, SlotSecret, SlotSource, SourceRules, StorageKey, StorageSeal,
+};
+use plantao_node_store::storage::checkpoint::Owner;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::{IdentityError, NodeIdentity};
+use plantao_node_store::storage::level::{LevelError, Levels};
+use plantao_node_store::storage::lock::DirectoryLock;
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::recovery::{self, MarkError};
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::{EngineKind, StateStore};
+use plantao_node_store::storage::watermark::LogIdentity;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use tokio::time::Instant;
+use tracing::{info, warn};
+
+/// Everything below the services: what `init` needs too.
+pub struct Core {
+    /// Held for as long as the node lives.
+    lock: DirectoryLock,
+    pub(super) data: DataDir,
+    /// Who this is.
+    pub identity: Arc<NodeIdentity>,
+    /// The rows.
+    pub state: Arc<dyn StateStore>,
+    /// Snapshot files.
+    pub(super) snapshots: Arc<Snapshots>,
+    /// Raft.
+    pub consensus: Consensus,
+    /// The way to the leader.
+    pub forwarder: Forwarder,
+    /// Sees the end of a leader's process, for as long as Raft runs: calls outlast the services that took them.
+    pub(super) succession: Succession,
+    /// Keys.
+    pub keyring: Arc<Keyring>,
+    pub(super) channels: PeerChannels,
+    pub(super) storage_seal: Arc<StorageSeal>,
+    pub(super) log: Log,
+    pub(super) engine: &'static str,
+    pub(super) tls: Arc<TlsReloader>,
+    pub(super) clock: SharedClock,
+    pub(super) entropy: SharedEntropy,
+    /// The rows are still being read: nothing above may be started, and this node does not lead.
+    pub(super) verification: Option<Verification>,
+}
+
+/// Reads a slot's secret under the rules of this configuration.
+///
+/// # Errors
+/// The source is refused.
+pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
+    let credentials = std::env::var_os("CREDENTIALS_DIRECTORY");
+    let rules = SourceRules { data_dir: &config.node.data_dir, credentials_dir: credentials.as_deref().map(Path::new) };
+    source.read(rules).map_err(|error| {
+        let help = error.help();
+        anyhow::Error::new(error).context(format!("a key cannot be used; {help}"))
+    })
+}
+
+/// How hard passphrases are stretched.
+///
+/// # Errors
+/// The configured memory is outside what Argon2 takes.
+pub fn passphrase_cost(config: &Config) -> anyhow::Result<PassphraseCost> {
+    PassphraseCost::with_memory_kib(config.slots.passphrase_memory_kib)
+        .context("slots.passphrase_memory is outside what key derivation takes")
+}
+
+/// The certificates of this configuration.
+///
+/// # Errors
+/// A file is missing, readable by others, or not good.
+pub fn certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<TlsReloader>> {
+    let paths = CredentialsPaths {
+        certificate: config.tls.certificate.clone(),
+        key: config.tls.key.clone(),
+        roots: config.tls.roots.clone(),
+    };
+    TlsReloader::start_with(paths, config.tls.revoked_file(), TlsVersions::Only13, clock.clone())
+        .context("the certificates cannot be used")
+}
+
+fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
+    NodeIdentity::load(&data.identity()).map_err(|error: IdentityError| {
+        let help = error.help();
+        anyhow::Error::new(error).context(format!("{} is not a node's directory; {help}", data.root().display()))
+    })
+}
+
+/// Opens the storage key of a node's directory.
+///
+/// # Errors
+/// No slot, a wrong key, or a damaged slot.
+pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
+    let loaded = SlotFile::new(&data.slots(), "storage").load().map_err(|error| {
+        let help = error.help();
+        anyhow::Error::new(error).context(format!("the storage slot cannot be read; {help}"))
+    })?;
+    let secret = slot_secret(config, &config.slots.storage)?;
+    loaded.slot.open_storage(identity.cluster, identity.node, &secret).map_err(|error| {
+        let help = error.help();
+        anyhow::Error::new(error).context(format!("the storage slot does not open; {help}"))
+    })
+}
+
+/// The log's identity.
+pub fn log_identity(identity: &NodeIdentity) -> LogIdentity {
+    LogIdentity { cluster: identity.cluster, node: identity.node }
+}
+
+/// The state's owner.
+pub fn owner(identity: &NodeIdentity) -> Owner {
+    Owner { cluster: identity.cluster, incarnation: identity.incarnation.into(), node: identity.node }
+}
+
+impl Core {
+    /// Opens a node's directory and starts Raft on it. Blocking parts run on a blocking thread.
+    ///
+    /// # Errors
+    /// Anything that keeps the node from voting safely.
+    pub fn open<'a>(
+        config: &'a Config,
+        tls: Arc<TlsReloader>,
+        platform: &'a Platform,
+    ) -> BoxFuture<'a, anyhow::Result<Self>> {
+        Self::open_rows(config, tls, platform, Rows::First, None)
+    }
+
+    /// The same; what becomes of the rows, and when, `rows` says. `begun` is this start, if it was counted already.
+    pub(super) fn open_rows<'a>(
+        config: &'a Config,
+        tls: Arc<TlsReloader>,
+        platform: &'a Platform,
+        rows: Rows,
+        begun: Option<Begun>,
+    ) -> BoxFuture<'a, anyhow::Result<Self>> {
+        // In a box for the same reason as `App::start`.
+        Box::pin(Self::open_unboxed(config, tls, platform, rows, begun))
+    }
+
+    async fn open_unboxed(
+        config: &Config,
+        tls: Arc<TlsReloader>,
+        platform: &Platform,
+        rows: Rows,
+        begun: Option<Begun>,
+    ) -> anyhow::Result<Self> {
+        let Platform { clock, entropy, network, storage: parts } = platform.clone();
+        let data = DataDir::new(&config.node.data_dir);
+        if !data.identity().exists() {
+            // Before the lock: a directory that is not there cannot be locked, and that would be told instead.
+            load_identity(&data)?;
+        }
+        let lock = data.lock().context("the data directory is in use, or cannot be locked")?;
+        let identity = load_identity(&data)?;
+        recovery::check(&data).map_err(refused)?;
+        match tls.identity() {
+            Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
+            other => bail!(
+                "the certificate says {other}, but this directory is node {} of {}: issue spiffe://{}/node/{}",
+                identity.node,
+                identity.cluster_name,
+                identity.cluster_name,
+                identity.node
+            ),
+        }
+        let levels = Arc::new(Levels::of(config.upgrade.level_max, data.identity(), identity.clone()));
+        levels.check_mark().map_err(too_old)?;
+        let storage = storage_key(config, &data, &identity)?;
+        let seal = Arc::new(StorageSeal::new(storage, identity.cluster, identity.node, &*entropy));
+        let place = Place { parts, data: data.clone(), identity: identity.clone(), seal: Arc::clone(&seal) };
+        let Opened { snapshots, state, log, level, verification } =
+            storage::open(place, config.storage.engine, rows).await?;
+        // A mark that a crash or a snapshot left out is made now.
+        levels.reach(level).map_err(too_old)?;
+        let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+        let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::default());
+        let channels = PeerChannels::new(tls.client().with_network(network));
+        let recognition = match begun {
+            Some(begun) => Recognition::go_on(begun, &log, state.meta().applied),
+            None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
+        };
+        ask_incarnation(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
+        let preferred = config.raft.prefer_leader && identity.keyed;
+        let consensus = Consensus::start_node(RaftParts {
+            node: identity.node.0,
+            cluster_name: identity.cluster_name.clone(),
+            timers: config.raft.timers,
+            preference: if preferred { Preference::Preferred } else { Preference::LastResort },
+            snapshot_entries: config.raft.snapshot_entries,
+            clock: clock.clone(),
+            clocks: clocks.clone(),
+            skew_max: config.raft.clock_skew_max,
+            disk_space: DiskSpaceTable::default(),
+            log: LogStore::new(log.clone()).with_pace(pace.clone()).showing_committed(verification.is_none()),
+            network: Network::new(us, channels.clone(), clocks, pace.clone(), recognition.clone()),
+            pace,
+            recognition,
+            store: Arc::clone(&state),
+            snapshots: Arc::clone(&snapshots),
+            levels,
+        })
+        .await
+        .context("replication does not start")?;
+        let forwarder = Forwarder::new(consensus.clone(), us, channels.clone(), entropy.clone());
+        let succession = Succession::new(consensus.clone(), us, channels.clone());
+        let keyring = Arc::new(Keyring::sealed(identity.cluster, entropy.clone()));
+        if identity.keyed {
+            unseal(config, &data, &identity, &keyring)?;
+        }
+        Ok(Self {
+            lock,
+            data,
+            identity: Arc::new(identity),
+            state,
+            snapshots,
+            consensus,
+            forwarder,
+            succession,
+            keyring,
+            channels,
+            storage_seal: seal,
+            log,
+            engine: match config.storage.engine {
+                EngineKind::Fjall => "fjall",
+                EngineKind::Sled => "sled",
+            },
+            tls,
+            clock,
+            entropy,
+            verification,
+        })
+    }
+
+    pub(super) fn affiliation(&self) -> Affiliation {
+        Affiliation {
+            cluster: self.identity.cluster,
+            incarnation: self.identity.incarnation,
+            node: self.identity.node.0,
+        }
+    }
+
+    /// Gives up the lead, as far as somebody is there to take it.
+    pub(super) async fn hand_over(&self) {
+        // By then the others have elected by themselves.
+        let deadline = Instant::now() + self.consensus.timers().election_max() * 2;
+        match self.consensus.step_down(deadline).await {
+            Ok(()) => info!("this node does not lead"),
+            Err(error @ TransferError::NoCandidate) => info!(%error, "nobody is there to take the lead"),
+            Err(error) => warn!(%error, "the lead was not handed over; the others elect by themselves"),
+        }
+    }
+
+    /// Stops Raft and makes everything durable.
+    pub fn stop(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.consensus.shutdown().await;
+            let state = Arc::clone(&self.state);
+            match plantao_node_base::work::blocking(move || state.checkpoint()).await {
+                Ok(Ok(meta)) => info!(applied = meta.applied.map_or(0, |id| id.index), "the state is flushed"),
+                Ok(Err(error)) => warn!(%error, "the state is not flushed; the log replays it"),
+                Err(_) => warn!("flushing the state was cut off; the log replays it"),
+            }
+            if let Err(error) = self.log.close().await {
+                warn!(%error, "the log was not closed in order; its last entries are checked at the next start");
+            }
+            drop(self.lock);
+        })
+    }
+}
+
+/// The root slot, if there is one: without it a keyed node starts sealed and says so.
+fn unseal(config: &Config, data: &DataDir, identity: &NodeIdentity, keyring: &Keyring) -> anyhow::Result<()> {
+    let file = SlotFile::new(&data.slots(), "root");
+    let Some(source) = config.slots.root.as_ref().filter(|_| file.exists()) else {
+        warn!("no root slot: this node is sealed; it votes and replicates, and serves no content");
+        return Ok(());
+    };
+    let loaded = file.load().context("the root slot cannot be read; restore it with the paper passphrase")?;
+    let secret = slot_secret(config, source)?;
+    let root = loaded.slot.open_root(identity.cluster, identity.node, &secret).map_err(|error| {
+        let help = error.help();
+        anyhow::Error::new(error).context(format!("the root slot does not open; {help}"))
+    })?;
+    keyring.unseal(root).context("the root key is not this network's")
+}
+
+/// A level that this program does not read, as a person meets it.
+fn too_old(error: LevelError) -> anyhow::Error {
+    let (code, help) = (error.code(), error.help());
+    anyhow::Error::new(error).context(format!("this node does not run (PLT-{code}); {help}"))
+}
+
+/// A mark as a person meets it: what, its number, what to do.
+fn refused(mark: MarkError) -> anyhow::Error {
+    let (code, help) = (mark.code(), mark.help());
+    anyhow::Error::new(mark).context(format!("this node does not run (PLT-{code}); {help}"))
+}
+
+/// The network went on without this node: its directory never runs again.
+pub(super) fn superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
+    refused(match recovery::supersede(data, incarnation) {
+        Ok(()) => MarkError::Superseded { incarnation },
+        Err(error) => error,
+    })
+}
+
+/// Counts this start, and reads how far the others were when they were last heard.
+async fn open_recognition(
+    data: &DataDir,
+    identity: &NodeIdentity,
+    config: &Config,
+    log: &Log,
+    state: &Arc<dyn StateStore>,
+    entropy: &SharedEntropy,
+) -> anyhow::Result<Recognition> {
+    let (data, identity, address) = (data.clone(), identity.clone(), config.node.peer_address.clone());
+    let (log, applied, entropy) = (log.clone(), state.meta().applied, entropy.clone());
+    let opening = plantao_node_base::work::blocking(move || {
+        Recognition::open(&data, &identity, &address, &log, applied, &*entropy)
+    });
+    opening
+        .await
+        .context("counting the starts was cut off")?
+        .context("this start cannot be counted: the disk of the data directory refuses")
+}
+
+/// Two members of an old incarnation would elect each other, so the node asks every member that it reaches before Raft starts.
+async fn ask_incarnation(
+    data: &DataDir,
+    state: &dyn StateStore,
+    log: &Log,
+    us: Affiliation,
+    newest_level: u32,
+    recognition: &Recognition,
+    channels: &PeerChannels,
+) -> anyhow::Result<()> {
+    let known = offline::membership_of_state(&state.meta().membership).context("the membership cannot be read")?;
+    let unapplied = offline::unapplied_membership(log, state.meta().applied).await;
+    let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
+    let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
+    match incarnations::ask(&Vec::from_iter(addresses), us, newest_level, recognition, channels).await {
+        Some(newer) => Err(superseded(data, newer)),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,97 @@
+//! The side that serves: on the peer plane, the public services for programs that called another node.
+
+use super::super::listeners::Handler;
+use super::{HEALTH, SERVICES, take};
+use http::{Request, Response};
+use plantao_node_raft::consensus::Consensus;
+use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::transport::{PeerIdentity, Plane, PlaneLayer};
+use plantao_node_services::telemetry::RequestMeter;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::Status;
+use tonic::body::Body;
+use tonic::service::Routes;
+use tower::{Layer, Service as _};
+
+/// Requests that are answered at once for all other nodes together. More are refused, and the program goes on to another node.
+const UNDER_WAY_MAX: usize = 512;
+
+/// The public services for other nodes' programs. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::app) struct Relayed {
+    gate: Gate,
+    consensus: Consensus,
+    /// Checks a program's certificate, and counts, as on this node's own public port.
+    public: (PlaneLayer, RequestMeter),
+    services: Routes,
+    under_way: Arc<Semaphore>,
+}
+
+impl Relayed {
+    /// Serves relayed requests with `services`, if `public` admits their caller and a member relays them.
+    pub(in crate::app) fn new(
+        gate: Gate,
+        consensus: Consensus,
+        public: (PlaneLayer, RequestMeter),
+        services: Routes,
+    ) -> Self {
+        debug_assert_eq!(public.0.plane(), Plane::Public);
+        Self { gate, consensus, public, services, under_way: Arc::new(Semaphore::new(UNDER_WAY_MAX)) }
+    }
+
+    /// Answers what programs ask; `others` answers what nodes ask.
+    pub(in crate::app) fn beside(self, others: Handler) -> Handler {
+        Arc::new(move |request| {
+            let path = request.uri().path();
+            if !path.starts_with(SERVICES) && !path.starts_with(HEALTH) {
+                return others(request);
+            }
+            let relayed = self.clone();
+            Box::pin(async move { relayed.serve(request).await })
+        })
+    }
+
+    async fn serve(&self, mut request: Request<Body>) -> Response<Body> {
+        let admitted = self.admit(&mut request);
+        let Ok(_permit) = self.under_way.try_acquire() else {
+            return Status::resource_exhausted("too many requests of other nodes' programs; try another node")
+                .into_http();
+        };
+        let answered = match admitted {
+            Err(refusal) => return refusal.into_http(),
+            Ok(None) => self.services.clone().call(request).await,
+            Ok(Some(caller)) => {
+                request.extensions_mut().insert(caller);
+                let (plane, meter) = &self.public;
+                plane.layer(meter.layer(self.services.clone())).call(request).await
+            }
+        };
+        match answered {
+            Ok(response) => response,
+            Err(never) => match never {},
+        }
+    }
+
+    /// Who calls, by the certificates that came with the request; nobody for the question whether this node serves.
+    #[allow(clippy::result_large_err)]
+    fn admit(&self, request: &mut Request<Body>) -> Result<Option<PeerIdentity>, Status> {
+        let (header, chain) = take(request.headers_mut());
+        let node = request.extensions().get::<PeerIdentity>().cloned();
+        let mut asked = tonic::Request::new(());
+        if let Some(node) = &node {
+            asked.extensions_mut().insert(node.clone());
+        }
+        let from = self.gate.admit(Caller::of(&asked)?, header.as_ref())?;
+        if request.uri().path().starts_with(HEALTH) {
+            return Ok(None);
+        }
+        if !self.consensus.member(from).is_some_and(|member| member.keyed) {
+            return Err(Status::permission_denied(format!(
+                "node {from} has no root key, so it may not pass on requests of programs; call another node"
+            )));
+        }
+        let caller = node.and_then(|node| node.bring(chain).ok());
+        caller.map(Some).ok_or_else(|| Status::invalid_argument("the certificate of the program is missing"))
+    }
+}

@@ -1,0 +1,134 @@
+//! The side that passes on: which node can take requests now, and one request on its way.
+
+use super::super::listeners::not_yet;
+use super::{SERVICES, set_caller, set_peer};
+use futures_util::future::join_all;
+use http::{Request, Response};
+use plantao_client_core::transport::ConnectError;
+use plantao_node_data::deadline;
+use plantao_node_raft::consensus::{Affiliation, Consensus};
+use plantao_node_raft::transport::{Lane, PeerChannels, PeerIdentity};
+use plantao_node_store::storage::state::Trust;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tonic::Status;
+use tonic::body::Body;
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
+use tower::{Service as _, ServiceExt as _};
+
+/// Between two looks for a node that can take requests.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// How long a node may take to say whether it can.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
+/// Images come through too: what is large must not wait for what is small.
+const LANE: Lane = Lane::Bulk;
+
+/// Another node and its address.
+type Target = Option<(u64, String)>;
+
+/// Looks for a node that serves programs, the leader first, for as long as it is polled.
+pub(in crate::app) async fn find_target(
+    consensus: Consensus,
+    us: Affiliation,
+    channels: PeerChannels,
+    found: watch::Sender<Target>,
+) {
+    loop {
+        let status = consensus.status();
+        let others = status.members.iter().filter(|member| member.id != us.node && member.member.keyed);
+        let asked = others.map(|member| {
+            let (id, address) = (member.id, member.member.peer_address.clone());
+            let channels = channels.clone();
+            async move {
+                let serves = timeout(ANSWER_TIME_MAX, serves(id, &address, us, &channels)).await;
+                serves.unwrap_or(false).then_some((id, address))
+            }
+        });
+        let able: Vec<(u64, String)> = join_all(asked).await.into_iter().flatten().collect();
+        let leader = able.iter().find(|(id, _)| Some(*id) == status.leader);
+        let target = leader.or_else(|| able.first()).cloned();
+        found.send_if_modified(|known| {
+            let is_new = *known != target;
+            *known = target;
+            is_new
+        });
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+async fn serves(id: u64, address: &str, us: Affiliation, channels: &PeerChannels) -> bool {
+    let Ok(channel) = channels.channel(id, address, LANE) else { return false };
+    let mut question = tonic::Request::new(HealthCheckRequest::default());
+    let mut headers = http::HeaderMap::new();
+    set_peer(&mut headers, &us.header(id));
+    *question.metadata_mut() = tonic::metadata::MetadataMap::from_headers(headers);
+    let answer = HealthClient::new(channel).check(question).await;
+    answer.is_ok_and(|answer| answer.into_inner().status() == ServingStatus::Serving)
+}
+
+/// Passes requests of programs on. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::app) struct Relay {
+    us: Affiliation,
+    channels: PeerChannels,
+    target: watch::Receiver<Target>,
+    trust: Trust,
+}
+
+impl Relay {
+    /// To whichever node `target` names, while the rows that `trust` speaks of are verified here.
+    pub(in crate::app) fn new(
+        us: Affiliation,
+        channels: PeerChannels,
+        target: watch::Receiver<Target>,
+        trust: Trust,
+    ) -> Self {
+        Self { us, channels, target, trust }
+    }
+
+    fn nobody(&self) -> Response<Body> {
+        not_yet(format!("{}, and no other node can take the request", progress(&self.trust))).into_http()
+    }
+
+    /// Gives the answer of another node, or says why there is none.
+    pub(in crate::app) async fn pass(&self, mut request: Request<Body>) -> Response<Body> {
+        let target = self.target.borrow().clone();
+        let Some((id, address)) = target.filter(|_| request.uri().path().starts_with(SERVICES)) else {
+            return self.nobody();
+        };
+        let Ok(channel) = self.channels.channel(id, &address, LANE) else {
+            return self.nobody();
+        };
+        set_peer(request.headers_mut(), &self.us.header(id));
+        deadline::propagate(request.headers_mut());
+        let caller = request.extensions_mut().remove::<PeerIdentity>();
+        if !caller.is_some_and(|caller| set_caller(request.headers_mut(), caller.shown())) {
+            return self.nobody();
+        }
+        let answer = async { channel.clone().ready_oneshot().await?.call(request).await };
+        match answer.await {
+            Ok(response) => response,
+            Err(error) if never_left(&error) => self.nobody(),
+            Err(_) => {
+                Status::unavailable("the node that was to answer went away; send it again with the same request id")
+                    .into_http()
+            }
+        }
+    }
+}
+
+/// Whether no connection was made, so that nothing can have been done.
+fn never_left(error: &(dyn std::error::Error + 'static)) -> bool {
+    let causes = std::iter::successors(Some(error), |error| error.source());
+    causes.take(8).any(|error| error.is::<ConnectError>() || error.is::<tonic::ConnectError>())
+}
+
+/// How far this node is.
+pub(in crate::app) fn progress(trust: &Trust) -> String {
+    let Some(verifying) = trust.verifying() else { return "this node is starting".to_owned() };
+    let left = verifying.left().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
+    format!("this node still verifies its data after a start: {} % done{left}", verifying.percent())
+}

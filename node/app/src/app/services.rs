@@ -1,0 +1,268 @@
+//! Puts the services behind the three ports, and starts the tasks that they rely on.
+
+use super::App;
+use super::listeners::services as services_of;
+use super::relay::Relayed;
+use crate::config::Config;
+use anyhow::Context;
+use plantao_node_data::archive::PeerArchiveService;
+use plantao_node_data::images::chunk_service::PeerChunkService;
+use plantao_node_data::proof::evidence::convert::PeerEvidenceService;
+use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
+use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::transport::{Plane, PlaneLayer};
+use plantao_node_services::admin::{
+    About, AdminServices, ArchiveServices, CertificateServices, LeadServices, MembersServices, ProofServices,
+    QuorumServices, UpgradeServices,
+};
+use plantao_node_services::api::ConditionServices;
+use plantao_node_services::api::{ImageServices, PublicServices, add_reflection};
+use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
+use plantao_node_services::join::Invitations;
+use plantao_node_services::join::JoinServer;
+use plantao_node_services::leases::Leases;
+use plantao_node_services::notices::Notices;
+use plantao_node_services::outages::Outages;
+use plantao_node_services::protection::Protection;
+use plantao_node_services::survivor::Survivors;
+use plantao_node_services::tasks::Task;
+use plantao_node_services::telemetry::RequestMeter;
+use plantao_node_services::upgrade::Upgrades;
+use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
+use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
+use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
+use plantao_proto::admin::v1::health_service_server::HealthServiceServer;
+use plantao_proto::admin::v1::invitation_service_server::InvitationServiceServer;
+use plantao_proto::admin::v1::lead_service_server::LeadServiceServer;
+use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
+use plantao_proto::admin::v1::notice_service_server::NoticeServiceServer;
+use plantao_proto::admin::v1::proof_service_server::ProofServiceServer;
+use plantao_proto::admin::v1::quorum_service_server::QuorumServiceServer;
+use plantao_proto::admin::v1::upgrade_service_server::UpgradeServiceServer;
+use plantao_proto::peer::v1::archive_service_server::ArchiveServiceServer as PeerArchiveServer;
+use plantao_proto::peer::v1::chunk_service_server::ChunkServiceServer;
+use plantao_proto::peer::v1::evidence_service_server::EvidenceServiceServer;
+use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
+use plantao_proto::peer::v1::join_service_server::JoinServiceServer;
+use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
+use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
+use plantao_proto::public::v1::agenda_service_server::AgendaServiceServer;
+use plantao_proto::public::v1::audit_service_server::AuditServiceServer;
+use plantao_proto::public::v1::change_service_server::ChangeServiceServer;
+use plantao_proto::public::v1::condition_service_server::ConditionServiceServer;
+use plantao_proto::public::v1::consent_service_server::ConsentServiceServer;
+use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
+use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
+use plantao_proto::public::v1::image_service_server::ImageServiceServer;
+use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
+use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
+use plantao_proto::public::v1::record_service_server::RecordServiceServer;
+use plantao_proto::public::v1::session_service_server::SessionServiceServer;
+use std::sync::Arc;
+use tonic::service::Routes;
+use tonic_health::pb::health_server::HealthServer;
+use tonic_health::server::{HealthReporter, HealthService};
+
+impl App {
+    pub(super) fn serve(
+        &mut self,
+        config: &Config,
+        health: HealthReporter,
+        survivors: Survivors,
+        started: std::time::Instant,
+    ) -> anyhow::Result<()> {
+        let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
+        leases.load(None).context("the leases of certificates cannot be read from the state")?;
+        self.tasks.supervise(Task::Leases, move || leases.clone().run());
+        let join = JoinServer::new(
+            self.gate(),
+            self.requests.clone(),
+            self.core.forwarder.clone(),
+            Arc::clone(&self.core.identity),
+            Invitations::new(Arc::clone(&self.core.tls)),
+        );
+        let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
+        let notices = self.serve_admin(survivors, join.clone(), outages.clone(), config, started)?;
+        let public = self.serve_public(health, &notices)?;
+        self.tasks.supervise(Task::Outages, move || outages.clone().run());
+        self.tasks.supervise(Task::Notices, move || notices.clone().run());
+        self.serve_peer(public, join);
+        Ok(())
+    }
+
+    /// Gives the services too: other nodes bring requests of their programs.
+    fn serve_public(&mut self, health: HealthReporter, notices: &Notices) -> anyhow::Result<Routes> {
+        let services = PublicServices::new(self.requests.clone()).until(self.stopping.clone());
+        let condition = ConditionServices {
+            requests: self.requests.clone(),
+            node: Arc::clone(&self.core.identity),
+            protection: notices.protection.clone(),
+            outages: notices.outages.clone(),
+        };
+        let mut about = Routes::builder();
+        add_reflection(&mut about, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
+        let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
+        let routes = about
+            .routes()
+            .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
+            .add_service(ConditionServiceServer::new(condition))
+            .add_service(PeopleServiceServer::new(services.clone()))
+            .add_service(SessionServiceServer::new(services.clone()))
+            .add_service(DirectoryServiceServer::new(services.clone()))
+            .add_service(PatientServiceServer::new(services.clone()))
+            .add_service(AgendaServiceServer::new(services.clone()))
+            .add_service(RecordServiceServer::new(services.clone()))
+            .add_service(ConsentServiceServer::new(services.clone()))
+            .add_service(AuditServiceServer::new(services.clone()))
+            .add_service(HistoryServiceServer::new(services.clone()))
+            .add_service(
+                ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
+            )
+            .add_service(ChangeServiceServer::new(services));
+        self.listeners.public(services_of(routes.clone()));
+        Ok(routes)
+    }
+
+    fn serve_admin(
+        &mut self,
+        survivors: Survivors,
+        join: JoinServer,
+        outages: Outages,
+        config: &Config,
+        started: std::time::Instant,
+    ) -> anyhow::Result<Notices> {
+        let about = About {
+            node: Arc::clone(&self.core.identity),
+            engine: self.core.engine,
+            started,
+            certificate: self.core.tls.status(),
+            tasks: self.report.clone(),
+            archiver: self.giver.archiver().clone(),
+        };
+        let timeline = Timeline::default();
+        let services = AdminServices::new(
+            self.requests.clone(),
+            about.clone(),
+            self.core.entropy.clone(),
+            self.keeper.clone(),
+            timeline.clone(),
+        );
+        let health = self.watch_health(&about, &services, config, timeline);
+        let status = services.clone();
+        let notices = Notices {
+            requests: self.requests.clone(),
+            identity: self.core.tls.identity(),
+            outages,
+            protection: Protection::new(self.requests.clone(), about.clone(), self.prover()),
+            warnings: Arc::new(move || status.current_warnings()),
+            zone: config.links.zone.clone(),
+            after: config.notices.after,
+            file: self.core.data.incident(),
+        };
+        let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
+        let members =
+            MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
+        let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());
+        let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.clone());
+        let quorum = QuorumServices::new(self.requests.clone(), survivors);
+        let archive = ArchiveServices::new(
+            self.requests.clone(),
+            about.clone(),
+            self.giver.clone(),
+            self.drills.clone(),
+            self.keeper.clone(),
+        );
+        let proofs = ProofServices::new(self.requests.clone(), about, self.core.entropy.clone(), self.prover());
+        let mut reflection = Routes::builder();
+        add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
+        let routes = reflection
+            .routes()
+            .add_service(ClusterServiceServer::new(services))
+            .add_service(MembersServiceServer::new(members))
+            .add_service(InvitationServiceServer::new(join))
+            .add_service(NoticeServiceServer::new(notices.clone()))
+            .add_service(ProofServiceServer::new(proofs))
+            .add_service(ArchiveServiceServer::new(archive))
+            .add_service(UpgradeServiceServer::new(upgrades))
+            .add_service(QuorumServiceServer::new(quorum))
+            .add_service(HealthServiceServer::new(health))
+            .add_service(LeadServiceServer::new(LeadServices::new(self.requests.clone(), self.forced.clone())))
+            .add_service(CertificateServiceServer::new(certificates));
+        self.listeners.admin(services_of(routes));
+        Ok(notices)
+    }
+
+    /// Begins to watch what happens here, and gives what tells of it.
+    fn watch_health(
+        &mut self,
+        about: &About,
+        services: &AdminServices,
+        config: &Config,
+        timeline: Timeline,
+    ) -> HealthServices {
+        let ring = EventRing::new(self.core.clock.now().millis());
+        let (requests, keeper, services) = (self.requests.clone(), self.keeper.clone(), services.clone());
+        let warnings = Arc::new(move || services.current_warnings());
+        let parts = (requests.clone(), about.clone(), keeper.clone(), warnings, timeline, ring.clone());
+        self.tasks.supervise(Task::Events, move || {
+            let (requests, about, keeper, warnings, timeline, ring) = parts.clone();
+            watch_events(requests, about, keeper, warnings, timeline, ring)
+        });
+        HealthServices::new(HealthParts {
+            requests,
+            about: about.clone(),
+            keeper,
+            setup: Setup::of(config, self.addresses.peer),
+            ring,
+            request_counts: self.request_counts.clone(),
+            stopping: self.stopping.clone(),
+        })
+    }
+
+    fn serve_peer(&mut self, public: Routes, join: JoinServer) {
+        let gate = self.gate();
+        let succession = self.core.succession.clone();
+        let raft = PeerRaftService::new(
+            gate.clone(),
+            self.core.consensus.clone(),
+            Arc::clone(&self.core.snapshots),
+            self.stopping.clone(),
+        )
+        .with_succession(succession.clone());
+        let succession = PeerSuccessionService::new(gate.clone(), succession);
+        let forward = PeerForwardService::new(gate.clone(), self.core.forwarder.clone(), self.stopping.clone());
+        let clock = self.core.clock.clone();
+        let bandwidth = self.images.peers().bandwidth().clone();
+        let chunks = PeerChunkService::new(gate.clone(), self.images.chunks().clone(), clock, bandwidth);
+        let evidence = PeerEvidenceService::new(gate.clone(), self.evidence.clone());
+        let archive = PeerArchiveService::new(gate.clone(), self.archive_peers.clone(), self.giver.clone());
+        let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
+        let routes = Routes::new(RaftServiceServer::new(raft).max_decoding_message_size(limit))
+            .add_service(SuccessionServiceServer::new(succession))
+            .add_service(ForwardServiceServer::new(forward))
+            .add_service(ChunkServiceServer::new(chunks).max_decoding_message_size(limit))
+            .add_service(EvidenceServiceServer::new(evidence))
+            .add_service(PeerArchiveServer::new(archive))
+            .add_service(JoinServiceServer::new(join));
+        let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
+        let relayed = Relayed::new(gate, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
+        self.listeners.peer(relayed.beside(services_of(routes)));
+    }
+
+    fn prover(&self) -> Prover {
+        let (us, consensus, channels) =
+            (self.core.affiliation(), self.core.consensus.clone(), self.core.channels.clone());
+        let (chunks, peers) = (self.images.chunks().clone(), self.images.peers().clone());
+        let witnesses = ClusterCopySource::new(chunks, peers, self.core.clock.clone());
+        let evidence = EvidencePeers::new(self.evidence.clone(), us, consensus, channels);
+        Prover::new(Arc::clone(&self.core.state), Arc::new(witnesses), evidence)
+    }
+
+    fn gate(&self) -> Gate {
+        Gate::new(self.core.affiliation(), self.core.consensus.clone()).with_rows(Arc::clone(&self.core.state))
+    }
+
+    fn layer(&self, plane: Plane) -> PlaneLayer {
+        PlaneLayer::new(plane, self.core.tls.server(), self.core.clock.clone())
+    }
+}

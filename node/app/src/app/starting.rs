@@ -1,0 +1,174 @@
+//! A node that still verifies its rows after a start: it votes, takes entries, and passes requests of programs on to another node.
+//!
+//! ```text
+//! peer plane    Raft, forwarding to the leader, Hello, and whether the leader's process has ended
+//!                                                          everything else: refused with how far it is
+//! public plane  requests go to a verified node with keys   health: not serving, so that a rolling update waits
+//! admin plane   refused with how far it is
+//! ```
+
+use super::Platform;
+use super::background::keep_in_touch;
+use super::listeners::{Listeners, not_yet, services};
+use super::opening::Core;
+use super::relay::{HEALTH, Relay, find_target, progress};
+use super::storage::{Rows, reach_log};
+use crate::config::Config;
+use anyhow::{Context, bail};
+use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::transport::TlsReloader;
+use plantao_node_services::api::Serving;
+use plantao_node_services::tasks::Supervisor;
+use plantao_node_store::storage::rebuild::{Distrust, VerifyError};
+use plantao_node_store::storage::state::StateStore;
+use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
+use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
+use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tonic::server::NamedService;
+use tonic::service::Routes;
+use tonic_health::pb::health_server::HealthServer;
+use tonic_health::server::{HealthReporter, HealthService};
+use tracing::{error, info};
+
+/// How long requests that are under way may hold on to rows that are given up.
+const LET_GO_TIME_MAX: Duration = Duration::from_secs(10);
+const LET_GO_STEP: Duration = Duration::from_millis(20);
+
+/// Opens a node's directory and starts Raft on it; returns once its rows are verified. If that takes long, the node takes part
+/// meanwhile as far as it can, and [`Early`] goes on answering until it is dropped. `health` says then that it does not serve.
+pub(super) async fn open(
+    config: &Config,
+    tls: &Arc<TlsReloader>,
+    platform: &Platform,
+    listeners: &mut Listeners,
+    health: &HealthReporter,
+) -> anyhow::Result<(Core, Option<Early>)> {
+    let (mut rows, mut begun) = (Rows::Meanwhile, None);
+    loop {
+        let mut core = Core::open_rows(config, Arc::clone(tls), platform, rows, begun).await?;
+        let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
+        let (began, report) = (Instant::now(), listeners.report().clone());
+        info!(rows = core.state.count(), "this node votes and passes requests on while its rows are verified");
+        Serving::new(health.clone()).not_yet().await;
+        let early = Early::serve(config, &core, listeners, health.clone());
+        let verified = tokio::select! {
+            biased;
+            verified = &mut verification => verified,
+            // Raft stops by itself on rows that turn out to be others than were written; then they count, not that.
+            stopped = core.consensus.fatal() => match core.state.trust().verifying() {
+                Some(_) => return Err(stopped.into()),
+                None => verification.await,
+            },
+            task = report.fatal() => bail!("the background task {} failed", task.name()),
+        };
+        let reason = match verified.context("verifying the rows was cut off")? {
+            Ok(()) => {
+                let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+                info!(took_ms, "the rows are verified");
+                let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
+                let reaching = plantao_node_base::work::blocking(move || reach_log(&log, &snapshots, &*state));
+                reaching.await.context("looking for what the log lacks was cut off")?;
+                core.consensus.set_elections(true);
+                return Ok((core, Some(early)));
+            }
+            Err(VerifyError::File(error)) => return Err(error).context("the state cannot be verified"),
+            Err(VerifyError::Distrust(reason)) => reason,
+        };
+        error!(%reason, "the rows are others than were written: they are set aside and rebuilt, and replication starts anew");
+        early.end(listeners).await;
+        // The others would take a second count for another machine with this node's identity.
+        begun = Some(core.consensus.recognition().begun());
+        rows = give_up(core, reason).await?;
+    }
+}
+
+/// Ends Raft on rows that are not trusted. They are made anew only once nobody has them open.
+async fn give_up(core: Core, reason: Distrust) -> anyhow::Result<Rows> {
+    let state: Weak<dyn StateStore> = Arc::downgrade(&core.state);
+    core.stop().await;
+    let until = Instant::now() + LET_GO_TIME_MAX;
+    while state.strong_count() > 0 {
+        if Instant::now() >= until {
+            // The next start reads them again, and makes them anew.
+            bail!("the state is damaged ({reason}) and still in use; start the node again");
+        }
+        sleep(LET_GO_STEP).await;
+    }
+    Ok(Rows::Rebuild(reason))
+}
+
+/// What answers meanwhile.
+pub(super) struct Early {
+    stopping: CancellationToken,
+    tasks: Supervisor,
+    /// Looks for a node that takes requests.
+    looking: JoinSet<()>,
+}
+
+impl Early {
+    fn serve(config: &Config, core: &Core, listeners: &mut Listeners, health: HealthReporter) -> Self {
+        let (us, trust) = (core.affiliation(), core.state.trust());
+        let stopping = listeners.stopping().child_token();
+        let mut tasks = Supervisor::new(listeners.report().clone(), stopping.clone());
+        keep_in_touch(&mut tasks, core, config);
+        let (mut looking, (found, target)) = (JoinSet::new(), watch::channel(None));
+        // Nobody takes requests from a node without the root key.
+        if core.identity.keyed {
+            looking.spawn(find_target(core.consensus.clone(), us, core.channels.clone(), found));
+        }
+
+        let gate = Gate::new(us, core.consensus.clone());
+        let raft =
+            PeerRaftService::new(gate.clone(), core.consensus.clone(), Arc::clone(&core.snapshots), stopping.clone())
+                .with_succession(core.succession.clone());
+        let succession = PeerSuccessionService::new(gate.clone(), core.succession.clone());
+        let forward = PeerForwardService::new(gate, core.forwarder.clone(), stopping.clone());
+        let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
+        let peers = Routes::new(RaftServiceServer::new(raft).max_decoding_message_size(limit))
+            .add_service(SuccessionServiceServer::new(succession))
+            .add_service(ForwardServiceServer::new(forward));
+        let (peers, unready) = (services(peers), trust.clone());
+        let served = [
+            RaftServiceServer::<PeerRaftService>::NAME,
+            SuccessionServiceServer::<PeerSuccessionService>::NAME,
+            ForwardServiceServer::<PeerForwardService>::NAME,
+        ];
+        listeners.peer(Arc::new(move |request| {
+            let service = request.uri().path().split('/').nth(1);
+            if service.is_some_and(|service| served.contains(&service)) {
+                return peers(request);
+            }
+            let refusal = not_yet(progress(&unready)).into_http();
+            Box::pin(async move { refusal })
+        }));
+
+        let health = services(Routes::new(HealthServer::new(HealthService::from_health_reporter(health))));
+        let relay = Relay::new(us, core.channels.clone(), target, trust.clone());
+        listeners.public(Arc::new(move |request| {
+            if request.uri().path().starts_with(HEALTH) {
+                return health(request);
+            }
+            let relay = relay.clone();
+            Box::pin(async move { relay.pass(request).await })
+        }));
+        listeners.admin(Arc::new(move |_| {
+            let refusal = not_yet(progress(&trust)).into_http();
+            Box::pin(async move { refusal })
+        }));
+        Self { stopping, tasks, looking }
+    }
+
+    /// Lets go of everything that the node had open.
+    async fn end(mut self, listeners: &Listeners) {
+        self.stopping.cancel();
+        listeners.close();
+        self.tasks.shutdown().await;
+        self.looking.shutdown().await;
+    }
+}

@@ -1,0 +1,197 @@
+//! Log, snapshots and rows of a node, as a start finds them. With many rows, reading them all takes seconds; a node that can tell what
+//! they are at votes and takes entries meanwhile.
+//!
+//! ```text
+//! log ─► snapshots found ─► state opened ─► rows and newest snapshot read
+//!          in time ─────► Raft
+//!          still at it ─► Raft, which applies nothing ─┬► verified: it applies, and may lead
+//!                                                      └► others than were written: Raft stops, they are rebuilt, it starts again
+//! ```
+
+use super::opening::owner;
+use super::platform::Storage;
+use anyhow::Context;
+use plantao_domain::upgrade;
+use plantao_node_base::work::TaskHandle;
+use plantao_node_raft::consensus::offline;
+use plantao_node_store::crypto::StorageSeal;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::rebuild::{
+    self, Distrust, Found, Opened as OpenedState, Options, Start, Unverified, VerifyError,
+};
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::{EngineKind, StateStore};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+use tracing::{info, warn};
+
+/// How long a start waits for its rows before it takes part without them. A few hundred thousand rows are read in that time.
+const PATIENCE: Duration = Duration::from_millis(700);
+
+/// What is done about the rows.
+pub(super) enum Rows {
+    /// They are verified before Raft begins.
+    First,
+    /// Raft begins without them if they take long.
+    Meanwhile,
+    /// They were found to be others than were written, and are made anew.
+    Rebuild(Distrust),
+}
+
+/// Reads the rows.
+pub(super) type Verification = TaskHandle<Result<(), VerifyError>>;
+
+/// Where the storage of a node lies.
+#[derive(Clone)]
+pub(super) struct Place {
+    pub(super) parts: Storage,
+    pub(super) data: DataDir,
+    pub(super) identity: NodeIdentity,
+    pub(super) seal: Arc<StorageSeal>,
+}
+
+/// Everything that a start needs of its disk.
+pub(super) struct Opened {
+    pub(super) snapshots: Arc<Snapshots>,
+    pub(super) state: Arc<dyn StateStore>,
+    pub(super) log: Log,
+    /// The format level that the rows are of.
+    pub(super) level: u32,
+    /// The rows are still being read.
+    pub(super) verification: Option<Verification>,
+}
+
+/// Opens it.
+pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow::Result<Opened> {
+    let Place { parts, data, identity, seal } = place;
+    let options = Options { dir: data.state(), owner: owner(&identity), engine, seal: seal.clone() };
+    let engines = parts.engines();
+    let (can_wait, distrust) = match rows {
+        Rows::First => (false, None),
+        Rows::Meanwhile => (true, None),
+        Rows::Rebuild(reason) => (false, Some(reason)),
+    };
+    let opening = {
+        let (options, engines) = (options.clone(), Arc::clone(&engines));
+        move || {
+            let log = parts.open_log(&data, &identity, &seal)?;
+            let snapshots = Snapshots::find(&data.snapshots(), seal).context("the snapshots cannot be read")?;
+            let found = match distrust {
+                Some(reason) => rebuild::rebuild(&options, &snapshots, engines, reason).map(Found::Opened),
+                None => rebuild::find(&options, &snapshots, engines),
+            };
+            anyhow::Ok((log, Arc::new(snapshots), found.context(UNUSABLE)?))
+        }
+    };
+    let (log, snapshots, found) = plantao_node_base::work::blocking(opening).await.context(CUT_OFF)??;
+    let opened = match found {
+        Found::Opened(opened) => opened,
+        Found::Unverified(found) if can_wait && has_all(&found, &log, &snapshots) => {
+            let (state, level) = (Arc::clone(&found.store), found.level());
+            let kept = Arc::clone(&snapshots);
+            let mut verification = plantao_node_base::work::blocking(move || found.verify(&kept));
+            match (timeout(PATIENCE, &mut verification).await, level) {
+                (Err(_), Ok(level)) => {
+                    return Ok(Opened { snapshots, state, log, level, verification: Some(verification) });
+                }
+                (Err(_), Err(_)) => settle(verification.await, state, &options, &snapshots, engines).await?,
+                (Ok(verified), _) => settle(verified, state, &options, &snapshots, engines).await?,
+            }
+        }
+        Found::Unverified(found) => {
+            let kept = Arc::clone(&snapshots);
+            plantao_node_base::work::blocking(move || rebuild::finish(*found, &kept, engines))
+                .await
+                .context(CUT_OFF)?
+                .context(UNUSABLE)?
+        }
+    };
+    match &opened.start {
+        Start::Created | Start::Verified => {}
+        Start::Converted { from } => info!(?from, to = ?engine, "the state was moved into another engine"),
+        Start::Rebuilt { reason, from } => {
+            warn!(%reason, from = from.map_or(0, |id| id.index), "the state was set aside and is rebuilt from the log");
+        }
+    }
+    let reaching = {
+        let (log, snapshots, state) = (log.clone(), Arc::clone(&snapshots), Arc::clone(&opened.store));
+        move || {
+            reach_log(&log, &snapshots, &*state);
+            upgrade::level(&*state)
+        }
+    };
+    let level =
+        plantao_node_base::work::blocking(reaching).await.context(CUT_OFF)?.context("the state cannot be read")?;
+    Ok(Opened { snapshots, state: opened.store, log, level, verification: None })
+}
+
+const CUT_OFF: &str = "opening the storage was cut off";
+const UNUSABLE: &str = "the state cannot be opened or rebuilt";
+
+/// Leaders of the first released program read rows up to level 2. They would hand the lead to a node that cannot take it yet.
+const LEVEL_MIN: u32 = 3;
+
+/// Whether Raft can begin on this without a row being read: nothing has to be moved, installed or made for it, and there is somebody
+/// else to lead and to answer.
+fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
+    let meta = found.store.meta();
+    let Some(applied) = meta.applied.map(|entry| entry.index) else { return false };
+    let (log, snapshot) = (log.state(), snapshots.current().and_then(|snapshot| snapshot.meta().applied));
+    let (snapshot, purged) = (snapshot.map(|entry| entry.index), log.purged.map(|entry| entry.index));
+    let has_others = offline::membership_of_state(&meta.membership)
+        .is_ok_and(|known| known.is_some_and(|known| known.members.len() > 1));
+    !found.is_elsewhere()
+        && has_others
+        && found.level().is_ok_and(|level| level >= LEVEL_MIN)
+        && log.last.is_some_and(|last| last.index >= applied)
+        && purged <= snapshot
+        && snapshot <= Some(applied)
+}
+
+/// Goes on with rows that were read in time.
+async fn settle(
+    verified: Result<Result<(), VerifyError>, tokio::task::JoinError>,
+    store: Arc<dyn StateStore>,
+    options: &Options,
+    snapshots: &Arc<Snapshots>,
+    engines: plantao_node_store::storage::state::OpenEngine,
+) -> anyhow::Result<OpenedState> {
+    match verified.context(CUT_OFF)? {
+        Ok(()) => Ok(OpenedState { store, start: Start::Verified }),
+        Err(VerifyError::File(error)) => Err(error).context(UNUSABLE),
+        Err(VerifyError::Distrust(reason)) => {
+            // The engine closes with it.
+            drop(store);
+            let (options, snapshots) = (options.clone(), Arc::clone(snapshots));
+            let rebuilding =
+                plantao_node_base::work::blocking(move || rebuild::rebuild(&options, &snapshots, engines, reason));
+            rebuilding.await.context(CUT_OFF)?.context(UNUSABLE)
+        }
+    }
+}
+
+/// Once rows and snapshots are verified, sees to it that a snapshot stands for what the log lacks. Blocking.
+pub(super) fn reach_log(log: &Log, snapshots: &Snapshots, state: &dyn StateStore) {
+    if snapshots.set_aside() > 0 {
+        warn!(
+            files = snapshots.set_aside(),
+            "snapshots did not verify and were set aside; an older one, or the log, counts"
+        );
+    }
+    match snapshots.reach_log(&log.state(), state) {
+        Ok(None) => {}
+        Ok(Some(made)) => {
+            let index = made.meta().applied.map_or(0, |id| id.index);
+            info!(index, "the log lacked entries that the state has; a snapshot stands for them");
+        }
+        // Mostly for want of room, and then this node does not lead; it can still vote.
+        Err(error) => warn!(
+            %error,
+            "the log lacks entries and no snapshot stands for them: nodes that are further back cannot follow this one; \
+             make room and start it again"
+        ),
+    }
+}

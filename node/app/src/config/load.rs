@@ -1,0 +1,360 @@
+//! From the sources to [`Config`], or to everything that is wrong with them. What concerns more than one component is checked
+//! here.
+
+use super::{Config, Fault, Values, address, keys};
+use plantao_node_base::config::forms::{address as socket, path};
+use plantao_node_store::crypto::{SlotSource, slot_form};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+/// Largest configuration file.
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+const DATA_DIR: &str = "node.data_dir";
+const PEER_ADDRESS: &str = "node.peer_address";
+const CHUNK_DIR: &str = "chunks.directory";
+
+/// Why there is no configuration.
+#[derive(Debug, thiserror::Error)]
+pub enum LoadError {
+    /// The file cannot be read.
+    #[error("cannot read the configuration {path}")]
+    Read {
+        path: PathBuf,
+        #[source]
+        source: plantao_node_store::storage::fs::FsError,
+    },
+    /// It is no text.
+    #[error("the configuration {path} is not UTF-8 text")]
+    NotText { path: PathBuf },
+    /// It is no TOML.
+    #[error("the configuration {path} is not TOML: {message}")]
+    Syntax { path: PathBuf, message: String },
+    /// Values are missing or wrong: all of them.
+    #[error("the configuration has {} fault(s):\n  {}", faults.len(), list(faults))]
+    Faults {
+        /// Unknown keys, then the others in the order of the reference.
+        faults: Vec<Fault>,
+    },
+}
+
+fn list(faults: &[Fault]) -> String {
+    faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n  ")
+}
+
+/// Where values come from, weakest first.
+pub struct Sources<'a> {
+    /// The file.
+    pub file: &'a Path,
+    /// The environment: only names that begin with `PLANTAO_` count, and of those only known ones.
+    pub environment: &'a BTreeMap<String, String>,
+    /// `section.key=value` of `--set`.
+    pub flags: &'a [String],
+}
+
+/// Reads and checks everything that can be checked without opening a port or the data directory.
+///
+/// # Errors
+/// See [`LoadError`]; all faults together.
+pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
+    let path = sources.file.to_path_buf();
+    let bytes = plantao_node_store::storage::fs::read_bounded(&path, FILE_BYTES_MAX)
+        .map_err(|source| LoadError::Read { path: path.clone(), source })?;
+    let text = String::from_utf8(bytes).map_err(|_| LoadError::NotText { path: path.clone() })?;
+    let mut values = Values::new(keys());
+    values.file(&text).map_err(|message| LoadError::Syntax { path, message })?;
+    values.environment(sources.environment);
+    values.flags(sources.flags);
+    let config = Config::read(&mut values);
+    ports_differ(&mut values);
+    secrets_are_elsewhere(&mut values);
+    let origin = values.origin(PEER_ADDRESS);
+    let faults = values.into_faults();
+    let Some(mut config) = config.filter(|_| faults.is_empty()) else { return Err(LoadError::Faults { faults }) };
+    let doubt = address::check(&config.node.peer_address).err();
+    let doubt = doubt.map(|doubt| Fault { key: PEER_ADDRESS.to_owned(), origin, message: doubt.to_string() });
+    config.doubts.extend(doubt);
+    Ok(config)
+}
+
+fn ports_differ(values: &mut Values) {
+    let names = ["listen.public", "listen.admin", "listen.peer", "listen.metrics"];
+    let ports = names.map(|name| values.look(name, &socket()).map(|address: SocketAddr| address.port()));
+    for (at, (name, port)) in names.iter().zip(ports).enumerate() {
+        // Port 0 is another one each time.
+        let Some(port) = port.filter(|port| *port != 0) else { continue };
+        for (other, _) in names.iter().zip(ports).take(at).filter(|(_, earlier)| *earlier == Some(port)) {
+            values.fault(name, values.origin(name), &format!("port {port} is used by {other} too"));
+        }
+    }
+}
+
+/// Neither directory holds the keys that open it, and they are two.
+fn secrets_are_elsewhere(values: &mut Values) {
+    let data = values.look(DATA_DIR, &path());
+    let mut chunks = values.look(CHUNK_DIR, &path());
+    if let (Some(data), Some(apart)) = (&data, &chunks)
+        && (apart.starts_with(data) || data.starts_with(apart))
+    {
+        let message = "it must lie outside node.data_dir and not around it; leave it out to keep chunks inside";
+        values.fault(CHUNK_DIR, values.origin(CHUNK_DIR), message);
+        chunks = None;
+    }
+    for (name, directory) in [(DATA_DIR, data), (CHUNK_DIR, chunks)] {
+        let Some(directory) = directory else { continue };
+        for slot_name in ["slots.storage", "slots.root"] {
+            let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) =
+                values.look(slot_name, &slot_form())
+            else {
+                continue;
+            };
+            if secret.starts_with(&directory) {
+                let message =
+                    format!("it lies inside {name}: a stolen disk would bring its own key; put it on another medium");
+                values.fault(slot_name, values.origin(slot_name), &message);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_node_raft::consensus::profile::Timers;
+    use plantao_node_services::telemetry::LogFormat;
+    use plantao_node_store::chunks::calendar::LinkCaps;
+    use plantao_node_store::chunks::zone::Zone;
+    use plantao_node_store::storage::state::EngineKind;
+    use std::time::Duration;
+
+    fn read(text: &str) -> Result<Config, LoadError> {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("plantaod.toml");
+        std::fs::write(&file, text).unwrap();
+        load(&Sources { file: &file, environment: &BTreeMap::new(), flags: &[] })
+    }
+
+    fn faults(text: &str) -> Vec<String> {
+        match read(text) {
+            Err(LoadError::Faults { faults }) => faults.iter().map(ToString::to_string).collect(),
+            other => panic!("expected faults, got {other:?}"),
+        }
+    }
+
+    fn good() -> String {
+        super::super::reference().lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n")
+    }
+
+    fn with(old: &str, new: &str) -> String {
+        let text = good();
+        assert!(text.contains(old), "{old} is not in the reference");
+        text.replace(old, new)
+    }
+
+    #[test]
+    fn the_reference_is_a_configuration() {
+        let config = read(&good()).unwrap();
+        assert_eq!(config.tls.reload_interval, Duration::from_secs(10));
+        assert_eq!(config.listen.metrics, None);
+        assert_eq!(config.slots.passphrase_memory_kib, 64 << 10);
+    }
+
+    /// Files of the first version have these keys, and mean this by them. None is ever taken away.
+    #[test]
+    fn every_key_of_the_first_version_is_read_as_it_was() {
+        let text = r#"
+            [node]
+            data_dir = "/d"
+            name = "n"
+            site = "s"
+            country = "PT"
+            medium = "m"
+            peer_address = "10.0.0.1:1"
+            [listen]
+            public = "127.0.0.1:2"
+            admin = "127.0.0.1:3"
+            peer = "127.0.0.1:4"
+            metrics = "127.0.0.1:5"
+            [tls]
+            certificate = "/c"
+            key = "/k"
+            roots = "/r"
+            revoked = "/v"
+            reload_interval = "6s"
+            [slots]
+            storage = { passphrase_file = "/p" }
+            root = { credential = "raiz" }
+            passphrase_memory = "7 MiB"
+            [storage]
+            reserve = "8 B"
+            engine = "sled"
+            [chunks]
+            directory = "/chunks"
+            reserve = "9 B"
+            workers = 10
+            scrub_rate = "11 KiB"
+            scrub_interval = "12s"
+            simulated_media = true
+            compare_interval = "13s"
+            delete_after = "14s"
+            orphan_after = "15s"
+            [links]
+            bulk = "else 16 Mbit/s"
+            zone = "Europe/Lisbon"
+            [raft]
+            timers = "lan"
+            prefer_leader = false
+            snapshot_entries = 1700
+            clock_skew_max = "18s"
+            [members]
+            replace_silent_after = "19s"
+            [upgrade]
+            level_max = 1
+            [limits]
+            requests = 20
+            journal = "21 MiB"
+            [log]
+            level = "warn"
+            format = "text"
+        "#;
+        let seconds = Duration::from_secs;
+        let Config {
+            node,
+            listen,
+            tls,
+            slots,
+            storage,
+            chunks,
+            links,
+            raft,
+            members,
+            upgrade,
+            limits,
+            log,
+            doubts,
+            ..
+        } = read(text).unwrap();
+        assert_eq!((node.data_dir, node.name, node.site), ("/d".into(), "n".into(), "s".into()));
+        assert_eq!((&*node.country, &*node.medium, &*node.peer_address), ("PT", "m", "10.0.0.1:1"));
+        let ports = [Some(listen.public), Some(listen.admin), Some(listen.peer), listen.metrics];
+        assert_eq!(ports.map(|address| address.map(|address| address.port())), [2, 3, 4, 5].map(Some));
+        assert_eq!((tls.certificate, tls.key, tls.roots), ("/c".into(), "/k".into(), "/r".into()));
+        assert_eq!((tls.revoked, tls.reload_interval), (Some("/v".into()), seconds(6)));
+        assert_eq!(slots.storage, SlotSource::PassphraseFile("/p".into()));
+        assert_eq!(slots.root, Some(SlotSource::Credential("raiz".into())));
+        assert_eq!(slots.passphrase_memory_kib, 7 << 10);
+        assert_eq!((storage.reserve_bytes, storage.engine), (8, EngineKind::Sled));
+        assert_eq!((chunks.directory, chunks.reserve_bytes, chunks.workers), (Some("/chunks".into()), 9, 10));
+        assert_eq!((chunks.scrub_bytes_per_second, chunks.scrub_interval), (11 << 10, seconds(12)));
+        assert!(chunks.simulated_media);
+        let times = [chunks.compare_interval, chunks.delete_after, chunks.orphan_after];
+        assert_eq!(times, [13, 14, 15].map(seconds));
+        assert_eq!(links.caps, LinkCaps::parse("else 16 Mbit/s").unwrap());
+        assert_eq!(links.zone, Zone::parse("Europe/Lisbon").unwrap());
+        assert_eq!((raft.timers, raft.prefer_leader), (Timers::Lan, false));
+        assert_eq!((raft.snapshot_entries, raft.clock_skew_max), (1_700, seconds(18)));
+        assert_eq!((members.replace_silent_after, upgrade.level_max), (Some(seconds(19)), 1));
+        assert_eq!((limits.requests_max, limits.journal_bytes_max), (20, 21 << 20));
+        assert_eq!((&*log.level, log.format), ("warn", LogFormat::Text));
+        assert_eq!(doubts, []);
+        assert_eq!(text.lines().filter(|line| line.contains(" = ")).count(), 41, "no key was left out");
+    }
+
+    #[test]
+    fn every_fault_is_told_at_once_with_its_line() {
+        let text = with("name = \"centro\"", "name = \"Centro\"\ncolour = \"red\"").replace("\"10s\"", "\"10\"");
+        let faults = faults(&text);
+        assert_eq!(faults.len(), 3, "{faults:?}");
+        assert!(faults.iter().any(|fault| fault.starts_with("node.colour (line 5): no such key")), "{faults:?}");
+        assert!(faults.iter().any(|fault| fault.starts_with("node.name (line 4): not lowercase")), "{faults:?}");
+        assert!(faults.iter().any(|fault| fault.contains("tls.reload_interval")), "{faults:?}");
+    }
+
+    #[test]
+    fn refusals_name_what_would_be_right() {
+        for (old, new, wanted) in [
+            ("admin = \"127.0.0.1:7401\"", "admin = \"127.0.0.1:7400\"", "port 7400 is used by listen.public too"),
+            ("\"/media/chave/storage.key\"", "\"/var/lib/plantao/storage.key\"", "inside node.data_dir"),
+            ("storage = { key_file = \"/media/chave/storage.key\" }", "storage = \"secret\"", "never written here"),
+            ("snapshot_entries = 100000", "snapshot_entries = 0", "from 100"),
+            ("prefer_leader = true", "prefer_leader = \"yes\"", "true or false"),
+            ("\"256 MiB\"", "\"256 MB\"", "with its unit"),
+            ("data_dir = \"/var/lib/plantao\"", "", "must be given"),
+            ("data_dir = \"/var/lib/plantao\"", "data_dir = \"plantao\"", "absolute path"),
+            ("peer = \"0.0.0.0:7402\"", "peer = \"0.0.0.0:65536\"", "an address and a port"),
+            ("reserve = \"1 GiB\"", "directory = \"/var/lib/plantao/x\"", "outside node.data_dir"),
+            ("reserve = \"1 GiB\"", "directory = \"/var/lib\"", "not around it"),
+            ("reserve = \"1 GiB\"", "directory = \"/media/chave\"", "inside chunks.directory"),
+            ("\"else unlimited\"", "\"07:00-25:00 fast\"", "no time of the day"),
+            ("America/Sao_Paulo", "America/Sao_Paolo", "name of a time zone"),
+        ] {
+            let faults = faults(&with(old, new));
+            assert!(faults.iter().any(|fault| fault.contains(wanted)), "{new}: {faults:?}");
+            assert!(!faults.iter().any(|fault| fault.contains("secret\"")), "a secret is quoted: {faults:?}");
+        }
+    }
+
+    #[test]
+    fn an_address_that_nobody_can_call_is_a_doubt_and_no_address_a_fault() {
+        let doubts = |address: &str| read(&with("centro.example:7402", address)).unwrap().doubts;
+        assert!(doubts("10.0.0.2:7402").is_empty());
+        let doubt = doubts("0.0.0.0:7402").remove(0).to_string();
+        assert!(doubt.starts_with("node.peer_address (line ") && doubt.contains("\"0.0.0.0:7402\""), "{doubt}");
+        let fault = faults(&with("centro.example:7402", "centro.example")).remove(0);
+        assert!(fault.contains("write it as \"centro.example:7402\""), "{fault}");
+        assert!(faults(&with("\"centro.example:7402\"", "7402")).remove(0).contains("host:port"));
+    }
+
+    #[test]
+    fn chunks_lie_in_the_data_directory_unless_told_otherwise() {
+        let config = read(&good()).unwrap();
+        assert_eq!(config.chunk_dir(), config.node.data_dir.join("chunks"));
+        let config = read(&with("reserve = \"1 GiB\"", "directory = \"/srv/chunks\"\nreserve = \"0 B\"")).unwrap();
+        assert_eq!((config.chunk_dir(), config.chunks.reserve_bytes), (PathBuf::from("/srv/chunks"), 0));
+        let text = "\"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"";
+        let config = read(&with("\"else unlimited\"", text)).unwrap();
+        assert_ne!(config.links.caps.of("cofre"), config.links.caps.of("jardins"));
+        let all = faults(&with("\"else unlimited\"", "\"a = else fast; B = 7-8 none\""));
+        assert_eq!(all.len(), 3, "{all:?}");
+    }
+
+    #[test]
+    fn no_text_is_too_broken_to_be_refused() {
+        let text = good();
+        let required = text.find("[storage]").unwrap();
+        for end in (0..required).filter(|end| text.is_char_boundary(*end)) {
+            // What stands behind is optional or has a default; before it, a key that is needed is cut off.
+            let missing = text[end..required].contains("storage = ");
+            assert!(!missing || read(&text[..end]).is_err(), "cut at {end}");
+        }
+        assert!(matches!(read("a = [1,"), Err(LoadError::Syntax { .. })));
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("x");
+        std::fs::write(&file, [0xff, 0xfe]).unwrap();
+        let sources = Sources { file: &file, environment: &BTreeMap::new(), flags: &[] };
+        assert!(matches!(load(&sources), Err(LoadError::NotText { .. })));
+        let sources = Sources { file: dir.path(), environment: &BTreeMap::new(), flags: &[] };
+        assert!(matches!(load(&sources), Err(LoadError::Read { .. })));
+    }
+
+    #[test]
+    fn flags_win_over_the_environment_and_that_over_the_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("x");
+        std::fs::write(&file, good()).unwrap();
+        let environment = BTreeMap::from([
+            ("PLANTAO_RAFT_TIMERS".to_string(), "lan".to_string()),
+            ("PLANTAO_NODE_SITE".to_string(), "casa".to_string()),
+        ]);
+        let flags = ["raft.timers=wan".to_string(), "slots.root={ credential = \"raiz\" }".to_string()];
+        let config = load(&Sources { file: &file, environment: &environment, flags: &flags }).unwrap();
+        assert_eq!(config.raft.timers, Timers::Wan);
+        assert_eq!(config.node.site, "casa");
+        assert_eq!(config.slots.root, Some(SlotSource::Credential("raiz".to_string())));
+        let flags = ["raft.tempo=1".to_string(), "raft".to_string()];
+        let refused = load(&Sources { file: &file, environment: &environment, flags: &flags });
+        assert!(matches!(refused, Err(LoadError::Faults { faults }) if faults.len() == 2));
+    }
+}

@@ -1,0 +1,97 @@
+//! The daemon's configuration, read from a file, then the environment, then flags.
+//!
+//! ```text
+//! component's module     settings! { … }            its keys, each in one place: see `plantao_node_base::config`
+//!                              │
+//! here                   Config { raft: … }         one line for each component
+//!                              │
+//! `load`                 values ─► forms ─► Config, or every fault at once, with key and place
+//! ```
+//! Unknown keys are refused. Nothing here opens a port or a directory; secrets are named here, never held here.
+
+mod load;
+mod options;
+
+pub use load::{LoadError, Sources, load};
+pub use plantao_node_base::config::{Fault, LimitSettings, ListenSettings, NodeSettings, Origin, address};
+
+use plantao_node_base::config::{Key, Presence, Values};
+use plantao_node_data::archive::ArchiveSettings;
+use plantao_node_data::drill::DrillSettings;
+use plantao_node_data::requests::PeopleSettings;
+use plantao_node_raft::consensus::RaftSettings;
+use plantao_node_raft::transport::TlsSettings;
+use plantao_node_services::members::MemberSettings;
+use plantao_node_services::notices::NoticeSettings;
+use plantao_node_services::telemetry::LogSettings;
+use plantao_node_store::chunks::{ChunkSettings, LinkSettings};
+use plantao_node_store::crypto::SlotSettings;
+use plantao_node_store::storage::{StorageSettings, UpgradeSettings};
+use std::path::PathBuf;
+
+macro_rules! components {
+    ($($field:ident: $settings:ty,)+) => {
+        /// Everything that a node is told, by component. Each field is a section of the file.
+        #[derive(Clone, PartialEq, Debug)]
+        pub struct Config {
+            $(#[doc = concat!("`[", stringify!($field), "]`")] pub $field: $settings,)+
+            /// What is refused to a new node: one that runs with it since an older version goes on, and is warned.
+            pub doubts: Vec<Fault>,
+        }
+
+        /// Every key, in the order of the reference configuration.
+        fn keys() -> Vec<Key> {
+            [$(<$settings>::KEYS),+].concat()
+        }
+
+        impl Config {
+            /// Reads all components, so that every fault is noted; `None` if there was one.
+            fn read(values: &mut Values) -> Option<Self> {
+                $(let $field = <$settings>::read(values);)+
+                Some(Self { $($field: $field?,)+ doubts: Vec::new() })
+            }
+        }
+    };
+}
+
+components! {
+    node: NodeSettings,
+    listen: ListenSettings,
+    tls: TlsSettings,
+    slots: SlotSettings,
+    storage: StorageSettings,
+    chunks: ChunkSettings,
+    links: LinkSettings,
+    archive: ArchiveSettings,
+    drills: DrillSettings,
+    notices: NoticeSettings,
+    people: PeopleSettings,
+    raft: RaftSettings,
+    members: MemberSettings,
+    upgrade: UpgradeSettings,
+    limits: LimitSettings,
+    log: LogSettings,
+}
+
+impl Config {
+    /// Where sealed chunks lie: in the data directory, unless they have one of their own.
+    pub fn chunk_dir(&self) -> PathBuf {
+        self.chunks.directory.clone().unwrap_or_else(|| self.node.data_dir.join("chunks"))
+    }
+}
+
+/// The reference configuration: every key with its meaning and default.
+pub fn reference() -> String {
+    let mut text = String::from("# Reference configuration of plantaod. Commented keys show an example.\n");
+    let mut section = "";
+    for key in keys() {
+        let (here, name) = key.name.split_once('.').unwrap_or(("", key.name));
+        if here != section {
+            section = here;
+            text.push_str(&format!("\n[{section}]\n"));
+        }
+        let mark = if key.presence == Presence::Optional { "# " } else { "" };
+        text.push_str(&format!("#{}\n{mark}{name} = {}\n", key.meaning, key.example));
+    }
+    text
+}

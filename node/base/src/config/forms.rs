@@ -1,0 +1,123 @@
+//! The kinds of values that settings take. Each form has a parser and a description for error messages. Components
+//! combine forms for their keys.
+
+use super::units;
+use super::values::Value;
+use std::fmt::Debug;
+use std::net::SocketAddr;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Longest time that a setting takes: a whole year, leap years included.
+pub const YEAR: Duration = Duration::from_secs(366 * 86_400);
+
+/// Gives everything that is wrong, or nothing where a value is simply not what is wanted.
+type Read<T> = Box<dyn Fn(&Value) -> Result<T, Vec<String>>>;
+
+/// Values that are read as a `T`.
+pub struct Form<T> {
+    /// Completes "not …" and "it must be given: …".
+    pub(super) wanted: String,
+    read: Read<T>,
+}
+
+impl<T: 'static> Form<T> {
+    /// Values that `read` understands.
+    pub fn new(wanted: impl Into<String>, read: impl Fn(&Value) -> Option<T> + 'static) -> Self {
+        Self { wanted: wanted.into(), read: Box::new(move |value| read(value).ok_or_else(Vec::new)) }
+    }
+
+    /// See [`Read`].
+    pub(super) fn read(&self, value: &Value) -> Result<T, Vec<String>> {
+        (self.read)(value)
+    }
+
+    /// The same values, kept as something else.
+    pub fn map<U: 'static>(self, map: impl Fn(T) -> U + 'static) -> Form<U> {
+        let Self { wanted, read } = self;
+        Form { wanted, read: Box::new(move |value| read(value).map(&map)) }
+    }
+}
+
+/// Text that `parse` understands.
+pub fn text<T: 'static>(wanted: impl Into<String>, parse: impl Fn(&str) -> Option<T> + 'static) -> Form<T> {
+    Form::new(wanted, move |value| match value {
+        Value::Text(text) => parse(text),
+        _ => None,
+    })
+}
+
+/// Text whose faults `parse` tells one by one.
+pub fn explained_text<T: 'static>(
+    wanted: impl Into<String>,
+    parse: impl Fn(&str) -> Result<T, Vec<String>> + 'static,
+) -> Form<T> {
+    let read = move |value: &Value| match value {
+        Value::Text(text) => parse(text),
+        _ => Err(Vec::new()),
+    };
+    Form { wanted: wanted.into(), read: Box::new(read) }
+}
+
+/// A short name: lowercase letters, digits and hyphens.
+pub(crate) fn slug() -> Form<String> {
+    text("lowercase letters, digits and hyphens, 1 to 32", |text| {
+        let is_slug = (1..=32).contains(&text.len())
+            && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
+        is_slug.then(|| text.to_owned())
+    })
+}
+
+/// An absolute path.
+pub fn path() -> Form<PathBuf> {
+    text("an absolute path", |text| Path::new(text).is_absolute().then(|| text.into()))
+}
+
+/// Where to listen.
+pub fn address() -> Form<SocketAddr> {
+    text("an address and a port, as \"127.0.0.1:7400\"", |text| text.parse().ok())
+}
+
+/// One of some words.
+pub fn word<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> Form<T> {
+    let wanted = words.iter().map(|(word, _)| format!("\"{word}\"")).collect::<Vec<_>>().join(" or ");
+    text(wanted, |text| words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value))
+}
+
+/// `true` or `false`.
+pub fn boolean() -> Form<bool> {
+    Form::new("true or false", |value| match value {
+        Value::Boolean(value) => Some(*value),
+        _ => None,
+    })
+}
+
+/// A whole number.
+pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> Form<T> {
+    let wanted = format!("a whole number from {} to {}", range.start(), range.end());
+    Form::new(wanted, move |value| match value {
+        Value::Integer(number) if range.contains(number) => T::try_from(*number).ok(),
+        _ => None,
+    })
+}
+
+/// A time with its unit.
+pub fn duration(range: RangeInclusive<Duration>) -> Form<Duration> {
+    with_unit("a time with its unit, as \"10s\"", "", range, units::duration)
+}
+
+/// A size with its unit.
+pub fn bytes(range: RangeInclusive<u64>) -> Form<u64> {
+    with_unit("a size with its unit, as \"64 MiB\"", " B", range, units::bytes)
+}
+
+fn with_unit<T: PartialOrd + Debug + 'static>(
+    wanted: &str,
+    unit: &str,
+    range: RangeInclusive<T>,
+    parse: impl Fn(&str) -> Option<T> + 'static,
+) -> Form<T> {
+    let wanted = format!("{wanted}, from {:?}{unit} to {:?}{unit}", range.start(), range.end());
+    text(wanted, move |text| parse(text).filter(|value| range.contains(value)))
+}

@@ -1,0 +1,17 @@
+//! The forms in which a component declares its settings, and the reader of their values.
+//!
+//! ```text
+//! settings! { … } in a component ─► keys, each with a form ─► Values (file, environment, flags) ─► its struct, or faults
+//! ```
+//! The list of all components, `Config`, is in `plantao-node-app`.
+
+pub mod address;
+pub mod forms;
+mod node;
+mod setting;
+mod units;
+mod values;
+
+pub use node::{LimitSettings, ListenSettings, NodeSettings};
+pub use setting::{Key, Presence, settings};
+pub use values::{Fault, Origin, Value, Values};

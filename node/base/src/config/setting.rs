@@ -1,0 +1,91 @@
+//! The `settings!` macro, with which a component declares everything about a key in one place.
+//!
+//! ```text
+//! settings! {
+//!     /// How nodes replicate.
+//!     pub struct RaftSettings in "raft" {                    the section of the file
+//!         /// Whether this node should lead when it can.      the comment in the reference configuration, too
+//!         prefer_leader: bool = "prefer_leader", default("true"), boolean();
+//!     }   │                      │                │              └ what values look like: see `forms`
+//! }       │                      │                └ given(EXAMPLE): it must be there. default(VALUE).
+//!         │                      │                  optional(EXAMPLE): may be absent, and the field is an `Option`
+//!         │                      └ in the file; in the environment it is PLANTAO_RAFT_PREFER_LEADER
+//!         └ in the code, with its unit last
+//! ```
+//! The struct belongs to the module of its component. `config::Config` lists all of them.
+
+/// Whether a key must be there.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Presence {
+    Given,
+    /// The example is the value otherwise.
+    Default,
+    Optional,
+}
+
+/// One key.
+#[derive(Clone, Copy, Debug)]
+pub struct Key {
+    /// `section.key`.
+    pub name: &'static str,
+    pub presence: Presence,
+    /// TOML text, for the reference configuration.
+    pub example: &'static str,
+    /// One sentence.
+    pub meaning: &'static str,
+}
+
+impl Key {
+    /// One that must be there.
+    pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+        Self { name, presence: Presence::Given, example, meaning }
+    }
+
+    /// One that has a value even if nobody gives it.
+    pub const fn default(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+        Self { name, presence: Presence::Default, example, meaning }
+    }
+
+    /// One that may be absent.
+    pub const fn optional(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+        Self { name, presence: Presence::Optional, example, meaning }
+    }
+}
+
+/// The settings of a component: see the module.
+#[macro_export]
+#[doc(hidden)]
+macro_rules! declare_settings {
+    (
+        $(#[$about:meta])*
+        pub struct $name:ident in $section:literal {
+            $(
+                $(#[doc = $meaning:literal])+
+                $field:ident: $type:ty = $key:literal, $presence:ident($example:literal), $form:expr;
+            )+
+        }
+    ) => {
+        $(#[$about])*
+        #[derive(Clone, PartialEq, Debug)]
+        pub struct $name {
+            $($(#[doc = $meaning])+ pub $field: $type,)+
+        }
+
+        impl $name {
+            /// In the order of the reference configuration.
+            #[doc(hidden)]
+            pub const KEYS: &'static [$crate::config::Key] = &[
+                $($crate::config::Key::$presence(concat!($section, ".", $key), $example, concat!($($meaning),+)),)+
+            ];
+
+            /// Reads every key, so that every fault is noted; `None` if there was one.
+            #[doc(hidden)]
+            pub fn read(values: &mut $crate::config::Values) -> Option<Self> {
+                $(let $field = values.$presence(concat!($section, ".", $key), &$form);)+
+                Some(Self { $($field: $field?,)+ })
+            }
+        }
+    };
+}
+
+pub use declare_settings as settings;

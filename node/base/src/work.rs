@@ -1,0 +1,142 @@
+//! Starts tasks, and runs blocking work on dedicated threads, so that no async thread waits for a disk.
+//!
+//! ```text
+//! spawn(future)          one future ─► a task
+//! blocking(f)            one piece of work ─► tokio's blocking threads
+//! Worker::start(queue)   everything of one queue, in order ─► a thread of its own
+//! ```
+//! A simulation has one thread and its own clock. There both forms run inline as tasks
+//! (`plantao_client_core::work::run_inline`) and take no time.
+
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use plantao_client_core::work::is_inline;
+use std::any::Any;
+use std::io;
+use std::marker::PhantomData;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll};
+use std::thread::JoinHandle as ThreadHandle;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
+
+/// The result of a task, without its type. Tokio compiles its machinery again for each type of task. All tasks that start here
+/// have one of two types, which costs each of them two allocations.
+type Erased = Box<dyn Any + Send>;
+
+/// As [`tokio::spawn`], with less code to compile.
+pub fn spawn<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
+    TaskHandle::new(spawn_erased(Box::pin(future.map(|result| Box::new(result) as Erased))))
+}
+
+#[inline(never)]
+fn spawn_erased(future: BoxFuture<'static, Erased>) -> JoinHandle<Erased> {
+    tokio::spawn(future)
+}
+
+/// Runs `work` where it may block. Needs a Tokio runtime.
+pub fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> TaskHandle<T> {
+    TaskHandle::new(blocking_erased(Box::new(move || Box::new(work()))))
+}
+
+#[inline(never)]
+fn blocking_erased(work: Box<dyn FnOnce() -> Erased + Send>) -> JoinHandle<Erased> {
+    plantao_client_core::work::blocking(work)
+}
+
+/// The result of work that runs by itself. Dropping the handle does not end the work.
+#[derive(Debug)]
+pub struct TaskHandle<T> {
+    task: JoinHandle<Erased>,
+    result: PhantomData<fn() -> T>,
+}
+
+impl<T> TaskHandle<T> {
+    fn new(task: JoinHandle<Erased>) -> Self {
+        Self { task, result: PhantomData }
+    }
+
+    /// A handle with which the owner can end the task.
+    pub fn abort_handle(&self) -> AbortHandle {
+        self.task.abort_handle()
+    }
+}
+
+impl<T: 'static> Future for TaskHandle<T> {
+    type Output = Result<T, JoinError>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let result = self.task.poll_unpin(context);
+        result.map_ok(|result| *result.downcast().expect("the handle has the type of its work's result"))
+    }
+}
+
+/// As [`blocking`], as one of `set`.
+pub fn blocking_in<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() -> T + Send + 'static) {
+    let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
+    if is_inline() {
+        set.spawn(async move { work() }.boxed())
+    } else {
+        set.spawn_blocking(work)
+    };
+}
+
+/// Lets others have the processor for so long, from a thread that may wait; no time passes in a simulation.
+pub fn rest(time: Duration) {
+    if !is_inline() {
+        std::thread::sleep(time);
+    }
+}
+
+/// Runs a future whose steps block, where they may.
+pub fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
+    if is_inline() {
+        return spawn(future);
+    }
+    let runtime = tokio::runtime::Handle::current();
+    blocking(move || runtime.block_on(future))
+}
+
+/// A thread that processes one queue until all its senders are gone. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Worker(Arc<Mutex<Option<ThreadHandle<()>>>>);
+
+impl Worker {
+    /// Starts it. `work` gets what waits, at most `group_max` at once and at least one, and has to empty it.
+    ///
+    /// # Errors
+    /// The operating system gives no thread.
+    pub fn start<J: Send + 'static>(
+        name: &'static str,
+        mut queue: mpsc::Receiver<J>,
+        group_max: usize,
+        mut work: impl FnMut(&mut Vec<J>) + Send + 'static,
+    ) -> io::Result<Self> {
+        let mut group = Vec::with_capacity(group_max);
+        if is_inline() {
+            spawn(async move {
+                while queue.recv_many(&mut group, group_max).await > 0 {
+                    work(&mut group);
+                }
+            });
+            return Ok(Self(Arc::default()));
+        }
+        let thread = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+            while queue.blocking_recv_many(&mut group, group_max) > 0 {
+                work(&mut group);
+            }
+        })?;
+        Ok(Self(Arc::new(Mutex::new(Some(thread)))))
+    }
+
+    /// Waits until its thread has ended, once the senders are gone. Blocks.
+    pub fn join(&self) {
+        let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        if let Some(thread) = thread {
+            // Callers that waited for an answer have already seen the panic as an error.
+            let _ = thread.join();
+        }
+    }
+}

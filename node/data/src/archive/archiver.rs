@@ -1,0 +1,276 @@
+//! The archiving task and its handle. The task runs at an interval, before the log is purged, and on request. A failing
+//! archive never stops the clinic: the task releases its hold on the log, warns and retries.
+
+use super::error::WriteError;
+use super::peers::ArchivePeers;
+use super::retention::Policy;
+use super::series::{Series, Target};
+use super::settings::ArchiveSettings;
+use super::writer::{Input, Writer};
+use crate::metrics;
+use crate::requests::Requests;
+use plantao_client_core::archive::{FileName, Grant, Head, Period, Place, Signer, Survey};
+use plantao_domain::rows;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::snapshot::Snapshots;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{info, warn};
+
+/// Between two tries to get the network's keys.
+const START_RETRY: Duration = Duration::from_millis(500);
+/// A flush asks the leader for so long; a unit that is cut off archives what it has.
+const LEADER_WAIT_MAX: Duration = Duration::from_secs(2);
+/// Damaged files that wait for the next run.
+const DAMAGED_MAX: usize = 1024;
+
+/// Whether the archive follows the log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum State {
+    /// It waits for the network's public keys, or makes its first snapshot.
+    Starting,
+    /// The last run succeeded.
+    Running,
+    /// The disk is nearly full.
+    Paused,
+    /// The last run failed; the node's log says why.
+    Failing,
+    /// By the settings.
+    Disabled,
+}
+
+/// The archive after its last run.
+#[derive(Clone, Debug)]
+pub struct Status {
+    /// Whether it follows the log.
+    pub state: State,
+    /// Its newest head.
+    pub head: Option<Head>,
+    /// What it can rebuild.
+    pub periods: Vec<Period>,
+    /// Of its listed files.
+    pub bytes: u64,
+    /// Whether 30 days need more than the settings allow.
+    pub is_over_limit: bool,
+    /// When that run began.
+    began: Option<Instant>,
+}
+
+/// The components that the archiver uses.
+pub struct Parts {
+    /// Rows, keys and clock.
+    pub requests: Requests,
+    /// This node.
+    pub identity: Arc<NodeIdentity>,
+    pub log: Log,
+    /// Its snapshots, which wait for the archive.
+    pub snapshots: Arc<Snapshots>,
+    /// Signs its heads.
+    pub signer: Signer,
+    /// Gives the grant.
+    pub peers: ArchivePeers,
+    pub entropy: SharedEntropy,
+}
+
+/// A handle to the archiving task. Cheap to clone.
+#[derive(Clone)]
+pub struct Archiver(Arc<Inner>);
+
+/// The settings that the archiver needs.
+#[derive(Clone, Debug)]
+pub struct ArchiverOptions {
+    /// The section `[archive]`.
+    pub settings: ArchiveSettings,
+    /// `node.data_dir`.
+    pub data_dir: PathBuf,
+    /// The revocation lists, which the archive keeps too.
+    pub revoked_file: PathBuf,
+    /// The archive pauses when the disk has less free space.
+    pub free_bytes_min: u64,
+}
+
+struct Inner {
+    requests: Requests,
+    identity: Arc<NodeIdentity>,
+    snapshots: Arc<Snapshots>,
+    peers: ArchivePeers,
+    input: Input,
+    target: Target,
+    policy: Policy,
+    interval: Duration,
+    status: watch::Sender<Status>,
+    news: Mutex<PendingInput>,
+    wanted: Notify,
+}
+
+/// What other tasks have reported for the next run.
+#[derive(Default)]
+struct PendingInput {
+    /// This node has applied everything that was committed up to this time.
+    complete_ms: Option<i64>,
+    damaged: BTreeSet<FileName>,
+}
+
+impl Archiver {
+    /// From now on the log waits for [`Self::run`].
+    pub fn new(options: impl Into<ArchiverOptions>, parts: Parts) -> Self {
+        let ArchiverOptions { settings, data_dir, revoked_file, free_bytes_min } = options.into();
+        let Parts { requests, identity, log, snapshots, signer, peers, entropy } = parts;
+        let state = if settings.enabled { State::Starting } else { State::Disabled };
+        if settings.enabled {
+            snapshots.hold().keep_after(0);
+        }
+        let status = Status { state, head: None, periods: Vec::new(), bytes: 0, is_over_limit: false, began: None };
+        Self(Arc::new(Inner {
+            input: Input { log, state: Arc::clone(requests.state()), revoked_file },
+            target: Target { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
+            policy: Policy { days: settings.days, bytes_max: settings.bytes_max },
+            interval: settings.interval,
+            status: watch::Sender::new(status),
+            news: Mutex::default(),
+            wanted: Notify::new(),
+            requests,
+            identity,
+            snapshots,
+            peers,
+        }))
+    }
+
+    /// As of the last run. If nothing was applied since, the last period lasts until a leader was heard.
+    pub fn status(&self) -> Status {
+        let (mut status, consensus) = (self.0.status.borrow().clone(), self.0.requests.consensus());
+        if let (Some(last), Some(silence)) = (status.periods.last_mut(), consensus.leader_contact())
+            && last.last >= consensus.status().committed_index
+        {
+            let silence_ms = i64::try_from(silence.as_millis()).unwrap_or(i64::MAX);
+            last.to_ms = last.to_ms.max(consensus.time().millis().saturating_sub(silence_ms));
+        }
+        status
+    }
+
+    /// The directory of the archive, as a place.
+    pub(crate) fn place(&self) -> Result<Place, plantao_client_core::archive::Error> {
+        Place::private(&self.0.target.directory)
+    }
+
+    /// The folder of this node's series in that place.
+    pub(super) fn series(&self) -> String {
+        Grant::series_of(self.0.identity.node.0, &self.0.target.signer.public())
+    }
+
+    /// Archives what the network has committed. Gives whether that succeeded within `patience`.
+    pub async fn flush(&self, patience: Duration) -> bool {
+        let asked_ms = self.0.requests.consensus().time().millis();
+        if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.0.requests.up_to_date()).await {
+            self.news().complete_ms = Some(asked_ms);
+        }
+        self.run_now(patience).await
+    }
+
+    /// Archives what this node has applied. Gives whether that succeeded within `patience`.
+    pub async fn run_now(&self, patience: Duration) -> bool {
+        let (asked, mut status) = (Instant::now(), self.0.status.subscribe());
+        self.0.wanted.notify_one();
+        let ran = status.wait_for(|status| status.state == State::Disabled || status.began >= Some(asked));
+        matches!(timeout(patience, ran).await, Ok(Ok(status)) if status.state == State::Running)
+    }
+
+    /// A reader found a file missing or damaged. The next run replaces it, or records a gap.
+    pub(super) fn report_damage(&self, name: FileName) {
+        let mut news = self.news();
+        if news.damaged.len() < DAMAGED_MAX {
+            news.damaged.insert(name);
+        }
+    }
+
+    fn news(&self) -> std::sync::MutexGuard<'_, PendingInput> {
+        self.0.news.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Runs for as long as the node does.
+    pub async fn run(self) {
+        if self.0.status.borrow().state == State::Disabled {
+            return std::future::pending().await;
+        }
+        let mut writer = None;
+        loop {
+            let began = Instant::now();
+            let ran = self.run_once(&mut writer).await;
+            let state = self.publish_status(began, writer.as_ref(), ran);
+            tokio::select! {
+                () = sleep(if state == State::Starting { START_RETRY } else { self.0.interval }) => {}
+                () = self.0.wanted.notified() => {}
+                () = self.0.snapshots.hold().wanted() => {}
+            }
+        }
+    }
+
+    async fn run_once(&self, writer: &mut Option<Writer>) -> Result<(), WriteError> {
+        if writer.is_none() {
+            *writer = self.open().await?;
+        }
+        let Some(writer) = writer else { return Ok(()) };
+        if writer.series.periods().is_empty() {
+            // The entries that follow the first snapshot must wait for it.
+            self.0.snapshots.hold().keep_after(0);
+        }
+        let news = std::mem::take(&mut *self.news());
+        for name in &news.damaged {
+            writer.series.recheck(name).await?;
+        }
+        writer.run(self.0.requests.clock().now().millis(), news.complete_ms).await
+    }
+
+    /// `None` until the node has the network's first rows and a grant.
+    async fn open(&self) -> Result<Option<Writer>, WriteError> {
+        let Inner { input, target, identity, peers, policy, .. } = &*self.0;
+        let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(WriteError::input)? else {
+            return Ok(None);
+        };
+        let (place, key) = (self.place()?, target.signer.public());
+        let survey = Survey::of(&place).await?;
+        // A head that this node signed proves that it accepted the grant in it.
+        let known = survey.catalogs.iter().map(|catalog| &catalog.head.grant).find(|grant| grant.node_key == key);
+        let grant = match known {
+            Some(grant) => Some(grant.clone()),
+            None => peers.grant(key).await,
+        };
+        Ok(grant.map(|grant| {
+            let incarnation = identity.incarnation;
+            let head = Head { grant, recovery_slot: recovery_slot.0, incarnation, sequence: 0, until_ms: 0 };
+            Writer::new(input.clone(), Series::open(target.clone(), place, head, &survey), *policy)
+        }))
+    }
+
+    fn publish_status(&self, began: Instant, writer: Option<&Writer>, ran: Result<(), WriteError>) -> State {
+        let series = writer.map(|writer| &writer.series).filter(|series| !series.periods().is_empty());
+        let state = match &ran {
+            Ok(()) if series.is_none() => State::Starting,
+            Ok(()) => State::Running,
+            Err(WriteError::NoSpace) => State::Paused,
+            Err(_) => State::Failing,
+        };
+        let periods = series.map(|series| series.periods().to_vec()).unwrap_or_default();
+        match periods.last().filter(|_| state == State::Running) {
+            Some(period) => self.0.snapshots.hold().keep_after(period.last),
+            None => self.0.snapshots.hold().release(),
+        }
+        let bytes = series.map_or(0, |series| series.files().values().sum());
+        metrics::archive_ran(matches!(state, State::Paused | State::Failing), bytes);
+        let (head, is_over_limit) = (series.map(|series| series.head().clone()), bytes > self.0.policy.bytes_max);
+        let before =
+            self.0.status.send_replace(Status { state, head, periods, bytes, is_over_limit, began: Some(began) });
+        match ran {
+            _ if before.state == state => {}
+            Ok(()) => info!("the archive is up to date"),
+            Err(error) => warn!(error = plantao_node_raft::transport::error_chain(&error), "the archive stands still"),
+        }
+        state
+    }
+}

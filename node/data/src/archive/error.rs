@@ -1,0 +1,89 @@
+//! Errors of writing an archive and of restoring rows from it.
+
+use plantao_client_core::archive::{self, Period};
+use plantao_client_core::time::format_rfc3339;
+use plantao_node_store::storage::state;
+
+/// Why a run of the archive stopped. The next run tries again.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WriteError {
+    #[error("the disk is nearly full")]
+    NoSpace,
+    #[error(transparent)]
+    Files(#[from] archive::Error),
+    #[error("the log or the rows cannot be read")]
+    Input(#[source] Box<dyn std::error::Error + Send + Sync>),
+}
+
+impl WriteError {
+    pub(super) fn input(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
+        Self::Input(error.into())
+    }
+}
+
+/// Why the rows could not be restored from the archives.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    /// A place cannot be read.
+    #[error(transparent)]
+    Files(#[from] archive::Error),
+    /// The secret is another network's.
+    #[error("the paper passphrase does not open this archive: use the paper of the network {network}")]
+    OtherSecret {
+        /// What the archive calls its network.
+        network: String,
+    },
+    /// A series has no signature of this network.
+    #[error("this network did not sign {series}: it is foreign or was replaced. Move it away, or use another copy")]
+    Foreign {
+        /// With its place.
+        series: String,
+    },
+    /// The time is before the archive, in a gap, or after its end.
+    #[error("the archive does not hold {}: it holds {}. Choose such a time, or add another copy with --from", time(*at_ms), list(periods))]
+    NotCovered {
+        /// What was asked for.
+        at_ms: i64,
+        /// What there is.
+        periods: Vec<Period>,
+    },
+    /// Files are damaged in every copy.
+    #[error(
+        "no copy has a good version of:\n  {}\nAdd another copy with --from, or continue without them with --accept-loss",
+        .0.join("\n  ")
+    )]
+    Loss(Vec<String>),
+    /// Too much is damaged for any state.
+    #[error("no snapshot is whole, so nothing can be rebuilt. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
+    NoSnapshot(Vec<String>),
+    /// The rules of this program do not lead to the rows that the node had.
+    #[error(
+        "entry {index} gives other rows than the network had: use the program that wrote the archive, or a newer one"
+    )]
+    Diverged {
+        /// Of the entry.
+        index: u64,
+    },
+    /// The disk for the rows fails.
+    #[error("the rows cannot be written: check the disk and its free space")]
+    State(#[from] state::Error),
+    /// The same, when reading.
+    #[error("the rows cannot be read back: check the disk")]
+    View(#[from] plantao_domain::ViewFault),
+}
+
+impl ReadError {
+    /// Whether files are not what they should be.
+    pub const fn is_damage(&self) -> bool {
+        matches!(self, Self::Foreign { .. } | Self::Loss(_) | Self::NoSnapshot(_) | Self::Diverged { .. })
+    }
+}
+
+fn time(ms: i64) -> String {
+    format_rfc3339(ms).unwrap_or_default()
+}
+
+fn list(periods: &[Period]) -> String {
+    let each: Vec<String> = periods.iter().map(|one| format!("{} to {}", time(one.from_ms), time(one.to_ms))).collect();
+    each.join(" and ")
+}

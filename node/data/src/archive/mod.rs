@@ -1,0 +1,33 @@
+//! The archive holds snapshots and every log entry of the last 30 days, so that a restore can rebuild any second of
+//! them. `plantao_client_core::archive` defines the names, lists and heads of the files. This module defines their content
+//! (docs/decisions/archive.md).
+//!
+//! ```text
+//! write   log, rows ─► patient_keys: taken out ─► content ─► series: sealed, listed, signed     archiver: when; retention: how long
+//! read    places ─► sources: verified, opened ─► replay: snapshot + domain::apply ─► patient_keys: put back
+//! ```
+
+mod archiver;
+mod content;
+mod error;
+mod patient_keys;
+mod peers;
+mod replay;
+mod retention;
+mod sender;
+mod series;
+mod settings;
+mod sources;
+mod writer;
+
+pub use archiver::{Archiver, ArchiverOptions, Parts, State, Status};
+pub use error::ReadError;
+pub use peers::{ArchivePeers, PeerArchiveService};
+pub use replay::{Replayed, replay, scratch_state};
+pub use sender::{ArchiveSender, chunks_of_image};
+pub use settings::ArchiveSettings;
+pub use sources::{Loss, Secret, Sources};
+
+/// The released name of [`ArchiveSender`].
+#[doc(hidden)]
+pub use sender::ArchiveSender as Giver;

@@ -1,0 +1,171 @@
+//! `plantao.peer.v1.ArchiveService`, both ends: grants for nodes without the root key, and files for another node's drill.
+
+use super::sender::ArchiveSender;
+use crate::requests::Requests;
+use bytes::Bytes;
+use futures_util::stream::BoxStream;
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client_core::Id;
+use plantao_client_core::archive::{self, Catalog, Files, Grant, PublicKey, SignedGrant};
+use plantao_client_core::services::receive_file;
+use plantao_node_raft::consensus::Affiliation;
+use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::transport::{Lane, PeerChannels};
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::archive_service_client::ArchiveServiceClient;
+use plantao_proto::peer::v1::archive_service_server::ArchiveService;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::transport::Channel;
+use tonic::{Request, Response, Status};
+
+const GRANT_TIME_MAX: Duration = Duration::from_secs(3);
+const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// The archives of the other nodes. Cheap to clone.
+#[derive(Clone)]
+pub struct ArchivePeers {
+    requests: Requests,
+    network: String,
+    us: Affiliation,
+    channels: PeerChannels,
+}
+
+/// The archive of one of them.
+pub struct PeerArchive {
+    node: u64,
+    client: ArchiveServiceClient<Channel>,
+    header: Option<wire::PeerHeader>,
+}
+
+impl ArchivePeers {
+    /// For the node `us` of `network`.
+    pub fn new(requests: Requests, network: String, us: Affiliation, channels: PeerChannels) -> Self {
+        Self { requests, network, us, channels }
+    }
+
+    /// The grant for this node's key: its own if it has the root key, else that of the first unit that answers.
+    pub(super) async fn grant(&self, key: PublicKey) -> Option<SignedGrant> {
+        if let Some(grant) = self.sign(self.us.node, key) {
+            return Some(grant);
+        }
+        // Only units are asked: any other node could name a recipient of its own.
+        for (_, mut peer) in self.others().into_iter().filter(|(keyed, _)| *keyed).collect::<Vec<_>>() {
+            let request = wire::GetGrantRequest { header: peer.header, node_key: key.0.to_vec().into() };
+            if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
+                && let Some(grant) = SignedGrant::parse(&answer.get_ref().grant)
+                && (grant.node, grant.node_key) == (self.us.node, key)
+            {
+                return Some(grant);
+            }
+        }
+        None
+    }
+
+    /// The archive of the first node that answers. Off-site nodes are asked first: they are what a disaster leaves.
+    pub async fn another_archive(&self) -> Option<(Catalog, PeerArchive)> {
+        let mut others = self.others();
+        others.sort_by_key(|(keyed, _)| *keyed);
+        for (_, mut peer) in others {
+            let request = wire::GetHeadRequest { header: peer.header.clone() };
+            if let Ok(Ok(answer)) = timeout(FLUSH_TIME_MAX * 2, peer.client.get_head(request)).await
+                && let Ok(catalog) = Catalog::load(&peer, &answer.get_ref().series, &answer.get_ref().head).await
+            {
+                return Some((catalog, peer));
+            }
+        }
+        None
+    }
+
+    fn sign(&self, node: u64, node_key: PublicKey) -> Option<SignedGrant> {
+        let keys = self.requests.keyring().archive_keys().ok()?;
+        let grant = Grant {
+            network: self.network.clone(),
+            network_id: Id::from_bytes(*self.us.cluster.as_bytes()),
+            network_key: keys.signer().public(),
+            recipient: keys.recipient(),
+            node,
+            node_key,
+        };
+        Some(grant.sign(keys.signer()))
+    }
+
+    /// Each with whether it may have the root key.
+    fn others(&self) -> Vec<(bool, PeerArchive)> {
+        let others = self.requests.consensus().status().members.into_iter().filter(|other| other.id != self.us.node);
+        let connect = others.filter_map(|other| {
+            let client = ArchiveServiceClient::new(
+                self.channels.channel(other.id, &other.member.peer_address, Lane::Thin).ok()?,
+            );
+            Some((other.member.keyed, PeerArchive { node: other.id, client, header: Some(self.us.header(other.id)) }))
+        });
+        connect.collect()
+    }
+}
+
+#[tonic::async_trait]
+impl Files for PeerArchive {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, archive::Error> {
+        let request = wire::ReadFileRequest { header: self.header.clone(), path: path.to_owned() };
+        let call = async { Ok(self.client.clone().read_file(request).await?.into_inner().map_ok(|piece| piece.piece)) };
+        receive_file(call).await.map_err(|status| archive::Error::Io {
+            path: format!("{path} (node {})", self.node),
+            source: std::io::Error::other(status.message().to_owned()),
+        })
+    }
+}
+
+/// Serves the nodes that the gate lets in.
+#[derive(Clone)]
+pub struct PeerArchiveService {
+    gate: Gate,
+    peers: ArchivePeers,
+    giver: ArchiveSender,
+}
+
+impl PeerArchiveService {
+    pub fn new(gate: Gate, peers: ArchivePeers, giver: ArchiveSender) -> Self {
+        Self { gate, peers, giver }
+    }
+}
+
+#[tonic::async_trait]
+impl ArchiveService for PeerArchiveService {
+    async fn get_grant(
+        &self,
+        request: Request<wire::GetGrantRequest>,
+    ) -> Result<Response<wire::GetGrantResponse>, Status> {
+        let node = self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        let key = request
+            .get_ref()
+            .node_key
+            .as_ref()
+            .try_into()
+            .map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
+        let grant =
+            self.peers.sign(node, PublicKey(key)).ok_or_else(|| Status::unavailable("this node has no root key"))?;
+        Ok(Response::new(wire::GetGrantResponse { grant: grant.text() }))
+    }
+
+    async fn get_head(
+        &self,
+        request: Request<wire::GetHeadRequest>,
+    ) -> Result<Response<wire::GetHeadResponse>, Status> {
+        self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        self.giver.archiver().flush(FLUSH_TIME_MAX).await;
+        let head =
+            self.giver.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
+        Ok(Response::new(wire::GetHeadResponse { series: head.series(), head: head.path() }))
+    }
+
+    type ReadFileStream = BoxStream<'static, Result<wire::ReadFileResponse, Status>>;
+
+    async fn read_file(
+        &self,
+        request: Request<wire::ReadFileRequest>,
+    ) -> Result<Response<Self::ReadFileStream>, Status> {
+        let node = self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        let pieces = self.giver.send(request.into_inner().path, Some(node));
+        Ok(Response::new(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed()))
+    }
+}

@@ -1,0 +1,261 @@
+//! Rebuilds the rows at a given time. It installs the newest intact snapshot before that time, and then applies the log
+//! entries with `domain::apply`.
+//!
+//! ```text
+//! choose the period ─► install a snapshot ─► apply log files, compare with the node's totals ─► put patients' keys back
+//! ```
+//! If a file is damaged, the replay uses another node's file or an older snapshot.
+
+use super::content::{LogFile, RowsFile, Totals};
+use super::error::ReadError;
+use super::patient_keys::{self, StandIn};
+use super::sources::{File, Sources};
+use plantao_client_core::archive::{Catalog, FileKind, periods};
+use plantao_domain::upgrade::{self, LEVEL_NEWEST};
+use plantao_domain::view::Row;
+use plantao_domain::{Changes, ClusterId, ClusterTime, LogId, NodeId, Overlay, codec};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::{StorageKey, StorageSeal};
+use plantao_node_store::storage::checkpoint::Owner;
+use plantao_node_store::storage::rebuild;
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::{self, Batch, EngineKind, EntryId, RowSource, StateMeta, StateStore, digest};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Entries of one batch, as in a running node.
+const BATCH_ENTRIES_MAX: usize = 512;
+
+/// Where a replay ended. The store is one index further, with the patients' keys.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Replayed {
+    /// The last entry.
+    pub last: LogId,
+    /// The time of the last change.
+    pub time: ClusterTime,
+    /// Patients whose key is in no key file.
+    pub erased_patients: u64,
+}
+
+/// An empty store under a key that ends with the process.
+///
+/// # Errors
+/// The directory cannot be used.
+pub fn scratch_state(
+    directory: &Path,
+    cluster: ClusterId,
+) -> Result<Arc<dyn StateStore>, Box<dyn std::error::Error + Send + Sync>> {
+    let owner = Owner { cluster, incarnation: 1, node: NodeId(1) };
+    let seal = Arc::new(StorageSeal::new(StorageKey::generate(&SystemEntropy), cluster, owner.node, &SystemEntropy));
+    let snapshots = Snapshots::open(&directory.join("snapshots"), seal.clone())?;
+    let options = rebuild::Options { dir: directory.join("state"), owner, engine: EngineKind::Fjall, seal };
+    Ok(rebuild::open(&options, &snapshots)?.store)
+}
+
+/// Fills an empty store with the rows at `at_ms`, or with the newest ones. What is lost is noted in `sources`.
+/// `on_file` gets the number of files that were read. Blocks.
+///
+/// # Errors
+/// The archive does not hold that time, or no snapshot for it is whole.
+pub fn replay(
+    sources: &Sources,
+    at_ms: Option<i64>,
+    store: &dyn StateStore,
+    on_file: &dyn Fn(u64),
+) -> Result<Replayed, ReadError> {
+    let (catalogs, last) = choose(sources, at_ms)?;
+    let at_ms = at_ms.unwrap_or(i64::MAX);
+    let mut replay =
+        Replay { sources, store, at_ms, keys_digest: digest::EMPTY, unreadable: Vec::new(), files: 0, on_file };
+    replay.install_snapshot(catalogs)?;
+    if !replay.apply_log(catalogs, last)? {
+        let index = store.meta().applied.unwrap_or_default().index;
+        let time = plantao_client_core::time::format_rfc3339(store.meta().last_time).unwrap_or_default();
+        sources.note_loss(replay.unreadable.drain(..).chain([format!("the changes after {time} (entry {index})")]));
+    }
+    let (meta, erased_patients) = (store.meta(), replay.put_keys_back(catalogs)?);
+    let EntryId { term, index, .. } = meta.applied.unwrap_or_default();
+    if upgrade::level(&store)? > LEVEL_NEWEST {
+        return Err(ReadError::Diverged { index });
+    }
+    Ok(Replayed {
+        last: LogId { term, index },
+        time: ClusterTime::saturating_from_millis(meta.last_time),
+        erased_patients,
+    })
+}
+
+/// The catalogs of the newest incarnation that holds the time, and the last index of its period.
+fn choose(sources: &Sources, at_ms: Option<i64>) -> Result<(&[Catalog], u64), ReadError> {
+    let mut all = Vec::new();
+    for catalogs in sources.incarnations() {
+        let periods = periods(catalogs.iter().flat_map(|one| one.files.keys()), catalogs[0].head.until_ms);
+        match periods.iter().rfind(|period| at_ms.is_none_or(|at_ms| (period.from_ms..=period.to_ms).contains(&at_ms)))
+        {
+            Some(period) => return Ok((catalogs, period.last)),
+            None => all.extend(periods),
+        }
+    }
+    all.sort_by_key(|period| period.from_ms);
+    Err(match at_ms.filter(|_| !all.is_empty()) {
+        Some(at_ms) => ReadError::NotCovered { at_ms, periods: all },
+        None => ReadError::NoSnapshot(sources.damaged()),
+    })
+}
+
+struct Replay<'a> {
+    sources: &'a Sources,
+    store: &'a dyn StateStore,
+    at_ms: i64,
+    /// What the content digest gains when the stand-ins become keys again.
+    keys_digest: [u8; 32],
+    unreadable: Vec<String>,
+    files: u64,
+    on_file: &'a dyn Fn(u64),
+}
+
+impl Replay<'_> {
+    fn read<T: for<'b> minicbor::Decode<'b, ()>>(&mut self, file: &File<'_>) -> Result<Option<T>, ReadError> {
+        let content = self.sources.read(file)?;
+        self.unreadable.extend(content.is_none().then(|| file.path()));
+        self.files += 1;
+        (self.on_file)(self.files);
+        Ok(content)
+    }
+
+    fn install_snapshot(&mut self, catalogs: &[Catalog]) -> Result<(), ReadError> {
+        let mut snapshots: Vec<Vec<File<'_>>> = Vec::new();
+        for catalog in catalogs {
+            let parts: Vec<_> =
+                File::all_of(catalog, FileKind::Snapshot).filter(|part| part.name.time_ms <= self.at_ms).collect();
+            snapshots.extend(parts.chunk_by(|a, b| a.name.last == b.name.last).map(<[_]>::to_vec));
+        }
+        snapshots.sort_by_key(|parts| std::cmp::Reverse(parts[0].name.last));
+        for parts in snapshots {
+            let last = parts[parts.len() - 1];
+            let Some(end) = self.read::<RowsFile>(&last)?.and_then(|file| file.end) else { continue };
+            let meta = StateMeta {
+                applied: Some(EntryId { term: end.term, node: 0, index: last.name.last }),
+                rows: end.totals.rows,
+                content: end.totals.content,
+                last_time: last.name.time_ms,
+                ..StateMeta::default()
+            };
+            let store = self.store;
+            let mut rows = SnapshotRows { replay: self, parts: parts.into_iter(), failure: None };
+            match (store.install(&meta, &mut rows), rows.failure) {
+                (_, Some(failure)) => return Err(failure),
+                (Err(state::Error::SnapshotMismatch), None) => continue,
+                (installed, None) => installed?,
+            }
+            patient_keys::all(&store)?.iter().for_each(|(key, value)| self.count_stand_in(key, value));
+            return Ok(());
+        }
+        Err(ReadError::NoSnapshot(std::mem::take(&mut self.unreadable)))
+    }
+
+    /// Gives whether it got to the time, or to the index `last`.
+    fn apply_log(&mut self, catalogs: &[Catalog], last: u64) -> Result<bool, ReadError> {
+        let mut files: Vec<File<'_>> = catalogs.iter().flat_map(|one| File::all_of(one, FileKind::Log)).collect();
+        files.sort_by_key(|file| file.name.first);
+        for file in files {
+            if (file.name.first..=file.name.last).contains(&self.next_index())
+                && let Some(content) = self.read(&file)?
+                && !self.apply_file(file.name.first, &content)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(self.next_index() > last)
+    }
+
+    fn next_index(&self) -> u64 {
+        self.store.meta().applied.map_or(0, |entry| entry.index + 1)
+    }
+
+    /// Gives whether all of its entries lie within the time.
+    fn apply_file(&mut self, first: u64, file: &LogFile) -> Result<bool, ReadError> {
+        let next = self.next_index();
+        let new = (first..).zip(&file.entries).filter(|(index, _)| *index >= next);
+        let is_later = |envelope| codec::stamped_at(envelope).is_ok_and(|at| at.millis() > self.at_ms);
+        let wanted: Vec<_> = new.clone().take_while(|(_, entry)| !is_later(&entry.envelope)).collect();
+        for group in wanted.chunks(BATCH_ENTRIES_MAX) {
+            let mut batch = Batch { last_time: self.store.meta().last_time, ..Batch::default() };
+            let mut overlay = Overlay::new(self.store);
+            for &(index, entry) in group {
+                batch.applied = EntryId { term: entry.term, node: 0, index };
+                if entry.envelope.is_empty() {
+                    continue;
+                }
+                let mut envelope =
+                    codec::decode_envelope(&entry.envelope).map_err(|_| ReadError::Diverged { index })?;
+                // As in the state machine: the network's time never goes back.
+                batch.last_time = batch.last_time.max(envelope.proposed_at.millis());
+                envelope.proposed_at = ClusterTime::saturating_from_millis(batch.last_time);
+                overlay.write(plantao_domain::apply(&overlay, LogId { term: entry.term, index }, &envelope)?.changes);
+            }
+            batch.changes = overlay.into_changes();
+            for (key, value) in &batch.changes {
+                self.count_stand_in(key, value.as_deref().unwrap_or_default());
+            }
+            self.store.apply(batch)?;
+        }
+        let is_whole = wanted.len() == new.count();
+        if is_whole && file.totals.is_some_and(|totals| totals != self.totals()) {
+            return Err(ReadError::Diverged { index: self.next_index() - 1 });
+        }
+        Ok(is_whole)
+    }
+
+    fn count_stand_in(&mut self, key: &[u8], value: &[u8]) {
+        if let Some(stand_in) = StandIn::of(key, value) {
+            digest::remove(&mut self.keys_digest, key, value);
+            digest::merge(&mut self.keys_digest, &stand_in.digest);
+        }
+    }
+
+    /// What the node had at this index.
+    fn totals(&self) -> Totals {
+        let meta = self.store.meta();
+        let mut content = meta.content;
+        digest::merge(&mut content, &self.keys_digest);
+        Totals { rows: meta.rows, content }
+    }
+
+    /// Gives the number of keys that are in no file.
+    fn put_keys_back(&self, catalogs: &[Catalog]) -> Result<u64, ReadError> {
+        let mut keys = self.sources.patient_keys(catalogs)?;
+        let (mut changes, mut erased) = (Changes::new(), 0);
+        for (key, value) in patient_keys::all(&self.store)? {
+            let Some(stand_in) = StandIn::of(&key, &value) else { continue };
+            let found = keys.rows.remove(&stand_in.digest);
+            erased += u64::from(found.is_none());
+            changes.insert(key, Some(found.unwrap_or_else(|| stand_in.erased())));
+        }
+        if erased > 0 && !keys.unreadable.is_empty() {
+            self.sources.note_loss(keys.unreadable.into_iter().chain([format!("the keys of {erased} patients")]));
+        }
+        let meta = self.store.meta();
+        let applied = EntryId { index: self.next_index(), ..meta.applied.unwrap_or_default() };
+        self.store.apply(Batch { changes, applied, last_time: meta.last_time, ..Batch::default() })?;
+        Ok(erased)
+    }
+}
+
+struct SnapshotRows<'a, 'b, 'c> {
+    replay: &'a mut Replay<'b>,
+    parts: std::vec::IntoIter<File<'c>>,
+    /// A place failed, which the store cannot pass on.
+    failure: Option<ReadError>,
+}
+
+impl RowSource for SnapshotRows<'_, '_, '_> {
+    fn next_rows(&mut self) -> Result<Vec<Row>, state::Error> {
+        let Some(part) = self.parts.next() else { return Ok(Vec::new()) };
+        let file = self.replay.read(&part).unwrap_or_else(|failure| {
+            self.failure = Some(failure);
+            None
+        });
+        file.map(RowsFile::into_rows).ok_or(state::Error::SnapshotMismatch)
+    }
+}

@@ -1,0 +1,118 @@
+//! Decides which archive files may be deleted. The functions are pure.
+//!
+//! ```text
+//!  S───log───S───log─┊─S───log───S───log───S──log──► time
+//!  └ expired ┘base   ┊ next base  │         newest
+//!                 cutoff          └ intermediate: only makes a restore faster
+//! ```
+
+use plantao_client_core::archive::{DAY_MS, FileKind, FileName, KEPT_DAYS_MIN, periods};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Files with their lengths.
+pub(super) type Sizes = BTreeMap<FileName, u64>;
+
+/// The retention limits from the settings.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Policy {
+    pub(super) days: u32,
+    pub(super) bytes_max: u64,
+}
+
+/// History from this time on stays. Only days on which something was archived count, so a clock that jumps ahead by a year
+/// costs one day.
+pub(super) fn cutoff_ms(files: &Sizes, days: u32, now_ms: i64) -> i64 {
+    let active: BTreeSet<i64> = files.keys().map(|name| name.time_ms.div_euclid(DAY_MS)).collect();
+    let by_activity = active.iter().rev().nth(days as usize).map_or(i64::MIN, |day| day * DAY_MS);
+    by_activity.min(now_ms - i64::from(days) * DAY_MS)
+}
+
+/// The files that stay.
+pub(super) fn retained(files: &Sizes, policy: Policy, now_ms: i64) -> Sizes {
+    let is_too_large = |kept: &Sizes| kept.values().sum::<u64>() > policy.bytes_max;
+    let mut kept = files.clone();
+    expire(&mut kept, cutoff_ms(files, policy.days, now_ms));
+    for index in intermediate_snapshots(&kept) {
+        if is_too_large(&kept) {
+            kept.retain(|name, _| (name.kind, name.last) != (FileKind::Snapshot, index));
+        }
+    }
+    if is_too_large(&kept) {
+        expire(&mut kept, cutoff_ms(files, KEPT_DAYS_MIN, now_ms));
+    }
+    kept
+}
+
+/// Removes what comes before the base: the newest snapshot that is older than the cutoff.
+fn expire(files: &mut Sizes, cutoff_ms: i64) {
+    let base = files.keys().rfind(|name| name.kind == FileKind::Snapshot && name.time_ms <= cutoff_ms);
+    let Some(base) = base.map(|name| name.last) else { return };
+    files.retain(|name, _| match name.kind {
+        FileKind::Snapshot => name.last >= base,
+        FileKind::Log => name.last > base,
+        FileKind::Keys | FileKind::Revoked => true,
+    });
+}
+
+/// Snapshots without which every second can still be rebuilt. The second oldest is not among them: it is the next base, and
+/// without one the oldest entries would never expire.
+fn intermediate_snapshots(files: &Sizes) -> Vec<u64> {
+    let mut all: BTreeSet<u64> =
+        files.keys().filter(|name| name.kind == FileKind::Snapshot).map(|name| name.last).collect();
+    all.pop_last();
+    let periods = periods(files.keys(), i64::MIN);
+    all.into_iter().skip(2).filter(|index| periods.iter().all(|period| period.first != *index)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    fn add(files: &mut Sizes, kind: FileKind, day: u64) {
+        let (first, bytes) = if kind == FileKind::Snapshot { (0, 100) } else { (day, 1) };
+        files.insert(FileName { kind, first, last: day, time_ms: day as i64 * DAY_MS, part: 0 }, bytes);
+    }
+
+    /// The naive model: a day can be rebuilt from its snapshot, or from its entry and the day before.
+    fn rebuilds(files: &Sizes, day: u64) -> bool {
+        let has = |kind| files.keys().any(|name| (name.kind, name.last) == (kind, day));
+        has(FileKind::Snapshot) || has(FileKind::Log) && rebuilds(files, day - 1)
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 40, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn thirty_days_stay_under_any_limit_and_the_rest_is_bounded(
+            bytes_max in 0..900_u64,
+            days in 30..45_u32,
+            gaps in prop::collection::btree_set(2..150_u64, 0..4),
+        ) {
+            let mut files = Sizes::new();
+            for today in 1..150 {
+                let is_new_period = today == 1 || gaps.contains(&today);
+                if !is_new_period {
+                    add(&mut files, FileKind::Log, today);
+                }
+                if is_new_period || today % 7 == 0 {
+                    add(&mut files, FileKind::Snapshot, today);
+                }
+                files = retained(&files, Policy { days, bytes_max }, today as i64 * DAY_MS);
+                prop_assert!((today.saturating_sub(30).max(1)..=today).all(|day| rebuilds(&files, day)), "day {today}");
+                prop_assert!(files.keys().all(|name| name.last + 2 * u64::from(days) + 7 >= today), "day {today}");
+                prop_assert!(files.values().sum::<u64>() <= bytes_max || intermediate_snapshots(&files).is_empty());
+            }
+        }
+    }
+
+    #[test]
+    fn a_clock_that_jumps_ten_years_removes_no_young_history() {
+        let mut files = Sizes::new();
+        for day in (1..=29).chain([3650]) {
+            add(&mut files, FileKind::Snapshot, day);
+        }
+        assert_eq!(retained(&files, Policy { days: 30, bytes_max: u64::MAX }, 3650 * DAY_MS), files);
+    }
+}

@@ -1,0 +1,105 @@
+//! Sends archive files and chunks, still encrypted, to a backup copy or to another node's drill.
+
+use super::archiver::Archiver;
+use crate::images::Images;
+use crate::images::bandwidth::ARCHIVE_LINK;
+use bytes::Bytes;
+use futures_util::stream::{self, BoxStream};
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client_core::archive::{self, FileName, Files, parse_chunk_path, sha256};
+use plantao_domain::rows::{self, ImageRow};
+use plantao_domain::{ChunkId, NodeId, View, ViewFault};
+use tonic::Status;
+
+/// Half a second of a line of 1 Mbit/s: what Raft may have to wait behind.
+const PIECE_BYTES: usize = 64 << 10;
+
+/// Reads archive files and chunks for a remote caller. Cheap to clone.
+#[derive(Clone)]
+pub struct ArchiveSender {
+    archiver: Archiver,
+    images: Images,
+}
+
+impl ArchiveSender {
+    /// Of this node's archive and of the network's images.
+    pub fn new(archiver: Archiver, images: Images) -> Self {
+        Self { archiver, images }
+    }
+
+    /// The archive.
+    pub fn archiver(&self) -> &Archiver {
+        &self.archiver
+    }
+
+    /// A file in pieces, as fast as `links.bulk` allows towards that node, or towards copies.
+    pub fn send(&self, path: String, to: Option<u64>) -> BoxStream<'static, Result<Bytes, Status>> {
+        let (giver, bandwidth) = (self.clone(), self.images.peers().bandwidth().clone());
+        let pieces = async move {
+            let file = giver.read(&path).await.map_err(|error| Status::unavailable(error.to_string()))?;
+            let file = file.ok_or_else(|| Status::not_found("the archive has no such file"))?;
+            let pieces: Vec<_> = file.chunks(PIECE_BYTES).map(|piece| Ok(file.slice_ref(piece))).collect();
+            Ok::<_, Status>(stream::iter(pieces))
+        };
+        let paced = move |piece: Bytes| {
+            let bandwidth = bandwidth.clone();
+            async move {
+                let pass = bandwidth.serve(to.unwrap_or(ARCHIVE_LINK.0), piece.len() as u64, true).await;
+                pass.map(|_| piece).ok_or_else(|| Status::unavailable("links.bulk allows no transfer at this hour"))
+            }
+        };
+        stream::once(pieces).try_flatten().and_then(paced).boxed()
+    }
+
+    /// A chunk from this node's disk.
+    pub async fn own_chunk(&self, id: ChunkId) -> Option<Bytes> {
+        self.images.chunks().get(id).await.ok().flatten()
+    }
+
+    /// A chunk from the first other node that has it.
+    pub async fn others_chunk(&self, id: ChunkId) -> Option<Bytes> {
+        let peers = self.images.peers();
+        let members = self.images.requests().consensus().status().members;
+        for node in members.into_iter().map(|member| NodeId(member.id)).collect::<Vec<_>>() {
+            if node != peers.us()
+                && peers.is_reachable(node)
+                && let Ok(chunk) = peers.get_later(node, id).await
+            {
+                return Some(chunk);
+            }
+        }
+        None
+    }
+}
+
+#[tonic::async_trait]
+impl Files for ArchiveSender {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, archive::Error> {
+        if let Some(id) = parse_chunk_path(path).map(ChunkId::from_bytes) {
+            return Ok(match self.own_chunk(id).await {
+                Some(chunk) => Some(chunk),
+                None => self.others_chunk(id).await,
+            });
+        }
+        // The key slots lie in the same directory.
+        let within = path.strip_prefix(&self.archiver.series()).and_then(|rest| rest.strip_prefix('/'));
+        let Some(within) = within.filter(|within| !within.contains("..")) else { return Ok(None) };
+        let file = self.archiver.place()?.read(path).await?;
+        if let Some(name) = FileName::parse(within)
+            && file.as_ref().is_none_or(|file| name.path(&sha256(file)) != within)
+        {
+            self.archiver.report_damage(name);
+            return Ok(None);
+        }
+        Ok(file)
+    }
+}
+
+/// The chunks of an image in order, and then that of its thumbnail.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn chunks_of_image(view: &dyn View, image: &ImageRow) -> Result<Vec<ChunkId>, ViewFault> {
+    let parts = rows::parts(view, image.upload, None, rows::PAGE_ROWS_MAX)?;
+    Ok(parts.into_iter().flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
+}

@@ -1,0 +1,249 @@
+//! This node's series of archive files on its disk. Files are added one by one, and belong to the series once a head
+//! lists them.
+//!
+//! ```text
+//! add … ─► publish: lists ─► signature ─► head ─► files that the head dropped are removed
+//! ```
+//! A crash leaves the last head with all its files, and perhaps some that no head names.
+
+use super::error::WriteError;
+use super::retention::{self, Policy, Sizes};
+use minicbor::Encode;
+use plantao_client_core::archive::{
+    Catalog, Digest, FileKind, FileName, Files as _, Head, KEPT_DAYS_MIN, Period, Place, Signer, Survey, sha256,
+};
+use plantao_domain::ClusterId;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_base::work::blocking;
+use plantao_node_raft::disk_space::free_bytes;
+use plantao_node_store::crypto::archive_seal::seal_file;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// Heads that stay with their lists, for a copy that began to read one of them a moment ago.
+const HEADS_KEPT: usize = 3;
+
+/// Where and how a series is written.
+#[derive(Clone)]
+pub(super) struct Target {
+    pub(super) directory: PathBuf,
+    /// No file is added that would leave less free space than this.
+    pub(super) free_bytes_min: u64,
+    pub(super) signer: Arc<Signer>,
+    pub(super) entropy: SharedEntropy,
+}
+
+/// A file that is on the disk and not yet part of the series.
+pub(super) struct Written {
+    name: FileName,
+    digest: Digest,
+    bytes: u64,
+}
+
+pub(super) struct Series {
+    target: Target,
+    place: Place,
+    head: Head,
+    /// What the next head names.
+    digests: BTreeMap<FileName, Digest>,
+    sizes: Sizes,
+    is_changed: bool,
+    /// What the last head can rebuild.
+    periods: Vec<Period>,
+    /// Paths of the last heads and their lists, from old to new.
+    indexes: VecDeque<BTreeSet<String>>,
+    /// Files that go once a head without them is durable.
+    dropped: Vec<String>,
+}
+
+impl Series {
+    /// Continues the series of `head`, as far as `survey` found it.
+    pub(super) fn open(target: Target, place: Place, mut head: Head, survey: &Survey) -> Self {
+        let folder = format!("{}/", head.series());
+        let ours = || survey.entries.keys().filter_map(|path| Some((path, path.strip_prefix(&folder)?)));
+        // After damaged heads too: the next one must sort last.
+        let numbers = ours().filter_map(|(_, path)| path.split_once("heads/")?.1.split('-').next()?.parse().ok());
+        head.sequence = numbers.max().unwrap_or(0);
+        let found = survey.catalogs.iter().find(|catalog| catalog.head.grant == head.grant);
+        let (mut digests, mut sizes) = (BTreeMap::new(), Sizes::new());
+        for (name, digest) in found.iter().flat_map(|catalog| &catalog.files) {
+            digests.insert(*name, *digest);
+            let entry = survey.entries.get(&format!("{folder}{}", name.path(digest)));
+            sizes.extend(entry.map(|entry| (*name, entry.bytes)));
+        }
+        let mut series = Self {
+            indexes: [
+                ours().filter(|(_, path)| FileName::parse(path).is_none()).map(|(path, _)| path.clone()).collect(),
+                BTreeSet::new(),
+            ]
+            .into(),
+            head: Head { until_ms: found.map_or(0, |catalog| catalog.head.until_ms), ..head },
+            // Each start writes all lists anew, which heals damaged ones.
+            is_changed: true,
+            periods: Vec::new(),
+            dropped: Vec::new(),
+            target,
+            place,
+            digests,
+            sizes,
+        };
+        let missing: Vec<FileName> =
+            series.digests.keys().filter(|name| !series.sizes.contains_key(name)).copied().collect();
+        missing.iter().for_each(|name| series.unlist_damaged(name));
+        // A snapshot that a crash interrupted is large, and of no use.
+        if found.is_some_and(|catalog| catalog.lost_lists.is_empty()) && survey.damaged_heads.is_empty() {
+            let is_left_over = |name: FileName| name.kind == FileKind::Snapshot && !series.sizes.contains_key(&name);
+            let left_over = ours().filter(|(_, path)| FileName::parse(path).is_some_and(is_left_over));
+            series.dropped = left_over.map(|(path, _)| path.clone()).collect();
+        }
+        series
+    }
+
+    /// The last head that was published.
+    pub(super) fn head(&self) -> &Head {
+        &self.head
+    }
+
+    pub(super) fn periods(&self) -> &[Period] {
+        &self.periods
+    }
+
+    /// The files of the next head.
+    pub(super) fn files(&self) -> &Sizes {
+        &self.sizes
+    }
+
+    /// Whether the disk can take so many bytes more.
+    pub(super) async fn has_space(&self, bytes: u64) -> bool {
+        let directory = self.target.directory.clone();
+        let free = blocking(move || free_bytes(&directory)).await.ok().flatten();
+        free.is_none_or(|free| free >= self.target.free_bytes_min.saturating_add(bytes))
+    }
+
+    /// Seals and writes a file.
+    pub(super) async fn write(
+        &self,
+        name: FileName,
+        content: impl Encode<()> + Send + 'static,
+    ) -> Result<Written, WriteError> {
+        let cluster = ClusterId::from_bytes(*self.head.grant.network_id.as_bytes());
+        let (recipient, entropy) = (self.head.grant.recipient, self.target.entropy.clone());
+        let sealing = blocking(move || {
+            let plaintext = minicbor::to_vec(content).expect("writing to memory does not fail");
+            let file = seal_file(cluster, &recipient, &plaintext, &*entropy);
+            (sha256(&file), file)
+        });
+        let (digest, file) = sealing.await.map_err(WriteError::input)?;
+        let bytes = file.len() as u64;
+        if !self.has_space(bytes).await {
+            return Err(WriteError::NoSpace);
+        }
+        self.place.write(&self.path(&name, &digest), file.into()).await?;
+        Ok(Written { name, digest, bytes })
+    }
+
+    /// Adds files that are only of use together.
+    pub(super) fn add(&mut self, files: impl IntoIterator<Item = Written>) {
+        for Written { name, digest, bytes } in files {
+            self.digests.insert(name, digest);
+            self.sizes.insert(name, bytes);
+            self.is_changed = true;
+        }
+    }
+
+    /// Removes files that will not be added.
+    pub(super) async fn discard(&self, files: Vec<Written>) -> Result<(), WriteError> {
+        for file in files {
+            self.place.remove(&self.path(&file.name, &file.digest)).await?;
+        }
+        Ok(())
+    }
+
+    /// Takes files off the lists. They stay on the disk until [`Self::sweep`] finds them old.
+    pub(super) fn unlist(&mut self, is_unlisted: impl Fn(&FileName) -> bool) {
+        self.digests.retain(|name, _| !is_unlisted(name));
+        self.sizes.retain(|name, _| !is_unlisted(name));
+        self.is_changed = true;
+    }
+
+    /// Reads a file that somebody reported. A report alone removes nothing: callers choose the paths that they ask for.
+    pub(super) async fn recheck(&mut self, name: &FileName) -> Result<(), WriteError> {
+        if let Some(digest) = self.digests.get(name)
+            && self.place.read_verified(&self.path(name, digest), digest).await?.is_none()
+        {
+            self.unlist_damaged(name);
+        }
+        Ok(())
+    }
+
+    /// Unlists a missing or damaged file with those that are useless without it. The next run replaces what it can.
+    fn unlist_damaged(&mut self, damaged: &FileName) {
+        if self.digests.contains_key(damaged) {
+            tracing::warn!(
+                folder = damaged.kind.folder(),
+                index = damaged.last,
+                "a file of the archive is missing or damaged"
+            );
+            self.unlist(|name| name.kind == damaged.kind && (name.kind == FileKind::Keys || name.last == damaged.last));
+        }
+    }
+
+    /// Drops what the policy does not keep.
+    pub(super) fn prune(&mut self, policy: Policy, now_ms: i64) {
+        let kept = retention::retained(&self.sizes, policy, now_ms);
+        let dropped = self.digests.iter().filter(|(name, _)| !kept.contains_key(name));
+        let dropped: Vec<String> = dropped.map(|(name, digest)| self.path(name, digest)).collect();
+        if !dropped.is_empty() {
+            self.dropped.extend(dropped);
+            self.unlist(|name| !kept.contains_key(name));
+        }
+    }
+
+    /// Removes unlisted files after 30 days: mostly replaced keys.
+    pub(super) async fn sweep(&self, now_ms: i64) -> Result<(), WriteError> {
+        // A set of keys is in use for a day.
+        let cutoff_ms = retention::cutoff_ms(&self.sizes, KEPT_DAYS_MIN + 1, now_ms);
+        let folder = self.head.series();
+        for path in self.place.list(&folder).await?.into_keys() {
+            let Some(name) = path.get(folder.len() + 1..).and_then(FileName::parse) else { continue };
+            if name.time_ms < cutoff_ms && !self.sizes.contains_key(&name) {
+                self.place.remove(&path).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes a head if files changed, or if `until_ms` says that the series is complete up to a later time.
+    pub(super) async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
+        if self.digests.is_empty() || !self.is_changed && until_ms <= Some(self.head.until_ms) {
+            return Ok(());
+        }
+        let history = self.sizes.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log));
+        let until_ms = history.map(|name| name.time_ms).chain(until_ms).max().unwrap_or_default();
+        let head = Head { sequence: self.head.sequence + 1, until_ms, ..self.head.clone() };
+        let (files, signer) = (self.digests.clone(), Arc::clone(&self.target.signer));
+        let catalog = blocking(move || Catalog::sign(head, files, &signer)).await.map_err(WriteError::input)?;
+        let mut paths = BTreeSet::new();
+        for (path, bytes) in catalog.index_files() {
+            if self.indexes.back().is_none_or(|last| !last.contains(&path)) {
+                self.place.write(&path, bytes).await?;
+            }
+            paths.insert(path);
+        }
+        self.indexes.push_back(paths);
+        (self.periods, self.head, self.is_changed) = (catalog.periods(), catalog.head, false);
+        while self.indexes.len() > HEADS_KEPT {
+            let oldest = self.indexes.pop_front().unwrap_or_default().into_iter();
+            self.dropped.extend(oldest.filter(|path| self.indexes.iter().all(|kept| !kept.contains(path))));
+        }
+        for path in std::mem::take(&mut self.dropped) {
+            self.place.remove(&path).await?;
+        }
+        Ok(())
+    }
+
+    fn path(&self, name: &FileName, digest: &Digest) -> String {
+        format!("{}/{}", self.head.series(), name.path(digest))
+    }
+}

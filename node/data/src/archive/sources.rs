@@ -1,0 +1,280 @@
+//! Presents all copies of an archive as one source for a restore. A file is used only if its chain of signatures leads
+//! to the root key. If a file is damaged in one copy, the next copy supplies it. Every call blocks, and needs a runtime
+//! on other threads.
+
+use super::content::RowsFile;
+use super::error::ReadError;
+use bytes::Bytes;
+use minicbor::Decode;
+use minicbor::bytes::ByteVec;
+use plantao_client_core::archive::{
+    self, Catalog, FileKind, FileName, Files as _, Head, Place, Survey, chunk_path, parse_chunk_path, sha256,
+};
+use plantao_domain::{ChunkId, ClusterId};
+use plantao_node_store::crypto::archive_seal::ArchiveKeys;
+use plantao_node_store::crypto::{RecoveryPhrase, RootKey, Slot, chunk_id};
+use plantao_node_store::storage::state::digest;
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use tokio::runtime::Handle;
+
+/// The secret that decrypts an archive.
+pub enum Secret {
+    /// After a disaster.
+    Paper(RecoveryPhrase),
+    /// In a drill.
+    Root(Box<RootKey>),
+}
+
+/// What a restore does when no copy has an intact version of a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Loss {
+    /// [`Sources::check_loss`] fails.
+    Refuse,
+    /// The rest is restored.
+    Accept,
+}
+
+/// The values of patients' key rows, by the digest in their stand-ins.
+#[derive(Default)]
+pub(super) struct PatientKeys {
+    pub(super) rows: HashMap<[u8; 32], Vec<u8>>,
+    /// Key files without a good copy. If there is none, a missing key was erased.
+    pub(super) unreadable: Vec<String>,
+}
+
+/// Archives of one network.
+pub struct Sources {
+    runtime: Handle,
+    places: Vec<Place>,
+    /// Never empty; the most recent one is the first.
+    catalogs: Vec<Catalog>,
+    root: RootKey,
+    keys: ArchiveKeys,
+    loss: Loss,
+    findings: Mutex<Findings>,
+}
+
+#[derive(Default)]
+struct Findings {
+    damaged: BTreeSet<String>,
+    lost: BTreeSet<String>,
+}
+
+impl Sources {
+    /// Reads the heads of these directories and buckets.
+    ///
+    /// # Errors
+    /// A place cannot be read, none has an archive, or one has an archive that the secret does not vouch for.
+    pub fn open(runtime: Handle, names: &[String], secret: Secret, loss: Loss) -> Result<Self, ReadError> {
+        let places = names.iter().map(|name| Place::open(name)).collect::<Result<Vec<_>, _>>()?;
+        let (mut found, mut damaged_heads) = (Vec::new(), Vec::new());
+        for place in &places {
+            let survey = runtime.block_on(Survey::of(place))?;
+            found.extend(survey.catalogs.into_iter().map(|catalog| (place, catalog)));
+            damaged_heads.extend(survey.damaged_heads.into_iter().map(|path| format!("{place}/{path}")));
+        }
+        found.sort_by_key(|(_, catalog)| {
+            std::cmp::Reverse((catalog.head.incarnation, catalog.head.until_ms, catalog.lost_lists.is_empty()))
+        });
+        let newest = match found.first() {
+            Some((_, newest)) => &newest.head,
+            None if damaged_heads.is_empty() => return Err(archive::Error::Empty { place: names.join(", ") }.into()),
+            None => return Err(ReadError::NoSnapshot(damaged_heads)),
+        };
+        let root = match secret {
+            Secret::Root(root) => *root,
+            Secret::Paper(phrase) => open_recovery_slot(found.iter().map(|(_, catalog)| &catalog.head), &phrase)
+                .ok_or_else(|| ReadError::OtherSecret { network: newest.grant.network.clone() })?,
+        };
+        let keys = ArchiveKeys::of(&root, cluster_of(newest));
+        if let Some((place, catalog)) =
+            found.iter().find(|(_, one)| one.head.grant.network_key != keys.signer().public())
+        {
+            return Err(ReadError::Foreign { series: format!("{place}/{}", catalog.head.series()) });
+        }
+        let catalogs: Vec<Catalog> = found.into_iter().map(|(_, catalog)| catalog).collect();
+        let findings = Mutex::new(Findings::of(&catalogs, damaged_heads));
+        Ok(Self { runtime, places, catalogs, root, keys, loss, findings })
+    }
+
+    /// The most recent head.
+    pub fn newest(&self) -> &Head {
+        &self.catalogs[0].head
+    }
+
+    /// The network's id.
+    pub fn cluster(&self) -> ClusterId {
+        cluster_of(self.newest())
+    }
+
+    /// Its root key.
+    pub fn root(&self) -> &RootKey {
+        &self.root
+    }
+
+    /// The catalogs of each incarnation, the newest first.
+    pub(super) fn incarnations(&self) -> impl Iterator<Item = &[Catalog]> {
+        self.catalogs.chunk_by(|a, b| a.head.incarnation == b.head.incarnation)
+    }
+
+    /// Files that were found damaged in a place, whether or not another one had them.
+    pub fn damaged(&self) -> Vec<String> {
+        self.findings().damaged.iter().cloned().collect()
+    }
+
+    /// Records something that is needed and that no copy has.
+    pub fn note_loss(&self, lost: impl IntoIterator<Item = String>) {
+        self.findings().lost.extend(lost);
+    }
+
+    /// What was lost so far.
+    ///
+    /// # Errors
+    /// Something was, and that is not accepted.
+    pub fn check_loss(&self) -> Result<Vec<String>, ReadError> {
+        let lost: Vec<String> = self.findings().lost.iter().cloned().collect();
+        if lost.is_empty() || self.loss == Loss::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
+    }
+
+    /// A sealed chunk. Its id is its digest, and comes from verified rows.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn chunk(&self, id: ChunkId) -> Result<Option<Bytes>, ReadError> {
+        self.first_good(&chunk_path(id.as_bytes()), |bytes| chunk_id(bytes) == id)
+    }
+
+    /// The chunks that have a file in some place; none is read.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn listed_chunks(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
+        let mut ids = BTreeSet::new();
+        for place in &self.places {
+            let paths = self.runtime.block_on(place.list("chunks"))?.into_keys();
+            ids.extend(paths.filter_map(|path| parse_chunk_path(&path)).map(ChunkId::from_bytes));
+        }
+        Ok(ids)
+    }
+
+    /// The most recent list of revoked certificates, if the network had one.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>, ReadError> {
+        let mut unreadable = Vec::new();
+        for file in self.catalogs.iter().flat_map(|catalog| File::all_of(catalog, FileKind::Revoked)) {
+            match self.read::<ByteVec>(&file)? {
+                Some(list) => return Ok(Some(list.into())),
+                None => unreadable.push(file.path()),
+            }
+        }
+        self.note_loss(unreadable);
+        Ok(None)
+    }
+
+    /// The keys of the most recent of these catalogs: a patient who was erased by then stays erased. Others fill in for damage only.
+    pub(super) fn patient_keys(&self, catalogs: &[Catalog]) -> Result<PatientKeys, ReadError> {
+        let mut keys = PatientKeys::default();
+        for catalog in catalogs {
+            let before = keys.unreadable.len();
+            keys.unreadable.extend(catalog.lost_lists.iter().cloned());
+            for file in File::all_of(catalog, FileKind::Keys) {
+                match self.read(&file)? {
+                    Some(found) => keys.add(found),
+                    None => keys.unreadable.push(file.path()),
+                }
+            }
+            if keys.unreadable.len() == before {
+                return Ok(keys);
+            }
+        }
+        // Replaced key files need no signature: a key counts only if a verified stand-in has its digest.
+        for place in self.places.iter().filter(|_| self.loss == Loss::Accept) {
+            for path in self.runtime.block_on(place.list("archive"))?.keys().filter(|path| path.contains("/keys/")) {
+                if let Some(found) = self.runtime.block_on(place.read(path))?.and_then(|file| self.decode(&file)) {
+                    keys.add(found);
+                }
+            }
+        }
+        Ok(keys)
+    }
+
+    /// The content of a file; `None` if no place has it as it was written.
+    pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &File<'_>) -> Result<Option<T>, ReadError> {
+        Ok(self.first_good(&file.path(), |bytes| sha256(bytes) == *file.digest)?.and_then(|bytes| self.decode(&bytes)))
+    }
+
+    fn decode<T: for<'b> Decode<'b, ()>>(&self, file: &[u8]) -> Option<T> {
+        minicbor::decode(&self.keys.open_file(file)?).ok()
+    }
+
+    fn first_good(&self, path: &str, is_good: impl Fn(&[u8]) -> bool) -> Result<Option<Bytes>, ReadError> {
+        for place in &self.places {
+            match self.runtime.block_on(place.read(path))? {
+                Some(bytes) if is_good(&bytes) => return Ok(Some(bytes)),
+                Some(_) => drop(self.findings().damaged.insert(format!("{place}/{path}"))),
+                None => {}
+            }
+        }
+        Ok(None)
+    }
+
+    fn findings(&self) -> MutexGuard<'_, Findings> {
+        self.findings.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Findings {
+    /// A damaged head or list is a loss unless a whole catalog reaches as far. Otherwise damage would silently restore an
+    /// older state.
+    fn of(catalogs: &[Catalog], damaged_heads: Vec<String>) -> Self {
+        let whole_ms = catalogs.iter().filter(|one| one.lost_lists.is_empty()).map(|one| one.head.until_ms).max();
+        let heads = damaged_heads.into_iter().map(|path| (Head::until_ms_of(&path).unwrap_or(i64::MAX), path));
+        let lists = catalogs.iter().flat_map(|one| one.lost_lists.iter().map(|path| (one.head.until_ms, path.clone())));
+        let mut findings = Self::default();
+        for (until_ms, path) in heads.chain(lists) {
+            findings.lost.extend((Some(until_ms) > whole_ms).then(|| path.clone()));
+            findings.damaged.insert(path);
+        }
+        findings
+    }
+}
+
+impl PatientKeys {
+    fn add(&mut self, file: RowsFile) {
+        self.rows.extend(file.into_rows().into_iter().map(|(key, value)| (digest::row(&key, &value), value)));
+    }
+}
+
+/// A file that a verified head names.
+#[derive(Clone, Copy)]
+pub(super) struct File<'a> {
+    pub(super) name: &'a FileName,
+    digest: &'a archive::Digest,
+    head: &'a Head,
+}
+
+impl<'a> File<'a> {
+    /// From old to new.
+    pub(super) fn all_of(catalog: &'a Catalog, kind: FileKind) -> impl Iterator<Item = Self> {
+        let files = catalog.files.iter().filter(move |(name, _)| name.kind == kind);
+        files.map(|(name, digest)| Self { name, digest, head: &catalog.head })
+    }
+
+    pub(super) fn path(&self) -> String {
+        format!("{}/{}", self.head.series(), self.name.path(self.digest))
+    }
+}
+
+fn cluster_of(head: &Head) -> ClusterId {
+    ClusterId::from_bytes(*head.grant.network_id.as_bytes())
+}
+
+/// Tries each slot once, because each try takes a second.
+fn open_recovery_slot<'a>(heads: impl Iterator<Item = &'a Head>, phrase: &RecoveryPhrase) -> Option<RootKey> {
+    let slots: BTreeSet<(ClusterId, &[u8])> =
+        heads.map(|head| (cluster_of(head), head.recovery_slot.as_slice())).collect();
+    slots.into_iter().find_map(|(cluster, slot)| Slot::decode(slot).ok()?.open_recovery(cluster, phrase).ok())
+}

@@ -1,0 +1,249 @@
+//! One run of the archive. It writes the entries that the node has applied since the last run into files.
+//!
+//! ```text
+//! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, daily ─► revoked certificates ─► head
+//! ```
+
+use super::content::{CONTENT_BYTES, Entry, LogFile, RowsFile, SnapshotEnd, Totals};
+use super::error::WriteError;
+use super::patient_keys;
+use super::retention::Policy;
+use super::series::{Series, Written};
+use minicbor::bytes::ByteVec;
+use plantao_client_core::archive::{DAY_MS, FileKind, FileName, Period, periods};
+use plantao_client_core::transport::REVOCATION_BYTES_MAX;
+use plantao_domain::codec;
+use plantao_domain::view::Row;
+use plantao_node_base::work::blocking;
+use plantao_node_raft::consensus::log_store::proposal_of;
+use plantao_node_store::storage::fs::read_bounded;
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::state::{Frozen, StateMeta, StateStore, digest};
+use plantao_node_store::storage::throttled_scan::ThrottledScan;
+use plantao_node_store::storage::wal::LogEntry;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// A restore replays a week of entries at most: a minute or two for 50 busy units.
+const SNAPSHOT_EVERY_MS: i64 = 7 * DAY_MS;
+/// So many keys fill a file.
+const FILE_KEYS_MAX: usize = CONTENT_BYTES / 256;
+/// After a failed snapshot, the next one waits this many times as long as the failed one took.
+const SNAPSHOT_BACKOFF: u32 = 20;
+
+/// The sources from which a run reads.
+#[derive(Clone)]
+pub(super) struct Input {
+    pub(super) log: Log,
+    pub(super) state: Arc<dyn StateStore>,
+    pub(super) revoked_file: PathBuf,
+}
+
+pub(super) struct Writer {
+    input: Input,
+    pub(super) series: Series,
+    policy: Policy,
+    /// The list of revoked certificates that this process archived last.
+    revoked: Vec<u8>,
+    /// When a snapshot may be tried again, and whether the last one lacked space.
+    backoff: Option<(Instant, bool)>,
+}
+
+impl Writer {
+    pub(super) fn new(input: Input, series: Series, policy: Policy) -> Self {
+        Self { input, series, policy, revoked: Vec::new(), backoff: None }
+    }
+
+    /// Archives what is applied. `complete_ms` is a time up to which the caller knows that nothing else was committed.
+    pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), WriteError> {
+        let written = self.write_all(now_ms).await;
+        let is_short_of_space = matches!(written, Err(WriteError::NoSpace));
+        self.series.prune(if is_short_of_space { Policy { bytes_max: 0, ..self.policy } } else { self.policy }, now_ms);
+        // Without keys, a head would look as if all patients were erased.
+        if self.all_keys().is_some() {
+            self.series.publish(complete_ms.filter(|_| written.is_ok())).await?;
+        }
+        written
+    }
+
+    async fn write_all(&mut self, now_ms: i64) -> Result<(), WriteError> {
+        if !self.series.has_space(0).await {
+            return Err(WriteError::NoSpace);
+        }
+        let meta = self.input.state.meta();
+        self.write_entries(&meta).await?;
+        let is_older =
+            |file: Option<&FileName>, age_ms| file.is_none_or(|file| meta.last_time - file.time_ms >= age_ms);
+        let has_gap = self.end().is_none_or(|end| end.last < index_of(&meta));
+        let snapshot = self.series.files().keys().rfind(|name| name.kind == FileKind::Snapshot);
+        if has_gap || is_older(snapshot, SNAPSHOT_EVERY_MS) {
+            if self.all_keys().is_some() {
+                self.series.publish(None).await?;
+            }
+            self.write_snapshot().await?;
+            self.series.sweep(now_ms).await?;
+        } else if is_older(self.all_keys(), DAY_MS) {
+            self.replace_keys().await?;
+            self.series.sweep(now_ms).await?;
+        }
+        self.write_revoked(&meta).await
+    }
+
+    fn end(&self) -> Option<Period> {
+        periods(self.series.files().keys(), i64::MIN).pop()
+    }
+
+    fn all_keys(&self) -> Option<&FileName> {
+        self.series.files().keys().find(|name| name.kind == FileKind::Keys && name.first == 0)
+    }
+
+    /// Continues the last period up to `meta`, as far as the log has the entries.
+    async fn write_entries(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
+        let (Some(end), Some(applied)) = (self.end(), meta.applied) else { return Ok(()) };
+        // After a snapshot from the leader, the log may still hold entries that were never committed. If it has the applied
+        // one, all before it are the right ones.
+        let last = self.read(applied.index, applied.index).await?;
+        if last.first().is_none_or(|last| (last.id.term, last.id.node) != (applied.term, applied.node)) {
+            return Ok(());
+        }
+        let (mut first, mut time_ms) = (end.last + 1, end.to_ms);
+        while first <= applied.index {
+            let entries = self.read(first, applied.index).await?;
+            let Some(last) = entries.last().map(|entry| entry.id.index) else { break };
+            let (entries, keys, stamped_ms) = blocking(move || split(&entries)).await.map_err(WriteError::input)??;
+            time_ms = time_ms.max(stamped_ms);
+            let name = FileName { kind: FileKind::Log, first, last, time_ms, part: 0 };
+            let totals = (last == applied.index).then_some(Totals { rows: meta.rows, content: meta.content });
+            let mut files = if keys.is_empty() { Vec::new() } else { self.write_keys(name, keys).await? };
+            files.push(self.series.write(name, LogFile { entries, totals }).await?);
+            self.series.add(files);
+            first = last + 1;
+        }
+        Ok(())
+    }
+
+    /// Entries for one file; none if the log does not have `first`.
+    async fn read(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, WriteError> {
+        let entries = self.input.log.read(first..last + 1, Some(CONTENT_BYTES)).await.map_err(WriteError::input)?;
+        Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
+    }
+
+    async fn write_snapshot(&mut self) -> Result<(), WriteError> {
+        let began = Instant::now();
+        if let Some((_, lacked_space)) = self.backoff.filter(|(until, _)| began < *until) {
+            return Err(if lacked_space { WriteError::NoSpace } else { WriteError::input("the last snapshot failed") });
+        }
+        let mut parts = Vec::new();
+        let written = match self.write_rows(&mut parts).await {
+            // Read after the rows, so they include the keys of all patients in the snapshot.
+            Ok(()) => self.replace_keys().await,
+            failed => failed,
+        };
+        match &written {
+            Ok(()) => self.series.add(parts),
+            Err(error) => {
+                self.backoff = Some((began + began.elapsed() * SNAPSHOT_BACKOFF, matches!(error, WriteError::NoSpace)));
+                self.series.discard(parts).await?;
+            }
+        }
+        written
+    }
+
+    async fn write_rows(&self, parts: &mut Vec<Written>) -> Result<(), WriteError> {
+        let state = Arc::clone(&self.input.state);
+        let frozen = blocking(move || state.freeze()).await.map_err(WriteError::input)?.map_err(WriteError::input)?;
+        let (meta, mut view) = (Arc::clone(frozen.meta()), ThrottledScan::new(frozen, plantao_node_base::work::rest));
+        let (mut totals, mut rows_left) = (Totals { rows: meta.rows, content: meta.content }, meta.rows);
+        for part in 0.. {
+            let rows;
+            (rows, view) = blocking(move || (view.part(CONTENT_BYTES), view)).await.map_err(WriteError::input)?;
+            let mut rows = rows.map_err(WriteError::input)?;
+            for row in &mut rows {
+                if let Some(key) = patient_keys::take_from_row(row).map_err(WriteError::input)? {
+                    digest::remove(&mut totals.content, &row.0, &key);
+                    digest::add(&mut totals.content, &row.0, &row.1);
+                }
+            }
+            rows_left = rows_left.saturating_sub(rows.len() as u64);
+            let term = meta.applied.map_or(0, |entry| entry.term);
+            let end = (rows_left == 0 || rows.is_empty()).then_some(SnapshotEnd { term, totals });
+            let name = FileName { part, ..covering(FileKind::Snapshot, &meta) };
+            parts.push(self.series.write(name, RowsFile::new(rows, end)).await?);
+            if end.is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// The keys that the rows have now replace the key files, so an erased one leaves the archive.
+    async fn replace_keys(&mut self) -> Result<(), WriteError> {
+        let (state, name) = (Arc::clone(&self.input.state), covering(FileKind::Keys, &self.input.state.meta()));
+        // After a power cut the rows are behind the archive until the node has applied its log again.
+        if self.end().is_some_and(|end| end.last > name.last) {
+            return Ok(());
+        }
+        let keys = blocking(move || patient_keys::all(&*state)).await.map_err(WriteError::input)?;
+        let files = self.write_keys(name, keys.map_err(WriteError::input)?).await?;
+        self.series.unlist(|name| name.kind == FileKind::Keys);
+        self.series.add(files);
+        Ok(())
+    }
+
+    /// Writes at least one file.
+    async fn write_keys(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<Written>, WriteError> {
+        let mut files = Vec::new();
+        for part in 0.. {
+            let some = keys.split_off(keys.len().saturating_sub(FILE_KEYS_MAX));
+            let name = FileName { kind: FileKind::Keys, part, ..name };
+            files.push(self.series.write(name, RowsFile::new(some, None)).await?);
+            if keys.is_empty() {
+                break;
+            }
+        }
+        Ok(files)
+    }
+
+    /// The list is no row, and a restored network must not accept the certificate that did the damage.
+    async fn write_revoked(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
+        let path = self.input.revoked_file.clone();
+        // Most networks have no list, and the reload of certificates reports one that cannot be read.
+        let Ok(Ok(list)) = blocking(move || read_bounded(&path, REVOCATION_BYTES_MAX as u64)).await else {
+            return Ok(());
+        };
+        let is_listed = self.series.files().keys().any(|name| name.kind == FileKind::Revoked);
+        if list != self.revoked || !is_listed {
+            let file = self.series.write(covering(FileKind::Revoked, meta), ByteVec::from(list.clone())).await?;
+            self.series.unlist(|name| name.kind == FileKind::Revoked);
+            self.series.add([file]);
+            self.revoked = list;
+        }
+        Ok(())
+    }
+}
+
+fn index_of(meta: &StateMeta) -> u64 {
+    meta.applied.map_or(0, |entry| entry.index)
+}
+
+/// The name of a file that covers everything up to `meta`.
+fn covering(kind: FileKind, meta: &StateMeta) -> FileName {
+    FileName { kind, first: 0, last: index_of(meta), time_ms: meta.last_time, part: 0 }
+}
+
+/// The entries without patients' keys, the rows of those keys, and the latest time of an entry.
+fn split(log: &[LogEntry]) -> Result<(Vec<Entry>, Vec<Row>, i64), WriteError> {
+    let (mut entries, mut keys, mut time_ms) = (Vec::with_capacity(log.len()), Vec::new(), i64::MIN);
+    for entry in log {
+        let mut envelope = Vec::new();
+        if let Some(proposal) = proposal_of(&entry.payload).map_err(WriteError::input)? {
+            time_ms = time_ms.max(codec::stamped_at(&proposal).map_err(WriteError::input)?.millis());
+            let key;
+            (envelope, key) = patient_keys::take_from_envelope(&proposal).map_err(WriteError::input)?;
+            keys.extend(key);
+        }
+        entries.push(Entry { term: entry.id.term, envelope });
+    }
+    Ok((entries, keys, time_ms))
+}

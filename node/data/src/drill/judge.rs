@@ -1,0 +1,78 @@
+//! Compares the data that the sandbox restored with the live data, and computes RPO and RTO.
+
+use super::DrillError;
+use super::child::Findings;
+use plantao_domain::archive::Measure;
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::rows::{self, AuditFrom};
+use plantao_domain::{ClusterTime, View, ViewFault, codec, digest};
+use plantao_node_store::storage::scan::Counts;
+use std::collections::BTreeMap;
+
+/// What the node measured before the sandbox began.
+pub(super) struct Stopwatch {
+    /// The moment of the disaster.
+    pub(super) started_at: ClusterTime,
+    /// For getting at the files of the rows.
+    pub(super) rows_ms: u64,
+    /// For getting at the chunks of the samples.
+    pub(super) chunks_ms: u64,
+}
+
+/// Reads a row of each item of `live`. Blocks.
+pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> Result<Vec<Measure>, DrillError> {
+    let (sequence, restored_digest) = found.trail;
+    let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
+    if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
+        return Err(DrillError::Failed("the restored audit trail differs from that of the network".to_owned()));
+    }
+    // In this order: whatever the counts include is in the trail.
+    let (counts, missed) = (Counts::of(live)?, first_changes(live, found.last_index)?);
+    let is_sample = found.sample_bytes < found.image_bytes;
+    let chunks_ms = u128::from(watch.chunks_ms + found.chunks_ms) * u128::from(found.image_bytes);
+    let chunks_ms =
+        chunks_ms.checked_div(found.sample_bytes.into()).map_or(0, |ms| u64::try_from(ms).unwrap_or(u64::MAX));
+    let modules = [
+        (Module::Agenda, found.counts.bookings, counts.bookings, found.bookings),
+        (Module::Records, found.counts.records, counts.records, found.records),
+        (Module::Images, found.counts.images, counts.images, found.images),
+    ];
+    let mut measures = Vec::new();
+    for (module, restored, live, served) in modules {
+        let missed = missed.get(&module);
+        if restored > live || restored < live && missed.is_none() {
+            return Err(DrillError::Failed(format!("{restored} items came back where the network has {live}")));
+        }
+        measures.push(Measure {
+            module,
+            restored,
+            live,
+            compared: served.count,
+            rpo_ms: missed.map_or(0, |at| u64::try_from(watch.started_at.millis() - at.millis()).unwrap_or(0)),
+            // A restored node starts once it has all chunks, so the agenda waits for them too.
+            rto_ms: (watch.rows_ms + served.after_ms).saturating_add(chunks_ms),
+            is_estimated: is_sample,
+        });
+    }
+    Ok(measures)
+}
+
+/// When each module first changed after a log index.
+fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, ClusterTime>, ViewFault> {
+    let (end, mut from, mut first) = (rows::trail_head(view)?.index + 1, AuditFrom::Index(index + 1), BTreeMap::new());
+    loop {
+        let page = rows::audit(view, from, end, rows::PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { return Ok(first) };
+        from = AuditFrom::After(*last);
+        for (_, entry) in page {
+            let is_change = if entry.module == Module::Images {
+                entry.action == Action::Commit
+            } else {
+                entry.action != Action::Read
+            };
+            if is_change && entry.refusal == 0 {
+                first.entry(entry.module).or_insert(entry.at);
+            }
+        }
+    }
+}

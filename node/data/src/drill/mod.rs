@@ -1,0 +1,39 @@
+//! Recovery drills. A drill runs a real restore in a sandbox and times it, because only a restore proves that a backup
+//! works.
+//!
+//! ```text
+//! BeginDrill in the log ─► disaster: the surviving files ─► child process: restore, start a node, read samples
+//!                       ─► judge: compare with the network ─► EndDrill in the log           schedule: monthly, by itself
+//! ```
+//! The log lets one drill run at a time. The clinic comes first: a drill stops when disk or memory run short.
+
+mod child;
+mod disaster;
+mod judge;
+mod report;
+mod runner;
+mod samples;
+mod schedule;
+mod settings;
+
+pub use child::{Findings, Order, Served};
+pub use report::{module_name, signed_report};
+pub use runner::{DrillOptions, Drills};
+pub use samples::{Sample, Samples};
+pub use schedule::{DRILLS_READ_MAX, Record};
+pub use settings::DrillSettings;
+
+/// Why a drill has no measurements, for the operator.
+#[derive(Debug)]
+enum DrillError {
+    /// The data would not have come back.
+    Failed(String),
+    /// The drill shows nothing about the archive.
+    Stopped(&'static str),
+}
+
+impl<E: std::error::Error> From<E> for DrillError {
+    fn from(error: E) -> Self {
+        Self::Failed(plantao_node_raft::transport::error_chain(&error))
+    }
+}

@@ -1,0 +1,223 @@
+//! Chooses the nodes for an image. The candidates are the nodes with a registered store, and `chunks::placement` picks
+//! among them.
+
+use plantao_domain::images::{Holders, PLACEMENT_NODES_MAX};
+use plantao_domain::outcome::What;
+use plantao_domain::{ImageId, NodeId, Outcome, Rejection, View, ViewFault};
+use plantao_node_store::chunks::placement::{CANDIDATES_MAX, Candidate, Rules, place};
+
+/// The nodes for an image, in ascending order. Units that are `away` are passed over if there are as many copies without
+/// them; an off-site node never is, because its copy may come later. Where the rules cannot be kept, all nodes: whether
+/// they are enough is for the rules of the network to say.
+///
+/// # Errors
+/// The state cannot be read.
+pub(super) fn choose_nodes(
+    view: &dyn View,
+    image: ImageId,
+    away: impl Fn(&NodeId) -> bool,
+) -> Result<Vec<NodeId>, ViewFault> {
+    let holders = Holders::read(view)?;
+    let candidates: Vec<Candidate> = holders
+        .0
+        .into_iter()
+        .take(CANDIDATES_MAX)
+        .map(|(node, holder)| Candidate {
+            node,
+            site: holder.site,
+            country: holder.country,
+            medium: holder.medium,
+            is_off_site: holder.off_site,
+        })
+        .collect();
+    let here: Vec<Candidate> =
+        candidates.iter().filter(|candidate| candidate.is_off_site || !away(&candidate.node)).cloned().collect();
+    let (wanted, reachable) = (places(image, &candidates), places(image, &here));
+    Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })
+}
+
+/// Whether the log refused an upload because of the nodes that were chosen for it. The rows of a node that lags still have the
+/// stores of members that were removed, and lack those of members that joined.
+pub(super) fn is_refused(outcome: &Outcome) -> bool {
+    use Rejection::{NoSecondSite, Unknown};
+    matches!(outcome, Outcome::Rejected(NoSecondSite | Unknown { what: What::Node | What::Store }))
+}
+
+fn places(image: ImageId, candidates: &[Candidate]) -> Vec<NodeId> {
+    // A network without an off-site node keeps images as well as it can, and each report says so.
+    let off_site_min = usize::from(candidates.iter().any(|candidate| candidate.is_off_site));
+    let rules = Rules { off_site_min, ..Rules::default() };
+    let mut nodes = place(image.as_bytes(), candidates, &rules)
+        .unwrap_or_else(|_| candidates.iter().map(|candidate| candidate.node).take(PLACEMENT_NODES_MAX).collect());
+    nodes.sort_unstable();
+    nodes
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::images::keeping::testing::{Rows, at, incarnation, patient, upload};
+    use plantao_domain::cluster::NodeDescription;
+    use plantao_domain::command::{Actor, Purpose, Sealed, Tag, WrappedKey};
+    use plantao_domain::images::{MediaType, NewImage};
+    use plantao_domain::{
+        ActorId, ClusterId, Command, ConsentId, Envelope, KeyId, LogId, RequestId, Role, UnitId, apply,
+    };
+
+    fn candidate(node: u64, is_off_site: bool) -> Candidate {
+        Candidate {
+            node: NodeId(node),
+            site: format!("site-{node}"),
+            country: "BR".to_owned(),
+            medium: "ssd".to_owned(),
+            is_off_site,
+        }
+    }
+
+    #[test]
+    fn a_network_without_an_off_site_node_is_placed_as_well_as_it_can_be() {
+        let image = ImageId::from_bytes([7; 16]);
+        let units: Vec<Candidate> = (1..=2).map(|node| candidate(node, false)).collect();
+        assert_eq!(places(image, &units), [NodeId(1), NodeId(2)]);
+        assert_eq!(places(image, &units[..1]), [NodeId(1)], "the rules of the network refuse it");
+        assert!(places(image, &[]).is_empty());
+        let many: Vec<Candidate> = (1..=6).map(|node| candidate(node, node == 6)).collect();
+        let placed = places(image, &many);
+        assert!(placed.len() == 3 && placed.contains(&NodeId(6)), "{placed:?}");
+    }
+    #[test]
+    fn a_unit_that_is_away_is_passed_over_where_another_can_take_its_place() {
+        let image = ImageId::from_bytes([7; 16]);
+        let with = |nodes: &[(u8, bool)]| {
+            let mut rows = Rows::default();
+            for (node, keyed) in nodes {
+                rows.holder((*node).into(), &format!("site-{node}"), *keyed, incarnation(*node));
+            }
+            rows.0
+        };
+        let four = with(&[(1, true), (2, true), (3, true), (4, false)]);
+        for away in (1..=3).map(NodeId) {
+            let chosen = choose_nodes(&four, image, |node| *node == away).unwrap();
+            assert!(chosen.len() == 3 && !chosen.contains(&away) && chosen.contains(&NodeId(4)), "{away}: {chosen:?}");
+        }
+        // The off-site copy may come later; it is never given up for a third one nearby.
+        let chosen = choose_nodes(&four, image, |node| *node == NodeId(4)).unwrap();
+        assert!(chosen.len() == 3 && chosen.contains(&NodeId(4)), "{chosen:?}");
+        // Without it there would be fewer copies: it is waited for.
+        let three = with(&[(1, true), (2, true), (4, false)]);
+        for away in [1, 2, 4].map(NodeId) {
+            assert_eq!(choose_nodes(&three, image, |node| *node == away).unwrap(), [1, 2, 4].map(NodeId));
+        }
+    }
+
+    /// 2026-11-23T12:00:00Z.
+    const NOW: i64 = 1_795_435_200_000;
+
+    /// What a node makes of the log: each request has a number.
+    fn decide(rows: &mut Rows, number: u8, role: Role, command: Command) -> Outcome {
+        let envelope = Envelope {
+            request_id: RequestId::from_bytes([number; 16]),
+            content_tag: Tag([0; 32]),
+            actor: Actor { id: ActorId::from_bytes([9; 16]), role, unit: None, through: None },
+            via: NodeId(1),
+            not_after: at(NOW + Envelope::LIFETIME_MS),
+            proposed_at: at(NOW),
+            command,
+        };
+        let applied = apply(&rows.0, LogId { term: 1, index: number.into() }, &envelope).unwrap();
+        rows.0.write(&applied.changes);
+        applied.outcome
+    }
+
+    /// A clinic with one patient, whose images three nodes take.
+    fn clinic() -> Rows {
+        let (sealed, unit) = (|| Sealed(vec![1]), UnitId::from_bytes([1; 16]));
+        let key = |n: u8| WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: sealed() };
+        let first_node = NodeDescription {
+            name: "centro".to_owned(),
+            site: "site-1".to_owned(),
+            country: "BR".to_owned(),
+            medium: "ssd".to_owned(),
+            peer_address: "127.0.0.1:1".to_owned(),
+            keyed: true,
+            voter: true,
+        };
+        let create = Command::CreateCluster {
+            cluster_id: ClusterId::from_bytes([1; 16]),
+            name: "rede".to_owned(),
+            recovery_slot: sealed(),
+            epoch_key: sealed(),
+            search_key: key(1),
+            tag_key: key(2),
+            first_node,
+            level: None,
+        };
+        let grant = Command::GrantConsent {
+            consent: ConsentId::from_bytes([1; 16]),
+            patient: patient(1),
+            unit,
+            purposes: vec![Purpose::ClinicalImages],
+            valid_from: at(NOW),
+            valid_until: None,
+            content: sealed(),
+        };
+        let (tokens, content) = (vec![Tag([1; 32])], sealed());
+        let register = Command::RegisterPatient { patient: patient(1), unit, key: key(4), tokens, content };
+        let unit = Command::RegisterUnit { unit, slug: "centro".to_owned(), key: key(3), content: sealed() };
+        let mut rows = Rows::default();
+        for (number, role, command) in [
+            (1, Role::Node, create),
+            (2, Role::Manager, unit),
+            (3, Role::Clinician, register),
+            (4, Role::Clinician, grant),
+        ] {
+            let outcome = decide(&mut rows, number, role, command);
+            assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{number}: {outcome:?}");
+        }
+        for (node, keyed) in [(1, true), (2, true), (3, false)] {
+            rows.holder(node.into(), &format!("site-{node}"), keyed, incarnation(node));
+        }
+        rows
+    }
+
+    fn open(placement: &[NodeId]) -> Command {
+        let image = NewImage {
+            image: ImageId::from_bytes([7; 16]),
+            patient: patient(1),
+            unit: UnitId::from_bytes([1; 16]),
+            visit: None,
+            consent: ConsentId::from_bytes([1; 16]),
+            kind: "before".to_owned(),
+            media_type: MediaType::Jpeg,
+            bytes: 1,
+            taken_at: at(NOW),
+            content: Sealed(vec![1]),
+        };
+        Command::OpenUpload { upload: upload(1), image, placement: placement.to_vec(), lease_ms: 60_000 }
+    }
+
+    /// Node 2 joined anew, as node 4, and the node that takes the upload has not applied that yet.
+    #[test]
+    fn an_upload_that_names_a_replaced_node_is_opened_with_its_successor_also_when_it_is_sent_again() {
+        let image = ImageId::from_bytes([7; 16]);
+        let lagging = clinic();
+        let mut log = lagging.clone();
+        log.holder(4, "site-2", true, incarnation(4));
+        let succeed = Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false };
+        assert!(matches!(decide(&mut log, 5, Role::Node, succeed), Outcome::Confirmed { changed: true, .. }));
+
+        let outdated = choose_nodes(&lagging.0, image, |_| false).unwrap();
+        assert_eq!(outdated, [1, 2, 3].map(NodeId));
+        let refused = decide(&mut log, 6, Role::Clinician, open(&outdated));
+        assert!(is_refused(&refused), "{refused:?}");
+        let chosen = choose_nodes(&log.0, image, |_| false).unwrap();
+        assert_eq!(chosen, [1, 3, 4].map(NodeId));
+        assert_eq!(decide(&mut log, 6, Role::Clinician, open(&chosen)), refused, "the request has its answer");
+        for (number, changed) in [(7, true), (8, false)] {
+            let opened = decide(&mut log, number, Role::Clinician, open(&chosen));
+            assert_eq!(opened, Outcome::Confirmed { version: 0, changed, node: None });
+        }
+        assert!(!is_refused(&Outcome::Rejected(Rejection::TooManyUploads)));
+    }
+}

@@ -1,0 +1,142 @@
+//! Every metric, named once, with its help, and the functions that record events. Labels come from closed sets; the id of a
+//! patient or a person is never a label. `telemetry::metrics` serves the metrics and refreshes the gauges.
+
+use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram};
+use plantao_node_store::chunks::Figures;
+use std::time::Duration;
+
+macro_rules! names {
+    ($($(#[$doc:meta])* $constant:ident = $name:literal, $kind:ident, $unit:ident, $help:literal;)*) => {
+        $($(#[$doc])* #[doc = $help] pub const $constant: &str = $name;)*
+
+        /// Name, kind and help of each, for the reference in `docs/metrics.md`.
+        pub const ALL: &[(&str, &str, &str)] = &[$(($name, stringify!($kind), $help),)*];
+
+        /// Gives the recorder the help of each metric.
+        pub fn describe() {
+            $(names!(@$kind $name, $unit, $help);)*
+        }
+    };
+    (@gauge $name:literal, $unit:ident, $help:literal) => { describe_gauge!($name, Unit::$unit, $help) };
+    (@counter $name:literal, $unit:ident, $help:literal) => { describe_counter!($name, Unit::$unit, $help) };
+    (@summary $name:literal, $unit:ident, $help:literal) => { describe_histogram!($name, Unit::$unit, $help) };
+}
+
+names! {
+    RAFT_TERM = "plantao_raft_term", gauge, Count, "Current term.";
+    RAFT_LEADER = "plantao_raft_leader", gauge, Count, "1 while this node leads.";
+    RAFT_LEADER_KNOWN = "plantao_raft_leader_known", gauge, Count, "1 while this node knows a leader.";
+    RAFT_APPLIED = "plantao_raft_applied_index", gauge, Count, "Last log index applied.";
+    RAFT_COMMITTED = "plantao_raft_committed_index", gauge, Count, "Last log index known to be committed.";
+    RAFT_LAST = "plantao_raft_last_index", gauge, Count, "Last log index on this disk.";
+    RAFT_LEADER_CONTACT = "plantao_raft_leader_contact_seconds", gauge, Seconds, "Since a leader was heard, or since the start.";
+    STATE_ROWS = "plantao_state_rows", gauge, Count, "Rows of the state.";
+    JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count, "Read notes that wait for the log.";
+    KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count, "1 with the root key, 0 sealed.";
+    CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds, "Until this node's certificate expires.";
+    CERTIFICATE_RENEWAL = "plantao_certificate_renewal_seconds", gauge, Seconds,
+        "Until it should be replaced, with a third of its life left; negative after that.";
+    CERTIFICATE_LIFE_LEFT = "plantao_certificate_life_left_ratio", gauge, Count,
+        "Share of its life that this node's certificate has left, from 1 to 0.";
+    CERTIFICATE_RELOAD_FAILED = "plantao_certificate_reload_failed", gauge, Count, "1 while the files cannot be used.";
+    LINKS_CUT = "plantao_links_cut", gauge, Count, "Directions between two nodes that are up in which nothing gets through.";
+    TIME_AHEAD = "plantao_network_time_ahead_seconds", gauge, Seconds,
+        "How far the network's time is ahead of the clocks; 0 below a minute.";
+    DISK_FREE = "plantao_disk_free_bytes", gauge, Bytes, "Free bytes of the disk below data or chunks.";
+    DISK_SIZE = "plantao_disk_size_bytes", gauge, Bytes, "Size of that disk.";
+    REQUESTS = "plantao_requests_total", counter, Count, "Requests by plane and result.";
+    REQUEST_SECONDS = "plantao_request_seconds", summary, Seconds, "Time of unary requests by plane.";
+    CHUNKS_HELD = "plantao_chunks_held", gauge, Count, "Chunks of images on this disk.";
+    CHUNK_BYTES_HELD = "plantao_chunk_bytes_held", gauge, Bytes, "Bytes of their files.";
+    CHUNKS_BAD = "plantao_chunks_bad", gauge, Count, "Copies found bad on this disk since the start.";
+    IMAGE_UPLOADS = "plantao_image_uploads", gauge, Count, "Uploads that this node has under way.";
+    IMAGE_BYTES_IN = "plantao_image_received_bytes_total", counter, Bytes, "Bytes of images taken from programs.";
+    IMAGE_BYTES_OUT = "plantao_image_sent_bytes_total", counter, Bytes, "Bytes of images given to programs.";
+    IMAGES_COMMITTED = "plantao_images_committed_total", counter, Count, "Images committed through this node.";
+    CHUNKS_HEALED = "plantao_chunks_healed_total", counter, Count, "Copies of this disk that a read replaced.";
+    CHUNKS_HEDGED = "plantao_chunks_hedged_total", counter, Count, "Reads of a chunk that asked a further node.";
+    COPIES_EXPECTED_BYTES = "plantao_image_copies_expected_bytes", gauge, Bytes,
+        "Bytes of chunks that committed images place on this node.";
+    COPIES_BACKLOG = "plantao_image_copies_backlog_chunks", gauge, Count,
+        "Chunks that this node should hold and has no receipt for.";
+    COPIES_BACKLOG_BYTES = "plantao_image_copies_backlog_bytes", gauge, Bytes, "Bytes of these chunks.";
+    COPIES_BACKLOG_SECONDS = "plantao_image_copies_backlog_seconds", gauge, Seconds,
+        "How long the backlog takes over this node's links; NaN while nobody can tell.";
+    COPIES_OLDEST_CHECK = "plantao_image_copies_oldest_check_seconds", gauge, Seconds,
+        "Since the oldest check of a copy on this node.";
+    COPIES_FETCHED = "plantao_image_copies_fetched_total", counter, Count, "Chunks fetched from other nodes.";
+    COPIES_FETCHED_BYTES = "plantao_image_copies_fetched_bytes_total", counter, Bytes, "Bytes of these chunks.";
+    COPIES_WITHOUT_SOURCE = "plantao_image_copies_without_source_chunks", gauge, Count,
+        "Chunks that this node should hold and that no node could give.";
+    COPIES_UNLINKED = "plantao_image_copies_unlinked_total", counter, Count, "Left-over chunks that were deleted.";
+    TOMBSTONES = "plantao_image_tombstones", gauge, Count, "Chunks that wait to be deleted on some node.";
+    ARCHIVE_STALLED = "plantao_archive_stalled", gauge, Count, "1 while the archive is paused or cannot be written.";
+    ARCHIVE_BYTES = "plantao_archive_bytes", gauge, Bytes, "Bytes of this node's archive, without images.";
+    TASK_FAILURES = "plantao_task_failures_total", counter, Count, "Failures of background tasks, by task.";
+    UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Since this process started.";
+}
+
+/// One finished request.
+pub fn request(plane: &'static str, result: &'static str, took: Duration) {
+    counter!(REQUESTS, "plane" => plane, "result" => result).increment(1);
+    histogram!(REQUEST_SECONDS, "plane" => plane).record(took.as_secs_f64());
+}
+
+/// A background task failed.
+pub fn task_failed(task: &'static str) {
+    counter!(TASK_FAILURES, "task" => task).increment(1);
+}
+
+/// A run of the archive ended.
+pub fn archive_ran(is_stalled: bool, bytes: u64) {
+    gauge!(ARCHIVE_STALLED).set(u8::from(is_stalled));
+    gauge!(ARCHIVE_BYTES).set(bytes as f64);
+}
+
+/// Bytes of an image that came.
+pub fn image_bytes_in(bytes: usize) {
+    counter!(IMAGE_BYTES_IN).increment(bytes as u64);
+}
+
+/// Bytes of an image that were given.
+pub fn image_bytes_out(bytes: usize) {
+    counter!(IMAGE_BYTES_OUT).increment(bytes as u64);
+}
+
+/// An image was committed.
+pub fn image_committed() {
+    counter!(IMAGES_COMMITTED).increment(1);
+}
+
+/// A read replaced a copy that was missing or bad here.
+pub fn chunk_healed() {
+    counter!(CHUNKS_HEALED).increment(1);
+}
+
+/// A read asked a further node.
+pub fn chunk_hedged() {
+    counter!(CHUNKS_HEDGED).increment(1);
+}
+
+/// What this node has of images.
+pub fn images(uploads: usize, figures: Option<&Figures>) {
+    // Told as zero before the first of them happens: an alert on a rate needs the beginning.
+    for name in [IMAGE_BYTES_IN, IMAGE_BYTES_OUT, IMAGES_COMMITTED, CHUNKS_HEALED, CHUNKS_HEDGED] {
+        counter!(name).increment(0);
+    }
+    gauge!(IMAGE_UPLOADS).set(number(uploads as u64));
+    if let Some(figures) = figures {
+        gauge!(CHUNKS_HELD).set(number(figures.held.count));
+        gauge!(CHUNK_BYTES_HELD).set(number(figures.held.bytes));
+        gauge!(CHUNKS_BAD).set(number(figures.bad.iter().sum()));
+    }
+}
+
+/// A count as the value of a gauge.
+pub fn number(value: u64) -> f64 {
+    // Indexes stay far below 2^53; what is lost beyond is not worth a cast that panics.
+    #[allow(clippy::cast_precision_loss)]
+    {
+        value as f64
+    }
+}

@@ -1,0 +1,94 @@
+//! Lists by name the people who read or changed one patient's data.
+
+use super::{Error, Requests};
+use plantao_client_core::identity::Identity;
+use plantao_domain::audit::{AuditEntry, Module, Object, agendas_showing};
+use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, rows};
+use std::collections::BTreeMap;
+
+pub const PAGE_MAX: usize = 2_000;
+
+#[derive(Clone, Copy)]
+pub struct Question {
+    pub patient: PatientId,
+    pub since: ClusterTime,
+    pub after_sequence: u64,
+}
+
+pub struct Access {
+    pub entry: AuditEntry,
+    pub name: String,
+    pub program: String,
+    pub unit: String,
+}
+
+impl Requests {
+    pub async fn accesses(&self, actor: &Actor, question: Question) -> Result<Vec<Access>, Error> {
+        self.may_read(actor, Module::Audit, actor.unit, Object::Many, Some(question.patient)).await?;
+        let (requests, actor) = (self.clone(), *actor);
+        plantao_node_base::work::blocking(move || requests.named(requests.entries(&actor, question)?))
+            .await
+            .map_err(|_| Error::Damaged)?
+    }
+
+    fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
+        let (view, mut page) = (&**self.state(), BTreeMap::new());
+        let registrations = rows::same_person(view, question.patient)?;
+        // An entry carries the reader's unit, and a unit answers for its own patients wherever they are read.
+        let mut only_in = actor.unit;
+        for id in &registrations {
+            let home = rows::patient(view, *id)?.map(|row| row.unit);
+            only_in.take_if(|own| home == Some(*own));
+        }
+        let mut keep = |entry: AuditEntry| {
+            if entry.sequence > question.after_sequence
+                && entry.at >= question.since
+                && only_in.is_none_or(|own| entry.unit == Some(own))
+            {
+                page.insert(entry.sequence, entry);
+                if page.len() > PAGE_MAX {
+                    page.pop_last();
+                }
+            }
+        };
+        for patient in registrations {
+            agendas_showing(view, patient, &mut keep)?;
+            let mut after = None;
+            loop {
+                let entries = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
+                let Some((last, _)) = entries.last() else { break };
+                after = Some(*last);
+                entries.into_iter().for_each(|(_, entry)| keep(entry));
+            }
+        }
+        Ok(page.into_values().collect())
+    }
+
+    fn named(&self, entries: Vec<AuditEntry>) -> Result<Vec<Access>, Error> {
+        let view = &**self.state();
+        let identities =
+            rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse::<Identity>().ok());
+        let short = |identity: &Identity| {
+            identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
+        };
+        let certificates: BTreeMap<ActorId, String> =
+            identities.map(|one| (ActorId::from_bytes(one.actor_id()), short(&one))).collect();
+        let name = |id| certificates.get(&id).cloned().map_or_else(|| self.name_of(id), Ok);
+        entries
+            .into_iter()
+            .map(|entry| {
+                Ok(Access {
+                    name: name(entry.actor.id)?,
+                    program: entry.actor.through.map(|through| name(through.program)).transpose()?.unwrap_or_default(),
+                    unit: entry
+                        .actor
+                        .unit
+                        .map_or(Ok(None), |unit| rows::unit(view, unit))?
+                        .map(|row| row.slug)
+                        .unwrap_or_default(),
+                    entry,
+                })
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,105 @@
+//! Determines the actor whose rights apply to a call, from the certificate and from the person that the call names.
+
+use super::people::{PROFILE, Profile};
+use super::sessions::Token;
+use super::{Error, Requests, role_of};
+use futures_util::future::BoxFuture;
+use plantao_client_core::identity::{Identity, Kind, Scope};
+use plantao_client_core::transport::Leaf;
+use plantao_domain::command::Through;
+use plantao_domain::people::NoteName;
+use plantao_domain::upgrade::LEVEL_PEOPLE;
+use plantao_domain::{Actor, ActorId, Command, Rejection, Role, UnitId, rows};
+use std::sync::Arc;
+
+/// Who calls the public port.
+#[derive(Clone)]
+pub struct Caller {
+    pub leaf: Arc<Leaf>,
+    pub person: Option<Named>,
+    /// The short name of the unit in which the person acts.
+    pub unit: Option<String>,
+}
+
+#[derive(Clone)]
+pub enum Named {
+    Session(Token),
+    Asserted { id: String, kind: Kind, name: String },
+}
+
+impl Caller {
+    /// Only our own page handles passwords and sessions.
+    pub fn check_is_page(&self) -> Result<(), Error> {
+        if self.leaf.identity.kind() == Some(Kind::Web) { Ok(()) } else { Err(Error::Denied) }
+    }
+}
+
+impl Requests {
+    /// The actor of a call. A unit that this node does not know may be new, so it catches up once.
+    pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
+        Box::pin(async move {
+            let actor = match self.acting(caller) {
+                Err(Error::UnknownUnit) => self.catch_up().await.and_then(|_| self.acting(caller))?,
+                other => other?,
+            };
+            // Without a leader, a later call brings the name.
+            if let Some(Named::Asserted { id, name, .. }) = &caller.person
+                && rows::asserted_name(&**self.state(), actor.id)?.is_none()
+                && self.consensus().status().leader.is_some()
+            {
+                let sealed = self.seal_person(actor.id, PROFILE, &Profile { login: id.clone(), name: name.clone() })?;
+                Box::pin(self.propose_once(self.own_actor(caller), Command::NoteName(NoteName(actor.id, sealed))))
+                    .await?;
+            }
+            Ok(actor)
+        })
+    }
+
+    fn acting(&self, caller: &Caller) -> Result<Actor, Error> {
+        let Some(named) = &caller.person else { return self.actor(&caller.leaf.identity) };
+        self.check_level_of_people()?;
+        let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
+        let (id, role, units): (_, _, Vec<UnitId>) = match named {
+            Named::Session(token) => {
+                caller.check_is_page()?;
+                self.session(token).map(|(row, _)| (row.id, row.role, row.units))?
+            }
+            Named::Asserted { id, kind, .. } => {
+                let role = role_of(*kind)
+                    .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));
+                (self.person_id("asserted", &format!("{program} {id}"))?, role.ok_or(Error::Denied)?, Vec::new())
+            }
+        };
+        let limit = match &caller.leaf.identity {
+            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_of(slug.as_str())?),
+            _ => None,
+        };
+        let unit =
+            caller.unit.as_deref().map(|slug| self.unit_of(slug)).transpose()?.or(limit).or(units.first().copied());
+        if unit.is_some_and(|unit| {
+            !(units.is_empty() || units.contains(&unit)) || limit.is_some_and(|limit| limit != unit)
+        }) {
+            return Err(Error::Denied);
+        }
+        Ok(Actor {
+            id,
+            role,
+            unit,
+            through: Some(Through { program, is_asserted: matches!(named, Named::Asserted { .. }) }),
+        })
+    }
+
+    /// Older programs do not read an actor who is a person, nor an opened agenda.
+    pub(super) fn check_level_of_people(&self) -> Result<(), Error> {
+        let level = self.level()?;
+        if level >= LEVEL_PEOPLE {
+            Ok(())
+        } else {
+            Err(Error::Rejected(Rejection::LevelTooLow { needs: LEVEL_PEOPLE, level }, 0))
+        }
+    }
+
+    pub(super) fn own_actor(&self, caller: &Caller) -> Actor {
+        super::node_actor(&Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: self.node().0 })
+    }
+}

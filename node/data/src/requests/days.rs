@@ -1,0 +1,120 @@
+//! Days of a unit's agenda as a reception desk shows them, and which of them changed.
+
+use super::people::or_erased;
+use super::read::Booking;
+use super::{Error, Requests};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::agenda::{Block, blocks};
+use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
+use plantao_domain::outcome::Resource;
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AuditFrom, PAGE_ROWS_MAX};
+use plantao_domain::{Actor, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
+use plantao_node_store::crypto::Kind;
+use std::collections::{BTreeMap, BTreeSet};
+
+const BOOKINGS_MAX: usize = 3 * PAGE_ROWS_MAX;
+const SERVICE_CHARS_MAX: usize = 80;
+const CHANGES_MAX: usize = 256;
+
+#[derive(Default)]
+pub struct Days {
+    /// Each with its service.
+    pub bookings: Vec<(Booking, String)>,
+    /// Name and phone numbers.
+    pub patients: BTreeMap<PatientId, (String, Vec<String>)>,
+    pub blocks: Vec<(Resource, Block, String)>,
+    pub has_more: bool,
+}
+
+impl Requests {
+    pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Days, Error> {
+        self.check_level_of_people()?;
+        if days.length_ms() > OPENED_MS_MAX {
+            return Err(Error::Invalid { field: "to_ms", why: "is more than a week after from_ms" });
+        }
+        self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        let mut read = Ok(Default::default());
+        self.state().read(&mut |view, _| read = bookings(view, unit, days));
+        let (bookings, as_of) = read?;
+        let shows_names = decide(actor, Module::Patients, Action::Read, Some(unit)) == Decision::Allowed;
+        if shows_names && !bookings.is_empty() {
+            self.note(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
+        }
+        let mut open =
+            Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks: self.blocks(unit, days)?, ..Days::default() };
+        for (id, row) in bookings {
+            let mut document = Vec::new();
+            if shows_names {
+                document =
+                    or_erased(self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content))?;
+                if let std::collections::btree_map::Entry::Vacant(unknown) = open.patients.entry(row.patient) {
+                    unknown.insert(or_erased(self.contact_of(row.patient))?);
+                }
+            }
+            open.bookings.push(((id, row), service(&document)));
+            tokio::task::consume_budget().await;
+        }
+        Ok(open)
+    }
+
+    fn contact_of(&self, patient: PatientId) -> Result<(String, Vec<String>), Error> {
+        let main = rows::same_person(&**self.state(), patient)?.first().copied().unwrap_or(patient);
+        let row = rows::patient(&**self.state(), main)?.ok_or(Error::Damaged)?;
+        self.open_patient(main, &row, row.version).map(|open| (open.content.name, open.content.phones))
+    }
+
+    fn blocks(&self, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
+        let (view, mut found) = (&**self.state(), Vec::new());
+        let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
+            .into_iter()
+            .map(|(id, _)| Resource::Practitioner(id));
+        for resource in people
+            .chain(rows::rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().map(|(id, _)| Resource::Room(id)))
+        {
+            for block in blocks(view, resource, days)? {
+                let reason = self.directory(unit, block.id.as_bytes(), &block.reason)?.name;
+                found.push((resource, block, reason));
+            }
+        }
+        Ok(found)
+    }
+
+    /// The units whose open pages are outdated by the entries after `after` up to `index`; `None` stands for all.
+    pub fn changed_units(&self, after: u64, index: u64) -> Result<BTreeSet<Option<UnitId>>, Error> {
+        let entries = rows::audit(
+            &**self.state(),
+            AuditFrom::Index(after.saturating_add(1)),
+            index.saturating_add(1),
+            CHANGES_MAX,
+        )?;
+        let changed = entries.iter().filter(|(_, entry)| entry.refusal == 0).filter_map(|(_, entry)| {
+            match (entry.module, entry.action) {
+                (_, Action::Read) => None,
+                (Module::Agenda | Module::Directory, _) => Some(entry.unit),
+                (Module::Patients, Action::Amend | Action::Merge)
+                | (Module::People, Action::Revoke | Action::Reset) => Some(None),
+                _ => None,
+            }
+        });
+        Ok(changed.chain((entries.len() == CHANGES_MAX).then_some(None)).collect())
+    }
+}
+
+/// With the time of the rows.
+fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
+    let mut all: Vec<Booking> = Vec::new();
+    for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
+        let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
+        all.extend(rows::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::All, after, PAGE_ROWS_MAX)?);
+        if all.len() < full_pages * PAGE_ROWS_MAX {
+            break;
+        }
+    }
+    Ok((all, rows::trail_head(view)?.last_time.unwrap_or_default()))
+}
+
+fn service(document: &[u8]) -> String {
+    let fhir: serde_json::Value = serde_json::from_slice(document).unwrap_or_default();
+    let text = fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str());
+    text.unwrap_or_default().chars().take(SERVICE_CHARS_MAX).collect()
+}

@@ -1,0 +1,234 @@
+//! The request layer, between the services and the log. It checks rights, seals and opens content, and records reads
+//! for the audit trail.
+//!
+//! ```text
+//! write: Draft ─► rights ─► seal ─► Envelope ─► forward to the leader ─► Outcome
+//! read:  rights ─► read index or staleness ─► rows ─► note in the journal (synced) ─► open ─► answer
+//! ```
+//! Content is opened only here. No service writes a row, and none reads sealed bytes.
+
+pub mod accesses;
+pub mod caller;
+mod clock_ahead;
+mod content;
+pub mod days;
+mod directory;
+mod draft;
+mod error;
+mod images;
+mod keys;
+mod late;
+mod patient_labels;
+pub mod people;
+mod plaintext;
+mod read;
+mod same_content;
+mod seal;
+mod search;
+pub mod sessions;
+mod settings;
+mod submit;
+mod trail;
+pub mod undo;
+mod write;
+
+pub use caller::Caller;
+pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageFound};
+pub use draft::Draft;
+pub use error::Error;
+pub use late::Late;
+pub use plaintext::Plaintext;
+pub use read::{Consistency, OpenPatient, OpenRecord, Reading};
+pub use search::Search;
+pub use settings::PeopleSettings;
+pub use submit::{node_actor, node_envelope, propose_as_node, submit_reads};
+pub use trail::{Following, TrailCheck, TrailFilter, TrailPage};
+pub use write::{Header, Written};
+
+use plantao_client_core::identity::{Identity, Kind, Scope};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::cluster::NodeRow;
+use plantao_domain::{Actor, ActorId, NodeId, Role, UnitId, rows};
+use plantao_node_base::clock::SharedClock;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_raft::consensus::{Consensus, Forwarder};
+use plantao_node_store::crypto::Keyring;
+use plantao_node_store::journal::Journal;
+use plantao_node_store::storage::state::StateStore;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Semaphore;
+
+/// How long one request may take inside this node.
+pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// The components that the request layer uses.
+pub struct Parts {
+    /// This node's number.
+    pub node: NodeId,
+    /// Raft.
+    pub consensus: Consensus,
+    /// The way to the leader.
+    pub forwarder: Forwarder,
+    /// The rows.
+    pub state: Arc<dyn StateStore>,
+    /// Keys.
+    pub keyring: Arc<Keyring>,
+    /// Notes of reads.
+    pub journal: Journal,
+    pub clock: SharedClock,
+    pub entropy: SharedEntropy,
+    /// Requests under way at once.
+    pub requests_max: usize,
+    /// See [`PeopleSettings`].
+    pub treats_within: Duration,
+}
+
+/// The actor of a read, and the log position that its answer reflects.
+pub type Asked = (Actor, Reading);
+
+/// A handle to the request layer. Cheap to clone.
+#[derive(Clone)]
+pub struct Requests(Arc<Inner>);
+
+struct Inner {
+    parts: Parts,
+    permits: Semaphore,
+    index: search::Index,
+    earlier: clock_ahead::DecidedRequestsCache,
+    sessions: sessions::Local,
+}
+
+impl Requests {
+    pub fn new(parts: Parts) -> Self {
+        let permits = Semaphore::new(parts.requests_max);
+        Self(Arc::new(Inner {
+            parts,
+            permits,
+            index: search::Index::default(),
+            sessions: sessions::Local::default(),
+            earlier: clock_ahead::DecidedRequestsCache::default(),
+        }))
+    }
+
+    pub fn node(&self) -> NodeId {
+        self.0.parts.node
+    }
+
+    /// The rows.
+    pub fn state(&self) -> &Arc<dyn StateStore> {
+        &self.0.parts.state
+    }
+
+    /// Raft.
+    pub fn consensus(&self) -> &Consensus {
+        &self.0.parts.consensus
+    }
+
+    /// The journal of reads.
+    pub fn journal(&self) -> &Journal {
+        &self.0.parts.journal
+    }
+
+    /// Keys.
+    pub fn keyring(&self) -> &Arc<Keyring> {
+        &self.0.parts.keyring
+    }
+
+    pub fn clock(&self) -> &SharedClock {
+        &self.0.parts.clock
+    }
+
+    /// Who asks, and what the answer will reflect, once this node is fresh enough for it.
+    ///
+    /// # Errors
+    /// As [`Requests::settle`] and [`Requests::caller`].
+    pub async fn begin(&self, caller: &Caller, consistency: Consistency) -> Result<Asked, Error> {
+        let reading = self.settle(consistency).await?;
+        Ok((self.caller(caller).await?, reading))
+    }
+
+    fn admit(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
+        self.0.permits.try_acquire().map_err(|_| Error::Busy)
+    }
+
+    /// Who calls, as the rules see it. A unit that a certificate names must be registered, unless it is the whole network.
+    ///
+    /// # Errors
+    /// The unit is not known on this node.
+    pub fn actor(&self, identity: &Identity) -> Result<Actor, Error> {
+        let Identity::Unit { unit: scope, kind, .. } = identity else {
+            return Ok(node_actor(identity));
+        };
+        let id = ActorId::from_bytes(identity.actor_id());
+        let unit = match scope {
+            Scope::Network => None,
+            Scope::Unit(slug) => Some(self.unit_of(slug.as_str())?),
+        };
+        Ok(Actor { id, role: role_of(*kind).ok_or(Error::Denied)?, unit, through: None })
+    }
+
+    /// Who calls, if he may run the network: switch over, let nodes in.
+    ///
+    /// # Errors
+    /// [`Error::Denied`] for everybody else.
+    pub fn operator(&self, identity: &Identity) -> Result<Actor, Error> {
+        let actor = self.actor(identity).map_err(|error| match error {
+            // A unit's manager on a node that does not know the unit yet: no right follows from it here.
+            Error::UnknownUnit => Error::Denied,
+            other => other,
+        })?;
+        match decide(&actor, Module::Cluster, Action::Amend, None) {
+            Decision::Allowed => Ok(actor),
+            Decision::Denied => Err(Error::Denied),
+        }
+    }
+
+    /// What operators want of the lead, as this node's rows have it.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn lead_policy(&self) -> Result<plantao_domain::lead::LeadPolicy, Error> {
+        Ok(rows::lead_policy(&*self.0.parts.state)?)
+    }
+
+    /// Whom the staff calls.
+    pub fn contact(&self) -> Result<String, Error> {
+        Ok(rows::mail(&*self.0.parts.state)?.contact)
+    }
+
+    /// The format level of the network, as this node's rows have it: at most what it is by now.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn level(&self) -> Result<u32, Error> {
+        Ok(plantao_domain::upgrade::level(&*self.0.parts.state)?)
+    }
+
+    /// All nodes that ever came, as they described themselves then.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn nodes(&self) -> Result<Vec<(NodeId, NodeRow)>, Error> {
+        Ok(rows::every_node(&*self.0.parts.state)?)
+    }
+
+    fn unit_of(&self, slug: &str) -> Result<UnitId, Error> {
+        rows::unit_by_slug(&*self.0.parts.state, slug)?.ok_or(Error::UnknownUnit)
+    }
+}
+
+pub fn role_of(kind: Kind) -> Option<Role> {
+    Some(match kind {
+        Kind::Web => return None,
+        Kind::Reception => Role::Reception,
+        Kind::Clinician => Role::Clinician,
+        Kind::Finance => Role::Finance,
+        Kind::Manager => Role::Manager,
+        Kind::Operator => Role::Operator,
+        Kind::Auditor => Role::Auditor,
+        Kind::Dpo => Role::Dpo,
+        Kind::Integration => Role::Integration,
+    })
+}

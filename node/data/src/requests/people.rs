@@ -1,0 +1,129 @@
+//! Seals and opens the data of people and of emergency accesses.
+
+use super::seal::Binding;
+use super::{Error, Requests, content};
+use minicbor::{Decode, Encode};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::people::oversees;
+use plantao_domain::rows::{self, EmergencyRow, PersonRow};
+use plantao_domain::{Actor, ActorId, ClusterTime, Sealed};
+use plantao_node_store::crypto::{DataKey, Kind, Owner};
+use zeroize::Zeroizing;
+
+/// The two sealed parts of a person, as the version of their binding.
+pub(super) const PROFILE: u32 = 1;
+pub(super) const SECRETS: u32 = 2;
+/// No version of a patient has this number, so no other reason opens in an emergency's place.
+pub(super) const EMERGENCY_VERSION: u32 = 0;
+
+/// Who a person is.
+#[derive(Default, Encode, Decode)]
+pub struct Profile {
+    #[n(0)]
+    pub login: String,
+    #[n(1)]
+    pub name: String,
+}
+
+pub struct OpenEmergency {
+    pub row: EmergencyRow,
+    pub name: String,
+    pub reason: String,
+}
+
+impl Requests {
+    pub async fn people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
+        self.may_read(actor, Module::People, None, Object::Many, None).await?;
+        let mut found = Vec::new();
+        for row in rows::people(&**self.state())? {
+            if oversees(&**self.state(), actor, &row.units)? {
+                let profile = self.profile(&row)?;
+                found.push((row, profile));
+            }
+        }
+        found.sort_by_cached_key(|(row, profile)| {
+            (row.ended_at.is_some(), plantao_client_core::words::fold(&profile.name))
+        });
+        Ok(found)
+    }
+
+    /// A reason may speak of health, so only those that still wait for their review are opened, each as an audited read.
+    pub async fn emergencies(&self, actor: &Actor) -> Result<Vec<OpenEmergency>, Error> {
+        if decide(actor, Module::People, Action::Review, None) == Decision::Denied {
+            return Err(Error::Denied);
+        }
+        let mut found = Vec::new();
+        for row in rows::emergencies(&**self.state(), ClusterTime::default())? {
+            if !oversees(&**self.state(), actor, row.actor.unit.as_slice())? {
+                continue;
+            }
+            let mut reason = Vec::new();
+            if row.reviewed_by.is_none() {
+                self.note(actor, Object::Person(row.actor.id), Some(row.patient), Some(0)).await?;
+                reason = or_erased(self.open_of_patient(
+                    row.patient,
+                    row.patient.as_bytes(),
+                    EMERGENCY_VERSION,
+                    Kind::Reason,
+                    &row.reason,
+                ))?;
+            }
+            found.push(OpenEmergency {
+                name: self.name_of(row.actor.id)?,
+                reason: String::from_utf8_lossy(&reason).into_owned(),
+                row,
+            });
+        }
+        Ok(found)
+    }
+
+    /// When each was declared. No two share a time.
+    pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
+        let all = rows::emergencies(&**self.state(), ClusterTime::default())?;
+        Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
+    }
+
+    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.open_person(row.id, PROFILE, &row.profile)
+    }
+
+    /// Empty for an actor who is no known person.
+    pub(super) fn name_of(&self, id: ActorId) -> Result<String, Error> {
+        let sealed =
+            rows::person(&**self.state(), id)?.map(|row| row.profile).or(rows::asserted_name(&**self.state(), id)?);
+        Ok(sealed.map(|sealed| self.open_person::<Profile>(id, PROFILE, &sealed)).transpose()?.unwrap_or_default().name)
+    }
+
+    pub(super) fn person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
+        let digest = self.with_keys(|| self.keyring().people_digest(purpose, text.as_bytes()))?;
+        Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))
+    }
+
+    pub(super) fn seal_person(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed, Error> {
+        Ok(self.seal(&self.people_key()?, binding(&id, part), &Zeroizing::new(content::encode(value))))
+    }
+
+    pub(super) fn open_person<T: for<'b> Decode<'b, ()>>(
+        &self,
+        id: ActorId,
+        part: u32,
+        sealed: &Sealed,
+    ) -> Result<T, Error> {
+        content::decode(&self.open(&self.people_key()?, binding(&id, part), sealed)?).ok_or(Error::Damaged)
+    }
+
+    fn people_key(&self) -> Result<DataKey, Error> {
+        let material = self.with_keys(|| self.keyring().people_digest("key", &[]))?;
+        Ok(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+    }
+}
+
+fn binding(id: &ActorId, version: u32) -> Binding<'_> {
+    Binding { owner: Owner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
+}
+
+/// One erased patient must not hide a whole list.
+pub(super) fn or_erased<T: Default>(opened: Result<T, Error>) -> Result<T, Error> {
+    if matches!(opened, Err(Error::Erased)) { Ok(T::default()) } else { opened }
+}

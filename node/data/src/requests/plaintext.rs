@@ -1,0 +1,104 @@
+//! Opens the content of any row, without access checks and without audit entries. `plantaod extract` uses it, whose
+//! caller has the paper passphrase, and so do drills, which show the content to nobody.
+
+use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
+use super::images::{CONTENT_VERSION, FOUND_VERSION};
+use super::seal::{Binding, ENCAIXE_VERSION};
+use super::{Error, keys};
+use bytes::Bytes;
+use minicbor::Decode;
+use plantao_domain::command::{KeyOwner, Sealed};
+use plantao_domain::rows::{self, ImageRow};
+use plantao_domain::{AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
+use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// Rows with their keys. Each method fails if the rows cannot be read or a frame does not open.
+pub struct Plaintext<'a> {
+    keyring: &'a Keyring,
+    view: &'a dyn View,
+}
+
+impl<'a> Plaintext<'a> {
+    /// `keyring` has the root key.
+    pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> Result<Self, ViewFault> {
+        keys::install(keyring, view)?;
+        Ok(Self { keyring, view })
+    }
+
+    /// The rows.
+    pub fn view(&self) -> &'a dyn View {
+        self.view
+    }
+
+    /// A unit, or one of its professionals or rooms.
+    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
+        decoded(&self.open(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
+    }
+
+    /// One version of a patient.
+    pub fn demographics(&self, patient: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent, Error> {
+        decoded(&self.of_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
+    }
+
+    /// Why a booking may overlap others.
+    pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, Kind::Reason, frame)
+    }
+
+    /// What describes an image, with the SHA-256 of its bytes.
+    pub fn image(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
+        let open = |version, frame| self.of_patient(row.patient, id.as_bytes(), version, Kind::Image, frame);
+        let mut image: ImageContent = decoded(&open(CONTENT_VERSION, &row.content)?)?;
+        if let Some(found) = &row.found {
+            image.sha256 = decoded::<ImageFound>(&open(FOUND_VERSION, found)?)?.sha256;
+        }
+        Ok(image)
+    }
+
+    /// A piece of an image.
+    pub fn chunk(&self, patient: PatientId, frame: Vec<u8>) -> Result<Bytes, Error> {
+        let key = self.key(KeyOwner::Patient(patient))?;
+        open_chunk(self.keyring.cluster(), patient, &key, frame).map_err(|_| Error::Damaged)
+    }
+
+    /// A document or a reason; empty if the frame is.
+    pub fn of_patient(
+        &self,
+        patient: PatientId,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(KeyOwner::Patient(patient), object, version, kind, frame)
+    }
+
+    fn open(
+        &self,
+        owner: KeyOwner,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        if frame.0.is_empty() {
+            return Ok(Zeroizing::default());
+        }
+        let context = Binding { owner: owner.into(), object, version, kind }.context(self.keyring.cluster());
+        self.keyring.open(&*self.key(owner)?, &context, frame).map_err(|_| Error::Damaged)
+    }
+
+    fn key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+        let wrapped = rows::data_key(self.view, owner)?.ok_or(Error::Damaged)?;
+        if wrapped.is_erased() {
+            return Err(Error::Erased);
+        }
+        self.keyring.data_key(owner, &wrapped).map_err(|_| Error::Damaged)
+    }
+}
+
+fn decoded<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Error> {
+    content::decode(bytes).ok_or(Error::Damaged)
+}

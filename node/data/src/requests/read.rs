@@ -1,0 +1,479 @@
+//! Linearizable and local reads. The node checks the caller's rights, and records a read for the audit trail before it
+//! returns content.
+
+use super::content::{DemographicsContent, DirectoryContent};
+use super::{Error, REQUEST_TIME_MAX, Requests};
+use crate::deadline;
+use crate::requests::Caller;
+use futures_util::future::BoxFuture;
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::outcome::What;
+use plantao_domain::planted::{Bug, planted};
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, RecordCursor};
+use plantao_domain::view::Order;
+use plantao_domain::*;
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::journal::Read;
+
+/// How fresh an answer must be.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Consistency {
+    /// Sees every write acknowledged before the read began.
+    Linearizable,
+    /// As this node has it, if it heard from a leader within so many milliseconds; `None`: however old.
+    Local {
+        /// The bound.
+        staleness_ms_max: Option<u64>,
+    },
+}
+
+/// The log position that an answer reflects.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Reading {
+    /// Applied up to here.
+    pub index: u64,
+    /// The cluster's time then.
+    pub time: ClusterTime,
+    /// As asked.
+    pub consistency: Consistency,
+    /// Milliseconds since a leader was heard; 0 for linearizable.
+    pub staleness_ms: u64,
+}
+
+/// A patient, opened.
+pub struct OpenPatient {
+    pub id: PatientId,
+    /// Registered where.
+    pub unit: UnitId,
+    /// Which version this is.
+    pub version: u32,
+    /// Demographics.
+    pub content: DemographicsContent,
+    /// The main registration, if this one is a duplicate.
+    pub merged_into: Option<PatientId>,
+}
+
+/// A version of a record, opened.
+pub struct OpenRecord {
+    pub id: RecordId,
+    /// Its head.
+    pub row: rows::RecordRow,
+    /// Which version this is.
+    pub version: u32,
+    /// When it was written.
+    pub written_at: ClusterTime,
+    pub author: ActorId,
+    /// Of an amendment.
+    pub reason: String,
+    /// The sender's bytes.
+    pub document: Vec<u8>,
+}
+
+/// A booking with its id.
+pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
+
+impl Requests {
+    /// Waits until this node has applied what any node had committed when the call began.
+    pub(super) async fn catch_up(&self) -> Result<u64, Error> {
+        let deadline = deadline::bounded(REQUEST_TIME_MAX);
+        let index = self
+            .0
+            .parts
+            .forwarder
+            .read_index(deadline)
+            .await
+            .map_err(|_| Error::Unavailable { why: "no leader answers, so a linearizable read is not possible" })?;
+        if planted(Bug::ReadWithoutWaiting) {
+            return Ok(index);
+        }
+        self.consensus()
+            .wait_applied(index, deadline)
+            .await
+            .map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        Ok(index)
+    }
+
+    /// Makes this node fresh enough.
+    ///
+    /// # Errors
+    /// No leader answers, or this node is older than allowed.
+    pub fn settle(&self, consistency: Consistency) -> BoxFuture<'_, Result<Reading, Error>> {
+        Box::pin(async move {
+            let staleness_ms = match consistency {
+                Consistency::Linearizable if planted(Bug::ReadWithoutIndex) => 0,
+                Consistency::Linearizable => {
+                    self.catch_up().await?;
+                    0
+                }
+                Consistency::Local { staleness_ms_max } => {
+                    let age = self.consensus().leader_contact();
+                    let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+                    match staleness_ms_max {
+                        Some(bound_ms) if age_ms > bound_ms => return Err(Error::TooStale { age_ms, bound_ms }),
+                        _ => age_ms,
+                    }
+                }
+            };
+            let mut progress = self.consensus().progress();
+            if planted(Bug::AsOfAhead) {
+                progress.index += 20;
+            }
+            Ok(Reading { index: progress.index, time: progress.time, consistency, staleness_ms })
+        })
+    }
+
+    /// Refuses, and notes the refusal, unless the caller may read this.
+    ///
+    /// # Errors
+    /// `Denied`.
+    pub async fn may_read(
+        &self,
+        actor: &Actor,
+        module: Module,
+        unit: Option<UnitId>,
+        object: Object,
+        patient: Option<PatientId>,
+    ) -> Result<(), Error> {
+        let is_chart = actor.through.is_some()
+            && actor.role == Role::Clinician
+            && matches!(module, Module::Records | Module::Images | Module::Consents);
+        let is_allowed = match patient.filter(|_| is_chart) {
+            Some(patient) => {
+                let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
+                plantao_domain::people::may_open_chart(
+                    &**self.state(),
+                    actor,
+                    patient,
+                    self.consensus().time(),
+                    reach_ms,
+                )?
+            }
+            None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
+        };
+        if !is_allowed {
+            self.note(actor, object, patient, None).await?;
+            return Err(Error::Denied);
+        }
+        // The list of a chart tells a person something already.
+        if is_chart && matches!(object, Object::Patient(_)) {
+            self.note(actor, Object::Many, patient, Some(0)).await?;
+        }
+        Ok(())
+    }
+
+    /// `shown` is the version that the answer opens; `None`: the read is refused.
+    pub(super) async fn note(
+        &self,
+        actor: &Actor,
+        object: Object,
+        patient: Option<PatientId>,
+        shown: Option<u32>,
+    ) -> Result<(), Error> {
+        if planted(Bug::ReadNotNoted) {
+            return Ok(());
+        }
+        let read = Read { actor: *actor, at: self.consensus().time(), object, patient, shown };
+        Ok(self.journal().note(read).await?)
+    }
+
+    /// A unit's name and what describes it. Directory content is about staff, not patients: rights yes, note no.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
+        self.open_directory(unit, object, frame)
+    }
+
+    /// One patient; `version` 0 is the current one.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<OpenPatient, Error> {
+        let row = rows::patient(&**self.state(), id)?;
+        let unit = row.as_ref().map(|row| row.unit);
+        self.may_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
+        let row = row.ok_or(Error::NotFound(What::Patient))?;
+        let version = shown(What::Patient, version, row.version)?;
+        self.note(actor, Object::Patient(id), Some(id), Some(version)).await?;
+        self.open_patient(id, &row, version)
+    }
+
+    pub(super) fn open_patient(
+        &self,
+        id: PatientId,
+        row: &rows::PatientRow,
+        version: u32,
+    ) -> Result<OpenPatient, Error> {
+        let kept = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Patient))?;
+        let content = self.open_demographics(id, version, &kept.content)?;
+        let merged_into = rows::same_person(&**self.state(), id)?.first().copied().filter(|main| *main != id);
+        Ok(OpenPatient { id, unit: row.unit, version, content, merged_into })
+    }
+
+    /// Patients without content.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn list_patients(
+        &self,
+        actor: &Actor,
+        after: Option<PatientId>,
+        limit: usize,
+    ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
+        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
+        Ok(rows::patients(&**self.state(), after, limit)?)
+    }
+
+    /// A booking, with its document when `content`.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn appointment(
+        &self,
+        actor: &Actor,
+        id: AppointmentId,
+        content: bool,
+    ) -> Result<(rows::AppointmentRow, Vec<u8>), Error> {
+        let row = rows::appointment(&**self.state(), id)?;
+        let unit = row.as_ref().map(|row| row.slot.unit);
+        self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
+        let row = row.ok_or(Error::NotFound(What::Appointment))?;
+        if !content {
+            return Ok((row, Vec::new()));
+        }
+        self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
+        let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
+        Ok((row, document))
+    }
+
+    /// A page of an agenda, without content, and its last booking when there may be more: bookings of other units are
+    /// left out for a caller of one unit, so a page may be shorter than asked.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn agenda(
+        &self,
+        actor: &Actor,
+        of: AgendaOf,
+        interval: Interval,
+        after: Option<AgendaCursor>,
+        limit: usize,
+    ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
+        let view = &**self.state();
+        let unit = match of {
+            AgendaOf::Unit(unit) => Some(unit),
+            AgendaOf::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
+            AgendaOf::Room(id) => rows::room(view, id)?.map(|row| row.unit),
+            // Their bookings may be in several units: each one that is shown is checked below.
+            AgendaOf::Patient(_) => actor.unit,
+        };
+        self.may_read(actor, Module::Agenda, unit, Object::Many, None).await?;
+        // At one index: a page is many reads, and a booking that is moved or cancelled between them would show twice, or as
+        // it never was beside the others.
+        let mut page = Ok(Vec::new());
+        self.state().read(&mut |view, _| {
+            let list = |of| rows::agenda(view, of, interval, AgendaShow::All, after, limit);
+            page = match of {
+                AgendaOf::Patient(patient) => of_person(
+                    view,
+                    patient,
+                    (Order::Ascending, limit),
+                    |id| list(AgendaOf::Patient(id)),
+                    |(id, row)| (row.slot.interval.start, *id),
+                ),
+                other => list(other),
+            };
+        });
+        #[cfg(feature = "planted")]
+        if planted(Bug::AgendaOfTwoTimes) {
+            let held = rows::agenda(view, of, interval, AgendaShow::Held, after, limit)?;
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+            page = rows::agenda(view, of, interval, AgendaShow::All, after, limit).map(|mut all| {
+                all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
+                all.extend(held);
+                all
+            });
+        }
+        let mut found = page?;
+        let last = found.last().filter(|_| found.len() == limit).cloned();
+        if actor.unit.is_some() {
+            // A professional who works in two units: the other unit's bookings are not this caller's to see.
+            found.retain(|(_, row)| {
+                decide(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == Decision::Allowed
+            });
+        }
+        Ok((found, last))
+    }
+
+    /// One version of a record as this node has it; `version` 0 is the current one. Noted, synced, then opened.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn record(&self, actor: &Actor, id: RecordId, version: u32) -> Result<OpenRecord, Error> {
+        let (row, version) = self.record_to_show(actor, id, version).await?;
+        self.note(actor, Object::Record(id), Some(row.patient), Some(version)).await?;
+        self.open_record(id, row, version)
+    }
+
+    /// As [`Requests::begin`] and [`Requests::record`] one after the other, and faster: what the answer will show unless the record
+    /// changes right now is noted while the leader is asked. If it did change, both versions are in the trail; if no leader
+    /// answers, a read is that came to nothing. Neither is ever missing there.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn fresh_record(
+        &self,
+        caller: &Caller,
+        consistency: Consistency,
+        id: RecordId,
+        version: u32,
+    ) -> Result<(OpenRecord, Reading), Error> {
+        let is_asked =
+            caller.person.is_none() && consistency == Consistency::Linearizable && self.consensus().leader().is_some();
+        let foreseen = if is_asked { self.foreseen(caller, id, version)? } else { None };
+        let noting = async {
+            match foreseen {
+                Some((actor, patient, version)) => {
+                    self.note(&actor, Object::Record(id), Some(patient), Some(version)).await
+                }
+                None => Ok(()),
+            }
+        };
+        let (asked, noted) = tokio::join!(self.begin(caller, consistency), noting);
+        let (actor, reading) = asked?;
+        noted?;
+        let (row, version) = self.record_to_show(&actor, id, version).await?;
+        if foreseen != Some((actor, row.patient, version)) {
+            self.note(&actor, Object::Record(id), Some(row.patient), Some(version)).await?;
+        }
+        Ok((self.open_record(id, row, version)?, reading))
+    }
+
+    /// Who will see which version of whose record, as far as this node's rows tell.
+    fn foreseen(&self, caller: &Caller, id: RecordId, version: u32) -> Result<Option<(Actor, PatientId, u32)>, Error> {
+        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(&**self.state(), id)?) else {
+            return Ok(None);
+        };
+        let is_allowed = decide(&actor, Module::Records, Action::Read, Some(row.unit)) == Decision::Allowed;
+        let version = shown(What::Record, version, row.version).ok().filter(|_| is_allowed);
+        Ok(version.map(|version| (actor, row.patient, version)))
+    }
+
+    /// A record and the version of it that the caller sees, if he may.
+    async fn record_to_show(&self, actor: &Actor, id: RecordId, version: u32) -> Result<(rows::RecordRow, u32), Error> {
+        let row = rows::record(&**self.state(), id)?;
+        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
+        self.may_read(actor, Module::Records, unit, Object::Record(id), patient).await?;
+        let row = row.ok_or(Error::NotFound(What::Record))?;
+        let mut version = shown(What::Record, version, row.version)?;
+        if planted(Bug::OlderVersionShown) && version > 1 && self.consensus().progress().index.is_multiple_of(16) {
+            version -= 1;
+        }
+        Ok((row, version))
+    }
+
+    fn open_record(&self, id: RecordId, row: rows::RecordRow, version: u32) -> Result<OpenRecord, Error> {
+        let kept = rows::record_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Record))?;
+        let document = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
+        let reason = match &kept.reason {
+            Some(reason) => {
+                let text = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Reason, reason)?;
+                String::from_utf8(text).map_err(|_| Error::Damaged)?
+            }
+            None => String::new(),
+        };
+        Ok(OpenRecord { id, row, version, written_at: kept.at, author: kept.by, reason, document })
+    }
+
+    /// A page of a patient's records, without content.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn records(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        order: Order,
+        after: Option<RecordCursor>,
+        limit: usize,
+    ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
+        let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
+        self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
+        unit.ok_or(Error::NotFound(What::Patient))?;
+        let list = |id| rows::records_of_patient(&**self.state(), id, None, order, after, limit);
+        Ok(of_person(&**self.state(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
+    }
+
+    /// The step of a record that its head names: when it was written, and by whom.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn record_step(&self, id: RecordId, version: u32) -> Result<(ClusterTime, ActorId), Error> {
+        let kept = rows::record_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Record))?;
+        Ok((kept.at, kept.by))
+    }
+
+    /// A consent with its document.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn consent(&self, actor: &Actor, id: ConsentId) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
+        let row = rows::consent(&**self.state(), id)?;
+        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
+        self.may_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
+        let row = row.ok_or(Error::NotFound(What::Consent))?;
+        self.note(actor, Object::Consent(id), Some(row.patient), Some(row.version)).await?;
+        let kept = rows::consent_version(&**self.state(), id, 1)?.ok_or(Error::NotFound(What::Consent))?;
+        let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &kept.content)?;
+        Ok((row, document))
+    }
+
+    /// A page of a patient's consents, without documents.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn consents(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        after: Option<ConsentId>,
+        limit: usize,
+    ) -> Result<Vec<(ConsentId, rows::ConsentRow)>, Error> {
+        let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
+        self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
+        unit.ok_or(Error::NotFound(What::Patient))?;
+        let list = |id| rows::consents_of_patient(&**self.state(), id, after, limit);
+        Ok(of_person(&**self.state(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
+    }
+}
+
+/// The version that an answer shows: the one that was asked for, or with 0 the current one.
+fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
+    match asked {
+        0 => Ok(current),
+        // Versions count from 1 without gaps.
+        asked if asked <= current => Ok(asked),
+        _ => Err(Error::NotFound(what)),
+    }
+}
+
+/// One page of a list over all registrations of a person. `place` is what the list's cursor holds.
+pub(super) fn of_person<T, P: Ord>(
+    view: &dyn View,
+    patient: PatientId,
+    (order, limit): (Order, usize),
+    list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
+    place: impl Fn(&T) -> P,
+) -> Result<Vec<T>, ViewFault> {
+    let mut all = Vec::new();
+    for id in rows::same_person(view, patient)? {
+        all.extend(list(id)?);
+    }
+    all.sort_by_key(place);
+    if order == Order::Descending {
+        all.reverse();
+    }
+    all.truncate(limit);
+    Ok(all)
+}

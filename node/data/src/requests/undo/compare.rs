@@ -1,0 +1,165 @@
+//! Builds a plan from the objects that changed. It compares each object with its earlier version, opening sealed
+//! content to do so, and skips objects that are the same.
+
+use super::bookings;
+use super::plan::{Denied, Found, Item, Obstacle, Plan, Step, Subject, Target, Written, target};
+use super::scope::Scope;
+use super::trail;
+use crate::requests::{Error, Requests};
+use plantao_domain::access::{self, Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::bounds::NO_TOKEN;
+use plantao_domain::rows::{self, LEVEL_OF_VERSIONS};
+use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault, upgrade};
+use plantao_node_store::crypto::Kind;
+
+/// Who works with patients' data, in the order in which they are named.
+const ROLES: [Role; 4] = [Role::Reception, Role::Clinician, Role::Manager, Role::Integration];
+
+/// The right that an item needs.
+fn right(module: Module) -> Action {
+    if module == Module::Agenda { Action::Restore } else { Action::Amend }
+}
+
+impl Requests {
+    /// Reads rows, and blocks meanwhile.
+    pub(super) fn plan_since(
+        &self,
+        actor: &Actor,
+        scope: &Scope,
+        since: ClusterTime,
+        until: Option<ClusterTime>,
+    ) -> Result<Plan, Error> {
+        let view = &**self.state();
+        let keeps_versions = upgrade::level(view)? >= LEVEL_OF_VERSIONS;
+        let mut plan = Plan::default();
+        for object in trail::changed(view, scope, since)? {
+            let found = match object {
+                Object::Appointment(id) => bookings::compare(view, scope, since, id)?,
+                Object::Record(id) => self.record_since(scope, since, id)?,
+                Object::Patient(id) => self.patient_since(scope, since, id)?,
+                _ => None,
+            };
+            let Some((mut item, units)) = found else { continue };
+            if until.is_some_and(|until| item.changed_at > until) && item.is_to_do() {
+                let is_new = item.step == Step::Cancel;
+                item.step = Step::Leave(if is_new { Obstacle::MadeSince } else { Obstacle::ChangedLater });
+            }
+            let module = item.module();
+            if module == Module::Agenda && !keeps_versions && item.step != Step::Leave(Obstacle::MadeSince) {
+                plan.level_needed = Some(LEVEL_OF_VERSIONS);
+                item.step = Step::Leave(Obstacle::NotKept);
+            }
+            let may = |unit: &UnitId| decide(actor, module, right(module), Some(*unit)) == Decision::Allowed;
+            if units.iter().all(may) {
+                plan.items.push(item);
+            } else if item.step != Step::Leave(Obstacle::MadeSince) {
+                plan.denied.entry(module).or_insert_with(|| Denied { count: 0, roles: roles(module) }).count += 1;
+            }
+        }
+        plan.items.sort_by_key(Item::order);
+        bookings::sort(view, &mut plan)?;
+        Ok(plan)
+    }
+
+    fn record_since(&self, scope: &Scope, since: ClusterTime, id: RecordId) -> Result<Found, Error> {
+        let view = &**self.state();
+        let Some(row) = rows::record(view, id)? else { return Ok(None) };
+        if !scope.covers_unit(row.unit) || !scope.covers_patient(row.patient) {
+            return Ok(None);
+        }
+        let written =
+            |version| Ok(rows::record_version(view, id, version)?.map(|row| Written { at: row.at, by: row.by }));
+        let found = target::<ViewFault>(row.version, since, scope.changed_by, written)?;
+        let is_same = |to| {
+            Ok::<_, Error>(self.old_record(row.patient, id, to)? == self.old_record(row.patient, id, row.version)?)
+        };
+        let Some((step, to)) = step_of(found, is_same)? else { return Ok(None) };
+        let Some(last) = written(row.version)? else { return Ok(None) };
+        let subject = Subject::Record { id, kind: row.kind, authored_at: row.authored_at };
+        Ok(item(subject, row.patient, row.unit, row.version, (to, step), last))
+    }
+
+    fn patient_since(&self, scope: &Scope, since: ClusterTime, id: PatientId) -> Result<Found, Error> {
+        let view = &**self.state();
+        let Some(row) = rows::patient(view, id)? else { return Ok(None) };
+        if !scope.covers_unit(row.unit) {
+            return Ok(None);
+        }
+        let written =
+            |version| Ok(rows::patient_version(view, id, version)?.map(|row| Written { at: row.at, by: row.by }));
+        let found = target::<ViewFault>(row.version, since, scope.changed_by, written)?;
+        let is_same = |to| Ok::<_, Error>(self.old_patient(id, to)? == self.old_patient(id, row.version)?);
+        let Some((mut step, to)) = step_of(found, is_same)? else { return Ok(None) };
+        if let Some(to) = to.filter(|_| step == Step::Return)
+            && has_others_cpf(view, id, to)?
+        {
+            step = Step::Leave(Obstacle::DuplicatePatient);
+        }
+        let Some(last) = written(row.version)? else { return Ok(None) };
+        Ok(item(Subject::Patient, id, row.unit, row.version, (to, step), last))
+    }
+
+    /// A version of a record, opened. The caller of a restore learns nothing of it, so it is no read of a patient's data.
+    pub(super) fn old_record(&self, patient: PatientId, id: RecordId, version: u32) -> Result<Vec<u8>, Error> {
+        let row = rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
+        self.open_of_patient(patient, id.as_bytes(), version, Kind::Record, &row.content)
+    }
+
+    /// As [`Self::old_record`], a version of a patient's own data.
+    pub(super) fn old_patient(
+        &self,
+        id: PatientId,
+        version: u32,
+    ) -> Result<crate::requests::DemographicsContent, Error> {
+        let row = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
+        self.open_demographics(id, version, &row.content)
+    }
+}
+
+fn item(
+    subject: Subject,
+    patient: PatientId,
+    unit: UnitId,
+    seen: u32,
+    (to, step): (Option<u32>, Step),
+    last: Written,
+) -> Found {
+    Some((Item { subject, patient, unit, seen, to, step, changed_at: last.at, changed_by: last.by }, vec![unit]))
+}
+
+/// `None`: it is as it was. Records and patients are never removed.
+fn step_of<E>(found: Target, is_same: impl FnOnce(u32) -> Result<bool, E>) -> Result<Option<(Step, Option<u32>)>, E> {
+    Ok(match found {
+        Target::Untouched => None,
+        Target::Version { to, .. } if is_same(to)? => None,
+        Target::Version { to, later: true } => Some((Step::Leave(Obstacle::ChangedLater), Some(to))),
+        Target::Version { to, later: false } => Some((Step::Return, Some(to))),
+        Target::Absent { .. } => Some((Step::Leave(Obstacle::MadeSince), None)),
+        Target::NotKept => Some((Step::Leave(Obstacle::NotKept), None)),
+    })
+}
+
+/// Whether somebody else is found by the CPF that this version had.
+fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, ViewFault> {
+    let old = rows::patient_version(view, id, version)?;
+    let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {
+        return Ok(false);
+    };
+    let mut after = None;
+    loop {
+        let page = rows::patients_by_token(view, &cpf, after, rows::PAGE_ROWS_MAX)?;
+        if page.iter().any(|(holder, row)| row.unique && *holder != id) {
+            return Ok(true);
+        }
+        match page.last() {
+            Some((last, _)) if page.len() == rows::PAGE_ROWS_MAX => after = Some(*last),
+            _ => return Ok(false),
+        }
+    }
+}
+
+fn roles(module: Module) -> Vec<Role> {
+    let may = |role: &Role| access::scope(*role, module, right(module)) != access::Scope::Nowhere;
+    ROLES.into_iter().filter(may).collect()
+}

@@ -1,0 +1,88 @@
+//! The versions of one booking, with the reasons for its changes.
+
+use crate::requests::seal::Binding;
+use crate::requests::{Error, Requests};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::command::KeyOwner;
+use plantao_domain::outcome::What;
+use plantao_domain::rows::{self, AppointmentVersionRow};
+use plantao_domain::{Actor, AppointmentId, PatientId, RestoreId, UnitId};
+use plantao_node_store::crypto::{Kind, Owner};
+
+/// Versions that one answer has. A booking is moved a few times in its life.
+const VERSIONS_MAX: usize = 500;
+
+/// One version of a booking.
+pub struct BookingVersion {
+    pub version: u32,
+    /// Where, when, by whom.
+    pub row: AppointmentVersionRow,
+    /// Of this change; may be empty.
+    pub reason: String,
+}
+
+/// The stored versions of a booking.
+pub struct BookingHistory {
+    pub patient: PatientId,
+    /// The newest first.
+    pub versions: Vec<BookingVersion>,
+    /// Whether earlier ones were not kept.
+    pub older_missing: bool,
+}
+
+/// The reason of a restore is one text for all its bookings, in whichever units.
+pub(super) fn reason_of(restore: &RestoreId, unit: UnitId) -> Binding<'_> {
+    Binding { owner: Owner::Unit(unit), object: restore.as_bytes(), version: 1, kind: Kind::Reason }
+}
+
+impl Requests {
+    /// Every version of a booking that was kept. Noted, because reasons are opened.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn appointment_history(&self, actor: &Actor, id: AppointmentId) -> Result<BookingHistory, Error> {
+        let view = &**self.state();
+        let row = rows::appointment(view, id)?;
+        let unit = row.as_ref().map(|row| row.slot.unit);
+        self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
+        let row = row.ok_or(Error::NotFound(What::Appointment))?;
+        self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
+        let (mut versions, mut oldest) = (Vec::new(), row.version);
+        for version in (1..=row.version).rev().take(VERSIONS_MAX) {
+            let Some(kept) = rows::appointment_version(view, id, version)? else { break };
+            oldest = version;
+            // It was another unit's then.
+            if decide(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) == Decision::Denied {
+                continue;
+            }
+            let reason = self.reason_of_change(row.patient, id, version, &kept)?;
+            versions.push(BookingVersion { version, row: kept, reason });
+        }
+        Ok(BookingHistory { patient: row.patient, versions, older_missing: oldest > 1 })
+    }
+
+    fn reason_of_change(
+        &self,
+        patient: PatientId,
+        id: AppointmentId,
+        version: u32,
+        row: &AppointmentVersionRow,
+    ) -> Result<String, Error> {
+        let text = match (row.restore, &row.reason) {
+            (Some(restore), _) => self.reason_of_restore(restore)?,
+            (None, Some(reason)) if row.reason_version == version => {
+                self.open_of_patient(patient, id.as_bytes(), version, Kind::Reason, reason)?
+            }
+            // It was given for an earlier change, or for one of which nobody knows which it was.
+            _ => return Ok(String::new()),
+        };
+        String::from_utf8(text).map_err(|_| Error::Damaged)
+    }
+
+    fn reason_of_restore(&self, id: RestoreId) -> Result<Vec<u8>, Error> {
+        let restore = rows::restore(&**self.state(), id)?.ok_or(Error::Damaged)?;
+        let key = self.key(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(What::Unit))?;
+        Ok(self.open(&key, reason_of(&id, restore.unit), &restore.reason)?.to_vec())
+    }
+}

@@ -1,0 +1,106 @@
+//! Undo: restores bookings, records and patients to their state at an earlier time (`docs/decisions/restore.md`).
+//!
+//! ```text
+//! Scope ─► trail: what changed since ─► compare: each with how it was ─► cycles: in which order ──► Plan
+//!                                                   plan: one object                                 │
+//!                                    again, until nothing is left to do ◄── apply: new versions ◄────┘
+//! ```
+//! Each write names the version that was seen. So nothing is restored twice, and a restore that was interrupted goes on with a
+//! new plan.
+
+mod apply;
+mod bookings;
+mod compare;
+mod cycles;
+mod history;
+mod plan;
+mod scope;
+mod trail;
+
+pub use apply::{Restore, Restored};
+pub use history::{BookingHistory, BookingVersion};
+pub use plan::{Denied, Item, Obstacle, Place, Plan, Step, Subject};
+pub use scope::Scope;
+
+use super::{Error, Requests};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use plantao_domain::access::{self, Scope as Reach};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::outcome::What;
+use plantao_domain::{Actor, ClusterTime, PatientId, rows};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Names that are read at once: each read waits for a disk, and those that wait together are written together.
+const NAMES_AHEAD: usize = 256;
+
+/// Names of patients, by version; 0 is the current one.
+pub type Names = BTreeMap<(PatientId, u32), String>;
+
+impl Requests {
+    /// What it takes to bring a scope back to a time. Writes nothing, and gives no content out. What changed after `until` is left.
+    ///
+    /// # Errors
+    /// The time is still to come, something that the scope names is not there, it has too many changes, or the caller may
+    /// restore nothing at all.
+    pub async fn plan_restore(
+        &self,
+        actor: &Actor,
+        scope: &Scope,
+        at: ClusterTime,
+        until: Option<ClusterTime>,
+    ) -> Result<Plan, Error> {
+        let mut scope = *scope;
+        self.check_restore(actor, &scope, at).await?;
+        if scope.appointment.is_none() && scope.record.is_none() && scope.patient.is_none() {
+            // Who names nothing asks for his own unit.
+            scope.unit = scope.unit.or(actor.unit);
+        }
+        let (requests, actor) = (self.clone(), *actor);
+        let compared = plantao_node_base::work::blocking(move || requests.plan_since(&actor, &scope, at, until)).await;
+        compared.map_err(|_| Error::Damaged)?
+    }
+
+    /// Refuses what cannot be planned, before anything is read.
+    ///
+    /// # Errors
+    /// As [`Self::plan_restore`].
+    pub async fn check_restore(&self, actor: &Actor, scope: &Scope, at: ClusterTime) -> Result<(), Error> {
+        let rights =
+            [(Module::Agenda, Action::Restore), (Module::Patients, Action::Amend), (Module::Records, Action::Amend)];
+        if rights.iter().all(|(module, action)| access::scope(actor.role, *module, *action) == Reach::Nowhere) {
+            self.note(actor, Object::Many, None, None).await?;
+            return Err(Error::Denied);
+        }
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        let now = self.consensus().time();
+        if at > now {
+            return Err(Error::StillToCome { now });
+        }
+        let view = &**self.state();
+        let missing = match scope {
+            Scope { appointment: Some(id), .. } if rows::appointment(view, *id)?.is_none() => Some(What::Appointment),
+            Scope { record: Some(id), .. } if rows::record(view, *id)?.is_none() => Some(What::Record),
+            Scope { patient: Some(id), .. } if rows::patient(view, *id)?.is_none() => Some(What::Patient),
+            _ => None,
+        };
+        missing.map_or(Ok(()), |what| Err(Error::NotFound(what)))
+    }
+
+    /// The names of the patients of a plan, and of those whose own data goes back, also the old one. Each read is noted.
+    ///
+    /// # Errors
+    /// As [`Requests::patient`].
+    pub async fn names_in(&self, actor: &Actor, plan: &Plan) -> Result<Names, Error> {
+        let now = plan.items.iter().map(|item| (item.patient, 0));
+        let then = plan.items.iter().filter(|item| item.subject == Subject::Patient);
+        let then = then.filter_map(|item| Some((item.patient, item.to?)));
+        let wanted: BTreeSet<(PatientId, u32)> = now.chain(then).collect();
+        let read = |(id, version)| async move {
+            let patient = self.patient(actor, id, version).await?;
+            Ok(((id, version), patient.content.name))
+        };
+        stream::iter(wanted).map(read).buffer_unordered(NAMES_AHEAD).try_collect().await
+    }
+}

@@ -1,0 +1,167 @@
+//! Reads and extends the log of a stopped node without Raft. It finds the membership and builds the payloads that a
+//! quorum recovery appends. The caller (`recovery`) decides whether that is allowed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+
+use bytes::Bytes;
+
+use super::log_store::{self, DecodeEntryError};
+use super::state_machine::log_id;
+use super::types::{EntryPayload, Member, Membership, Proposal, StoredMembership};
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::state::EntryId;
+
+/// Twice the distance between checkpoints.
+const UNAPPLIED_READ_MAX: u64 = 10_000;
+const READ_BYTES: usize = 4 << 20;
+
+/// One node of a membership.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct OfflineMember {
+    pub id: u64,
+    /// What the membership says of it.
+    pub member: Member,
+    /// Whether it votes, in any of the configurations.
+    pub voter: bool,
+}
+
+/// Who belongs to the group, as a log or a state has it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct OfflineMembership {
+    /// All members by number.
+    pub members: Vec<OfflineMember>,
+    /// The voters of each configuration: one, or two in the middle of a change. A majority of each decides.
+    pub configurations: Vec<BTreeSet<u64>>,
+}
+
+impl OfflineMembership {
+    fn of(membership: &Membership) -> Self {
+        let voters: BTreeSet<u64> = membership.voter_ids().collect();
+        let members = membership.nodes().map(|(id, member)| OfflineMember {
+            id: *id,
+            member: member.clone(),
+            voter: voters.contains(id),
+        });
+        Self { members: members.collect(), configurations: membership.get_joint_config().clone() }
+    }
+
+    /// The member with this number.
+    pub fn member(&self, id: u64) -> Option<&OfflineMember> {
+        self.members.iter().find(|member| member.id == id)
+    }
+
+    /// The numbers of all voters.
+    pub fn voters(&self) -> BTreeSet<u64> {
+        self.configurations.iter().flatten().copied().collect()
+    }
+
+    /// Whether these nodes can elect a leader and commit entries.
+    pub fn is_quorum(&self, nodes: &BTreeSet<u64>) -> bool {
+        let has = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() * 2 > voters.len();
+        !self.configurations.is_empty() && self.configurations.iter().all(has)
+    }
+}
+
+/// The membership that a state was written with; `None` for a state that had none yet.
+///
+/// # Errors
+/// Another version wrote it.
+pub fn membership_of_state(bytes: &[u8]) -> Result<Option<OfflineMembership>, serde_json::Error> {
+    if bytes.is_empty() {
+        return Ok(None);
+    }
+    let stored: StoredMembership = serde_json::from_slice(bytes)?;
+    Ok(Some(OfflineMembership::of(stored.membership())))
+}
+
+/// The newest membership among the last entries after `applied`: after a crash, only the log may name a recent member.
+/// An entry that cannot be read ends the search; Raft reports it when it reads the same entries.
+pub async fn unapplied_membership(log: &Log, applied: Option<EntryId>) -> Option<OfflineMembership> {
+    let (end, mut newest) = (log.state().next_index(), None);
+    let mut next = applied.map_or(0, |id| id.index + 1).max(end.saturating_sub(UNAPPLIED_READ_MAX));
+    while next < end
+        && let Ok(entries) = log.read(next..end, Some(READ_BYTES)).await
+        && let Some(last) = entries.last()
+    {
+        next = last.id.index + 1;
+        newest = entries.iter().rev().find_map(|entry| membership_of(&entry.payload).ok()?).or(newest);
+    }
+    newest
+}
+
+/// The membership in an entry's payload, if it is one.
+///
+/// # Errors
+/// The payload is none of ours.
+pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, DecodeEntryError> {
+    Ok(match log_store::decode(payload)? {
+        EntryPayload::Membership(membership) => Some(OfflineMembership::of(&membership)),
+        EntryPayload::Blank | EntryPayload::Normal(_) => None,
+    })
+}
+
+/// The payload of an entry after which `node` alone votes, and is alone.
+///
+/// # Errors
+/// Never for a member that was read from a membership.
+pub fn alone(node: u64, member: &Member) -> io::Result<Bytes> {
+    log_store::encode(&EntryPayload::Membership(membership_alone(node, member)?))
+}
+
+/// The same membership as a state keeps it, for the node that wrote `entry`.
+///
+/// # Errors
+/// As [`alone`].
+pub fn state_alone(entry: EntryId, member: &Member) -> io::Result<Vec<u8>> {
+    Ok(serde_json::to_vec(&StoredMembership::new(Some(log_id(entry)), membership_alone(entry.node, member)?))?)
+}
+
+fn membership_alone(node: u64, member: &Member) -> io::Result<Membership> {
+    Membership::new(vec![BTreeSet::from([node])], BTreeMap::from([(node, member.clone())])).map_err(io::Error::other)
+}
+
+/// The payload of an entry with this encoded envelope.
+///
+/// # Errors
+/// Never: an envelope needs no encoding.
+pub fn proposal(envelope: Bytes) -> io::Result<Bytes> {
+    log_store::encode(&EntryPayload::Normal(Proposal { payload: envelope }))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn member(name: &str) -> Member {
+        Member { name: name.to_owned(), peer_address: format!("{name}:7402"), keyed: true }
+    }
+
+    #[test]
+    fn a_majority_of_each_configuration_decides() {
+        let nodes = (1..=4).map(|id| (id, member("centro"))).collect::<BTreeMap<_, _>>();
+        let joint = vec![BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 2, 4])];
+        let payload = log_store::encode(&EntryPayload::Membership(Membership::new(joint, nodes).unwrap())).unwrap();
+        let found = membership_of(&payload).unwrap().unwrap();
+        assert_eq!(found.voters(), BTreeSet::from([1, 2, 3, 4]));
+        for (kept, quorum) in
+            [(&[1, 2][..], true), (&[1, 3], false), (&[1, 3, 4], true), (&[3, 4], false), (&[], false)]
+        {
+            assert_eq!(found.is_quorum(&kept.iter().copied().collect()), quorum, "{kept:?}");
+        }
+        assert!(!OfflineMembership::default().is_quorum(&BTreeSet::from([1])));
+    }
+
+    #[test]
+    fn the_appended_membership_has_one_voter_and_nobody_else() {
+        let found = membership_of(&alone(3, &member("cofre")).unwrap()).unwrap().unwrap();
+        assert_eq!(found.members, [OfflineMember { id: 3, member: member("cofre"), voter: true }]);
+        assert_eq!(found.configurations, [BTreeSet::from([3])]);
+        assert!(found.is_quorum(&BTreeSet::from([3])));
+        assert_eq!(membership_of(&proposal(Bytes::from_static(b"x")).unwrap()).unwrap(), None);
+        assert!(membership_of(&Bytes::from_static(&[1, 2, b'{'])).is_err());
+        assert_eq!(membership_of_state(b"").unwrap(), None);
+        assert!(membership_of_state(b"{").is_err());
+    }
+}

@@ -1,0 +1,344 @@
+use super::*;
+use bytes::Bytes;
+use plantao_domain::{ClusterId, NodeId};
+use plantao_node_store::storage::starts::OldCopy;
+use plantao_node_store::storage::wal::{LogEntry, testing};
+use std::path::Path;
+
+fn us(node: u64) -> Affiliation {
+    Affiliation { cluster: ClusterId::from_bytes([5; 16]), incarnation: 1, node }
+}
+
+fn id(term: u64, node: u64, index: u64) -> EntryId {
+    EntryId { term, node, index }
+}
+
+/// Entries 0 to 9 of node 1's first term, and 10 to 14 of node 2's second.
+async fn log(directory: &Path) -> Log {
+    log_of(directory, (0..10).map(|index| id(1, 1, index)).chain((10..15).map(|index| id(2, 2, index)))).await
+}
+
+async fn log_of(directory: &Path, ids: impl Iterator<Item = EntryId>) -> Log {
+    let wal = testing::create(directory);
+    let entries = ids.map(|id| LogEntry { id, payload: Bytes::from_static(b"x") }).collect();
+    wal.append(entries, |_| ()).await.unwrap();
+    wal.into()
+}
+
+/// Random numbers that are all the same.
+struct Same(u8);
+
+impl Entropy for Same {
+    fn fill(&self, bytes: &mut [u8]) {
+        bytes.fill(self.0);
+    }
+}
+
+/// Node `node` as it starts on what is in `directory`, where the log has come to `progress`.
+fn start(directory: &Path, node: u64, start_id: u8, log: &Log, progress: DiskProgress) -> Recognition {
+    let identity = NodeIdentity {
+        cluster: us(node).cluster,
+        cluster_name: "rede".to_owned(),
+        node: NodeId(node),
+        name: "jardins".to_owned(),
+        incarnation: 1,
+        keyed: true,
+        raised: None,
+    };
+    let data = DataDir::new(directory.join(format!("node-{node}")));
+    std::fs::create_dir_all(data.root()).unwrap();
+    let address = format!("node-{node}:7402");
+    let Ok(recognition) = Recognition::open(&data, &identity, &address, log, None, &Same(start_id)) else { panic!() };
+    let mut inner = Arc::into_inner(recognition.0).unwrap();
+    inner.progress = OwnProgress::new(log.clone(), progress);
+    Recognition(Arc::new(inner))
+}
+
+fn connection() -> Connection {
+    Connection { from: "10.0.0.2".to_owned(), is_open: Arc::new(|| false) }
+}
+
+/// That of a machine that runs on.
+fn open_connection() -> Connection {
+    Connection { is_open: Arc::new(|| true), ..connection() }
+}
+
+/// A node, its number, and whether it hears a leader.
+type Machine<'a> = (&'a Recognition, u64, bool);
+
+/// What `asker` learns from a Hello to `asked`, as it goes over the wire.
+async fn hello(asker: Machine<'_>, asked: Machine<'_>) {
+    hello_over(&connection(), asker, asked).await;
+}
+
+/// Who hears a leader and has its own vote leads.
+async fn hello_over(connection: &Connection, asker: Machine<'_>, asked: Machine<'_>) {
+    let ((asker, from, is_led_here), (asked, to, is_led_there)) = (asker, asked);
+    let greeting = asker.greet(to, is_led_here);
+    let (standing, objection) = (greeting.standing.clone(), greeting.objection.clone());
+    let in_place = asked.in_place(standing.as_ref()).await;
+    let objection = asked.on_hello(from, standing, objection, connection, is_led_there).await;
+    let standing = asked.introduction(is_led_there);
+    let vote = standing.as_ref().and_then(|standing| standing.vote);
+    let leads = is_led_there && vote.is_some_and(|vote| vote.node_id == to);
+    let works_with = if leads { asked.works_with() } else { Vec::new() };
+    let mut answer = wire::HelloResponse { standing, objection, in_place, works_with, ..Default::default() };
+    asker.answered(greeting, &mut answer, is_led_here).await;
+}
+
+fn denied(recognition: &Recognition, asked: &RequestBaseline, term: u64, index: u64) -> bool {
+    let vote = Ballot { term, node: 1, committed: true };
+    recognition.check_denial(asked, vote, Some(id(term, 1, index))).is_err()
+}
+
+#[tokio::test]
+async fn a_denial_is_kept_from_openraft_within_the_lead_that_heard_the_acknowledgement() {
+    let directory = tempfile::tempdir().unwrap();
+    let log = log(directory.path()).await;
+    let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, progress);
+    let jardins = start(directory.path(), 2, 2, &log, progress);
+    let ballot = |term| Ballot { term, node: 1, committed: true };
+    assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
+
+    let before = centro.before_asking(2, Some(ballot(3)));
+    centro.note_acknowledged(2, ballot(3), Some(id(3, 1, 20)));
+    centro.note_acknowledged(2, ballot(3), Some(id(3, 1, 15)));
+    assert!(denied(&centro, &before, 3, 20), "openraft knows the acknowledgement by now");
+    assert_eq!(
+        centro.admit_call(2, jardins.standing()),
+        Ok(()),
+        "which came after the question: the follower lost nothing"
+    );
+    assert!(!denied(&centro, &before, 3, 21));
+    assert!(!denied(&centro, &centro.before_asking(3, Some(ballot(3))), 3, 20));
+    assert!(!denied(&centro, &centro.before_asking(2, Some(ballot(4))), 4, 20), "another lead asks anew");
+
+    assert!(denied(&centro, &centro.before_asking(2, Some(ballot(3))), 3, 20));
+    assert!(centro.admit_call(2, jardins.standing()).is_err(), "it had it when it was asked");
+}
+
+#[tokio::test]
+async fn an_old_copy_is_told_takes_no_part_and_knows_it_after_a_restart() {
+    let directory = tempfile::tempdir().unwrap();
+    let log = log(directory.path()).await;
+    let before = DiskProgress { last: Some(id(1, 1, 9)), held: Some(id(1, 1, 9)), vote: None };
+    let now = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, now);
+    let jardins = start(directory.path(), 2, 2, &log, now);
+    hello((&jardins, 2, false), (&centro, 1, true)).await;
+    assert_eq!((jardins.suspension(), centro.refused()), (None, Vec::new()));
+
+    std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
+    let old = tempfile::tempdir().unwrap();
+    let log = log_of(old.path(), (0..10).map(|index| id(1, 1, index))).await;
+    let copy = start(directory.path(), 2, 3, &log, before);
+    let objection = centro.on_hello(2, copy.introduction(false), None, &connection(), true).await;
+    assert!(objection.is_some());
+    assert!(centro.admit_call(2, copy.standing()).is_err());
+    let out_of_date = objection.map(|objection| wire::Objection { start_id: 99, ..objection });
+    assert_eq!(copy.on_hello(1, centro.introduction(true), out_of_date, &connection(), false).await, None);
+    assert_eq!(copy.takes_part(), Ok(()), "told to the start before this one");
+    hello((&copy, 2, false), (&centro, 1, true)).await;
+    assert_eq!(copy.takes_part(), Err(Suspended));
+
+    // Its answer shows what it lacks, and the next question tells it.
+    hello((&centro, 1, true), (&copy, 2, false)).await;
+    hello((&centro, 1, true), (&copy, 2, false)).await;
+    let restarted = start(directory.path(), 2, 4, &log, before);
+    let lacks = Lacks::Entries { had: 12, has: 9 };
+    assert_eq!(restarted.suspension(), Some(Suspension::OldCopy(OldCopy { lacks, told_by: 1 })));
+    assert_eq!(
+        restarted.on_hello(1, centro.introduction(true), None, &connection(), true).await,
+        None,
+        "it has no say"
+    );
+}
+
+/// `jardins` and `cofre` went on from an old copy while `centro` was away, and that cannot be undone.
+#[tokio::test]
+async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() {
+    let directory = tempfile::tempdir().unwrap();
+    let theirs = tempfile::tempdir().unwrap();
+    let theirs = log_of(theirs.path(), (0..14).map(|index| id(5, 2, index))).await;
+    let log = log(directory.path()).await;
+    let here = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    let there = DiskProgress { last: Some(id(5, 2, 13)), held: Some(id(5, 2, 13)), vote: None };
+
+    let centro = start(directory.path(), 1, 1, &log, here);
+    let jardins = start(directory.path(), 2, 2, &log, here);
+    assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
+    std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
+    let old = start(directory.path(), 2, 3, &theirs, there);
+    // For a moment nobody leads there.
+    hello((&centro, 1, false), (&old, 2, false)).await;
+    hello((&old, 2, false), (&centro, 1, false)).await;
+    assert_eq!((centro.suspension(), old.suspension()), (None, None));
+    hello((&centro, 1, false), (&old, 2, true)).await;
+    assert_eq!((centro.suspension(), old.suspension()), (Some(Suspension::Outvoted), None));
+
+    // The others may take it for an old copy by then.
+    let restarted = start(directory.path(), 1, 4, &log, here);
+    let start_id = restarted.introduction(false).unwrap().start_ids[0];
+    let objection = convert::wire_objection(start_id, Objection::OldCopy(Lacks::Vote));
+    assert_eq!(restarted.on_hello(2, old.introduction(true), Some(objection), &connection(), false).await, None);
+    assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");
+}
+
+/// Everybody has the same, and `centro` leads.
+async fn network(directory: &Path) -> ([Recognition; 3], Recognition) {
+    let log = log(directory).await;
+    let vote = Some(Ballot { term: 3, node: 1, committed: false });
+    let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote };
+    let nodes = [1, 2, 3].map(|node| start(directory, node, u8::try_from(node).unwrap(), &log, progress));
+    // It counts on from the directory of `jardins`, as the copy of a running machine does.
+    let clone = start(directory, 2, 9, &log, progress);
+    (nodes, clone)
+}
+
+/// `cofre` was just started, and hears the clone of `jardins` before `jardins`.
+#[tokio::test]
+async fn a_node_that_heard_the_clone_first_follows_the_leader_and_the_original_works_on() {
+    let directory = tempfile::tempdir().unwrap();
+    let ([centro, jardins, cofre], clone) = network(directory.path()).await;
+    let (centro, jardins, cofre) = ((&centro, 1, true), (&jardins, 2, true), (&cofre, 3, true));
+    let open = open_connection();
+    hello_over(&open, jardins, centro).await;
+    hello_over(&open, (&clone, 2, false), cofre).await;
+    assert!(cofre.0.admit_call(2, jardins.0.standing()).is_err(), "the clone is the connected one here");
+    hello_over(&open, jardins, cofre).await;
+    assert_eq!(jardins.0.suspension(), None, "the leader works with it, whatever a follower heard first");
+
+    hello_over(&open, cofre, centro).await;
+    assert_eq!(cofre.0.admit_call(2, jardins.0.standing()), Ok(()));
+    assert!(matches!(cofre.0.admit_call(2, clone.standing()), Err(Objection::Twice { .. })));
+    hello_over(&open, (&clone, 2, false), cofre).await;
+    assert_eq!((jardins.0.takes_part(), clone.takes_part()), (Ok(()), Err(Suspended)));
+}
+
+/// `cofre` reaches `jardins`, and not the leader. The clone reaches only `cofre`, and both would be a majority.
+#[tokio::test]
+async fn a_node_without_a_leader_works_with_the_machine_that_has_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let ([_, jardins, cofre], clone) = network(directory.path()).await;
+    let open = open_connection();
+    hello_over(&open, (&clone, 2, false), (&cofre, 3, false)).await;
+    assert_eq!(cofre.admit_call(2, clone.standing()), Ok(()), "nothing speaks against it yet");
+    hello_over(&open, (&cofre, 3, false), (&jardins, 2, true)).await;
+    assert_eq!(cofre.admit_call(2, jardins.standing()), Ok(()));
+    assert!(matches!(cofre.admit_call(2, clone.standing()), Err(Objection::Twice { .. })));
+}
+
+/// After a power cut `centro` hears `jardins` first, and `cofre` the clone.
+#[tokio::test]
+async fn two_machines_that_start_with_everybody_else_are_both_refused_until_the_leader_works_with_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let ([centro, jardins, cofre], clone) = network(directory.path()).await;
+    let open = open_connection();
+    let (original, twin) = ((&jardins, 2, false), (&clone, 2, false));
+    hello_over(&open, original, (&centro, 1, false)).await;
+    hello_over(&open, twin, (&cofre, 3, false)).await;
+    hello_over(&open, original, (&cofre, 3, false)).await;
+    hello_over(&open, twin, (&centro, 1, false)).await;
+    assert_eq!((jardins.takes_part(), clone.takes_part()), (Err(Suspended), Err(Suspended)));
+
+    // The other two elect `centro`.
+    for machine in [original, twin, (&cofre, 3, true)] {
+        hello_over(&open, machine, (&centro, 1, true)).await;
+    }
+    for machine in [original, twin] {
+        hello_over(&open, machine, (&cofre, 3, true)).await;
+    }
+    assert_eq!((jardins.takes_part(), clone.takes_part()), (Ok(()), Err(Suspended)));
+}
+
+#[tokio::test]
+async fn the_machine_that_a_new_leader_heard_first_stays_and_the_original_is_no_old_copy() {
+    let directory = tempfile::tempdir().unwrap();
+    let ([centro, jardins, cofre], clone) = network(directory.path()).await;
+    let open = open_connection();
+    hello_over(&open, (&jardins, 2, false), (&cofre, 3, true)).await;
+    hello_over(&open, (&clone, 2, false), (&centro, 1, true)).await;
+    hello_over(&open, (&jardins, 2, false), (&centro, 1, true)).await;
+    hello_over(&open, (&cofre, 3, true), (&centro, 1, true)).await;
+    hello_over(&open, (&clone, 2, true), (&cofre, 3, true)).await;
+    assert_eq!((jardins.takes_part(), clone.takes_part()), (Err(Suspended), Ok(())));
+    assert!(cofre.admit_call(2, jardins.standing()).is_err() && cofre.admit_call(2, clone.standing()).is_ok());
+    let log = jardins.0.progress.log().clone();
+    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.now());
+    assert_eq!(restarted.suspension(), None, "it has all that was acknowledged");
+}
+
+/// The clone was heard first, and is gone.
+#[tokio::test]
+async fn nobody_becomes_an_old_copy_because_another_machine_was_heard_first() {
+    let directory = tempfile::tempdir().unwrap();
+    let ([centro, jardins, cofre], clone) = network(directory.path()).await;
+    hello((&clone, 2, false), (&cofre, 3, false)).await;
+    hello((&jardins, 2, false), (&cofre, 3, false)).await;
+    hello((&cofre, 3, false), (&jardins, 2, false)).await;
+    let lacks = OldCopy { lacks: Lacks::Start, told_by: 3 };
+    assert_eq!(
+        jardins.suspension(),
+        Some(Suspension::OldCopy(lacks)),
+        "it may lack something that nobody here knows of"
+    );
+    let log = jardins.0.progress.log().clone();
+    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.now());
+    assert_eq!(restarted.suspension(), None, "nothing was written down");
+
+    let open = open_connection();
+    hello_over(&open, (&jardins, 2, false), (&centro, 1, true)).await;
+    assert_eq!(jardins.suspension(), None, "the leader knows that it lacks nothing");
+}
+
+#[tokio::test]
+async fn a_refused_machine_finds_out_that_the_others_lost_what_it_has() {
+    let (directory, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let theirs = log_of(theirs.path(), (0..14).map(|index| id(5, 2, index))).await;
+    let log = log(directory.path()).await;
+    let here = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    let there = DiskProgress { last: Some(id(5, 2, 13)), held: Some(id(5, 2, 13)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, here);
+    let jardins = start(directory.path(), 2, 2, &theirs, there);
+    let twice = Some(Objection::Twice { address: "b:7402".to_owned() });
+    centro
+        .0
+        .suspensions
+        .answered(PeerVerdict { by: 3, objection: twice, vote: None, led: true }, Instant::now())
+        .unwrap();
+    assert_eq!(centro.takes_part(), Err(Suspended));
+    hello((&centro, 1, false), (&jardins, 2, true)).await;
+    assert_eq!(centro.suspension(), Some(Suspension::Outvoted));
+}
+
+/// The same, but `cofre` had everything: nothing is lost, so all three go on.
+#[tokio::test]
+async fn an_old_copy_that_caught_up_with_a_majority_is_accepted_by_a_node_that_was_away() {
+    let directory = tempfile::tempdir().unwrap();
+    let log = log(directory.path()).await;
+    let here = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, here);
+    let jardins = start(directory.path(), 2, 2, &log, here);
+    assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
+    std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
+    let copy = start(directory.path(), 2, 3, &log, here);
+    assert!(centro.admit_call(2, copy.standing()).is_err());
+    hello((&centro, 1, false), (&copy, 2, true)).await;
+    assert_eq!((centro.suspension(), copy.suspension()), (None, None));
+    assert_eq!(centro.admit_call(2, copy.standing()), Ok(()));
+}
+
+#[tokio::test]
+async fn a_log_that_is_opened_again_is_no_new_start() {
+    let directory = tempfile::tempdir().unwrap();
+    let log = log(directory.path()).await;
+    let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, progress);
+    let jardins = start(directory.path(), 2, 2, &log, progress);
+    hello((&jardins, 2, false), (&centro, 1, true)).await;
+    let again = Recognition::go_on(jardins.begun(), &log, None);
+    let start = |of: &Recognition| of.standing().map(|told| (told.starts, told.start_ids));
+    assert_eq!(start(&again), start(&jardins));
+    assert_eq!(centro.admit_call(2, again.standing()), Ok(()));
+}

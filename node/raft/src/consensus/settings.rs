@@ -1,0 +1,23 @@
+//! Settings of Raft.
+
+use super::profile::Timers;
+use plantao_node_base::config::forms::{boolean, duration, number, word};
+use plantao_node_base::config::settings;
+use std::time::Duration;
+
+settings! {
+    /// How this node replicates.
+    pub struct RaftSettings in "raft" {
+        /// "wan" (250/800/1200 ms) or "lan" (100/400/600 ms).
+        timers: Timers = "timers", default("\"wan\""), word(&[("wan", Timers::Wan), ("lan", Timers::Lan)]);
+        /// Whether this node should lead when it can.
+        prefer_leader: bool = "prefer_leader", default("true"), boolean();
+        /// A local snapshot is made after so many entries, up to five times as many with many rows; the log keeps them until then.
+        snapshot_entries: u64 = "snapshot_entries", default("100000"), number(100..=10_000_000);
+        /// Largest difference between clocks that is tolerated.
+        clock_skew_max: Duration = "clock_skew_max", default("\"5s\""), duration(SKEW_MIN..=SKEW_MAX);
+    }
+}
+
+const SKEW_MIN: Duration = Duration::from_millis(100);
+const SKEW_MAX: Duration = Duration::from_secs(600);

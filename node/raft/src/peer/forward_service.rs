@@ -1,0 +1,180 @@
+//! `plantao.peer.v1.ForwardService`: passes proposals and ReadIndex requests towards the leader, and answers Hello.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::forward_service_server::ForwardService;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Response, Status, Streaming};
+
+use super::gate::{Caller, Gate};
+use super::in_turn::{Answers, in_turn};
+use crate::consensus::convert::{links, wire_links, wire_proposed, wire_read};
+use crate::consensus::forward::HOPS_MAX;
+use crate::consensus::proposal_batch::GROUP_MAX;
+use crate::consensus::{DiskSpace, Forwarder, ProposeError};
+use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
+
+/// How long a forwarded proposal is worked on, whatever its sender's patience: that ends the call from the other side.
+const PROPOSE_MAX: Duration = Duration::from_secs(30);
+/// The same for a read question.
+const READ_MAX: Duration = Duration::from_secs(10);
+
+/// Serves one node.
+#[derive(Clone)]
+pub struct PeerForwardService {
+    gate: Gate,
+    forwarder: Forwarder,
+    stopping: CancellationToken,
+}
+
+impl PeerForwardService {
+    /// Passes on through `forwarder`. Calls that stay open end when `stopping` is cancelled.
+    pub fn new(gate: Gate, forwarder: Forwarder, stopping: CancellationToken) -> Self {
+        Self { gate, forwarder, stopping }
+    }
+
+    async fn answer_proposals(
+        &self,
+        caller: Caller,
+        request: wire::ProposeManyRequest,
+    ) -> Result<wire::ProposeManyResponse, Status> {
+        let wire::ProposeManyRequest { header, envelopes } = request;
+        let from = self.gate.admit(caller, header.as_ref())?;
+        if envelopes.len() > GROUP_MAX {
+            return Err(Status::invalid_argument(format!(
+                "{} proposals came in one message, and {GROUP_MAX} is the most; send them in several",
+                envelopes.len()
+            )));
+        }
+        let deadline = Instant::now() + PROPOSE_MAX;
+        let proposing = envelopes.into_iter().map(|envelope| self.forwarder.serve_propose(from, envelope, 0, deadline));
+        let answers = join_all(proposing).await.into_iter().map(|result| match result {
+            // One that this version does not read is not proposed, and spoils nothing for the others.
+            Err(ProposeError::Malformed(_)) => wire_proposed(Err(ProposeError::NotLeader { leader: None })),
+            result => wire_proposed(result),
+        });
+        Ok(wire::ProposeManyResponse { answers: answers.collect() })
+    }
+
+    async fn answer_read(
+        &self,
+        caller: Caller,
+        request: wire::ReadIndexRequest,
+    ) -> Result<wire::ReadIndexResponse, Status> {
+        let wire::ReadIndexRequest { header, hops } = request;
+        let from = self.gate.admit(caller, header.as_ref())?;
+        check_hops(hops)?;
+        let index = self.forwarder.serve_read(from, hops, Instant::now() + READ_MAX).await;
+        Ok(wire_read(index))
+    }
+}
+
+#[allow(clippy::result_large_err)]
+fn check_hops(hops: u32) -> Result<(), Status> {
+    if hops <= HOPS_MAX {
+        return Ok(());
+    }
+    Err(Status::invalid_argument(format!(
+        "the message was passed on {hops} times, and {HOPS_MAX} is the most; ask the leader itself"
+    )))
+}
+
+#[tonic::async_trait]
+impl ForwardService for PeerForwardService {
+    async fn propose(&self, request: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
+        let caller = Caller::of(&request)?;
+        let wire::ProposeRequest { header, envelope, hops } = request.into_inner();
+        let from = self.gate.admit(caller, header.as_ref())?;
+        check_hops(hops)?;
+        let deadline = Instant::now() + PROPOSE_MAX;
+        match self.forwarder.serve_propose(from, envelope, hops, deadline).await {
+            Err(ProposeError::Malformed(error)) => Err(Status::invalid_argument(format!(
+                "the proposal is not a whole envelope: {error}; use nodes of the same version"
+            ))),
+            result => Ok(Response::new(wire_proposed(result))),
+        }
+    }
+
+    async fn propose_many(
+        &self,
+        request: Request<wire::ProposeManyRequest>,
+    ) -> Result<Response<wire::ProposeManyResponse>, Status> {
+        let caller = Caller::of(&request)?;
+        self.answer_proposals(caller, request.into_inner()).await.map(Response::new)
+    }
+
+    type ProposalsStream = Answers<wire::ProposeManyResponse>;
+
+    async fn proposals(
+        &self,
+        request: Request<Streaming<wire::ProposeManyRequest>>,
+    ) -> Result<Response<Self::ProposalsStream>, Status> {
+        let caller = Caller::of(&request)?;
+        let service = Arc::new(self.clone());
+        Ok(in_turn(request.into_inner(), &self.stopping, move |request| {
+            let service = Arc::clone(&service);
+            async move { service.answer_proposals(caller, request).await }
+        }))
+    }
+
+    async fn read_index(
+        &self,
+        request: Request<wire::ReadIndexRequest>,
+    ) -> Result<Response<wire::ReadIndexResponse>, Status> {
+        let caller = Caller::of(&request)?;
+        self.answer_read(caller, request.into_inner()).await.map(Response::new)
+    }
+
+    type ReadIndexesStream = Answers<wire::ReadIndexResponse>;
+
+    async fn read_indexes(
+        &self,
+        request: Request<Streaming<wire::ReadIndexRequest>>,
+    ) -> Result<Response<Self::ReadIndexesStream>, Status> {
+        let caller = Caller::of(&request)?;
+        let service = Arc::new(self.clone());
+        Ok(in_turn(request.into_inner(), &self.stopping, move |request| {
+            let service = Arc::clone(&service);
+            async move { service.answer_read(caller, request).await }
+        }))
+    }
+
+    async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
+        let caller = Caller::of(&request)?;
+        let connection = Caller::connection(&request)?;
+        let mut request = request.into_inner();
+        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let consensus = self.forwarder.consensus();
+        let standing = request.header.as_mut().and_then(|header| header.standing.take());
+        let takes_part = !standing.as_ref().is_some_and(|standing| standing.suspended);
+        let status = consensus.status();
+        let is_led = status.leader.is_some();
+        let recognition = consensus.recognition();
+        let in_place = recognition.in_place(standing.as_ref()).await;
+        let objection = recognition.on_hello(from, standing, request.objection, &connection, is_led).await;
+        let now = std::time::Instant::now();
+        if takes_part && objection.is_none() {
+            consensus.reachability().learn(links(request.links), now);
+        }
+        Ok(Response::new(wire::HelloResponse {
+            node_id: consensus.node(),
+            format_min: LEVEL_FIRST,
+            format_max: consensus.levels().newest(),
+            now_ms: consensus.clocks().now_ms(),
+            leader_id: consensus.leader().unwrap_or(0),
+            applied_index: consensus.progress().index,
+            version: PROGRAM.to_owned(),
+            links: wire_links(consensus.reachability().tell(now)),
+            low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
+            standing: recognition.introduction(is_led),
+            objection,
+            in_place,
+            verified_percent: consensus.verified_percent(consensus.node()),
+            works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
+        }))
+    }
+}

@@ -1,0 +1,13 @@
+//! The peer plane: the services that nodes call on each other. Each service checks the call at the gate, converts it,
+//! and hands it to `consensus`. The services decide nothing.
+
+pub mod forward_service;
+mod gate;
+mod in_turn;
+pub mod raft_service;
+mod succession_service;
+
+pub use forward_service::PeerForwardService;
+pub use gate::{Caller, Gate};
+pub use raft_service::PeerRaftService;
+pub use succession_service::PeerSuccessionService;

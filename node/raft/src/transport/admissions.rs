@@ -1,0 +1,72 @@
+//! The leases and open invitations that a listener checks besides a caller's certificate chain. `leases` and `join`
+//! keep them current.
+
+use plantao_client_core::identity::Identity;
+use plantao_client_core::transport::{Fingerprint, Leaf};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::time::Instant;
+
+/// Certificates whose use waits to be reported. One that finds no room is noted at a later call.
+const USED_MAX: usize = 4_096;
+
+/// Shared by the three ports of a node.
+#[derive(Clone, Default, Debug)]
+pub struct Admissions(Arc<Mutex<Known>>);
+
+#[derive(Default, Debug)]
+struct Known {
+    /// Serial numbers with a running lease. `None` while the rows are verified after a start: the node then only votes, and the
+    /// node to which it passes requests checks their certificates.
+    valid: Option<BTreeSet<String>>,
+    leader: Option<u64>,
+    used: BTreeMap<String, Arc<Leaf>>,
+    invited: Vec<(Fingerprint, Instant)>,
+}
+
+impl Admissions {
+    /// Whether a request with this certificate may pass. Notes the use.
+    pub(super) fn admit(&self, leaf: &Arc<Leaf>) -> bool {
+        let mut known = self.known();
+        let lacks_lease = leaf.marks.leased && known.valid.as_ref().is_some_and(|valid| !valid.contains(&leaf.serial));
+        if let Identity::Node { id, .. } = leaf.identity {
+            // A node that is behind lacks the row of a newer member, and may need that member to catch up.
+            return !lacks_lease || known.leader.is_none_or(|leader| leader == id);
+        }
+        if !leaf.identity.is_node() && known.used.len() < USED_MAX && !known.used.contains_key(&leaf.serial) {
+            known.used.insert(leaf.serial.clone(), Arc::clone(leaf));
+        }
+        !lacks_lease
+    }
+
+    pub fn set_valid(&self, valid: BTreeSet<String>) {
+        self.known().valid = Some(valid);
+    }
+
+    pub fn set_leader(&self, leader: Option<u64>) {
+        self.known().leader = leader;
+    }
+
+    /// The certificates of people and programs that called, without those that `is_wanted` drops for good.
+    pub fn used(&self, mut is_wanted: impl FnMut(&Leaf) -> bool) -> Vec<Arc<Leaf>> {
+        let mut known = self.known();
+        known.used.retain(|_, leaf| is_wanted(leaf));
+        known.used.values().cloned().collect()
+    }
+
+    /// Lets the holder of this key through the handshake, as a node without a number.
+    pub fn invite(&self, key: Fingerprint, until: Instant) {
+        let (mut known, now) = (self.known(), Instant::now());
+        known.invited.retain(|(other, until)| *other != key && *until > now);
+        known.invited.push((key, until));
+    }
+
+    pub(super) fn is_invited(&self, leaf: &Leaf) -> bool {
+        matches!(leaf.identity, Identity::NewNode { .. })
+            && self.known().invited.iter().any(|(key, until)| *key == leaf.key && *until > Instant::now())
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,185 @@
+//! Channels to other nodes, with one connection per lane, so that one kind of traffic never waits behind another. Each
+//! channel expects one node number in TLS, so it detects an address that now belongs to another machine before any Raft
+//! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::send_to`] records where it was
+//! found.
+
+use plantao_client_core::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tonic::transport::Channel;
+
+/// Window and send buffer of a thin lane; the system doubles the latter for its own bookkeeping.
+const THIN_BYTES: u32 = 64 << 10;
+
+/// What a connection is for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Lane {
+    /// Heartbeats and votes: nothing large, ever.
+    Heartbeat,
+    /// Log entries.
+    Entries,
+    /// Snapshots.
+    Snapshot,
+    /// Envelopes on their way to the leader, and ReadIndex.
+    Forward,
+    /// Everything large that can wait.
+    Bulk,
+    /// The same over a link that is capped: so little of it is under way that nothing waits long behind it.
+    Thin,
+}
+
+impl Lane {
+    /// Every lane.
+    pub const ALL: [Self; 6] = [Self::Heartbeat, Self::Entries, Self::Snapshot, Self::Forward, Self::Bulk, Self::Thin];
+
+    /// A link that dies silently is dropped and tried anew within the two keep-alive times; TCP alone would go on
+    /// retransmitting, ever more rarely, after it has healed.
+    fn options(self) -> ChannelOptions {
+        let (seconds, stream_window_bytes, connection_window_bytes) = match self {
+            Self::Heartbeat => (1, 64 << 10, 256 << 10),
+            Self::Entries | Self::Forward => (2, 1 << 20, 8 << 20),
+            Self::Snapshot | Self::Bulk => (5, 2 << 20, 8 << 20),
+            // A ping waits behind what is under way.
+            Self::Thin => (20, THIN_BYTES, THIN_BYTES),
+        };
+        let time = Duration::from_secs(seconds);
+        ChannelOptions {
+            connect_timeout: time,
+            keep_alive_interval: time,
+            keep_alive_timeout: time,
+            request_timeout: None,
+            shunned_until: None,
+            stream_window_bytes,
+            connection_window_bytes,
+            send_buffer_bytes: (self == Self::Thin).then_some(THIN_BYTES),
+        }
+    }
+}
+
+struct Cached {
+    address: String,
+    generation: u64,
+    channel: Channel,
+    /// What its callers keep open on it.
+    kept: Option<Arc<dyn Any + Send + Sync>>,
+}
+
+/// What is open, and to where calls go.
+#[derive(Default)]
+struct Open {
+    channels: BTreeMap<(u64, Lane), Cached>,
+    /// Where nodes were found. Comes before what callers name: openraft keeps the address that a node had when its stream
+    /// began.
+    found: BTreeMap<u64, String>,
+}
+
+/// The channels of this node to others: at most one per node and lane, so bounded by the membership.
+#[derive(Clone)]
+pub struct PeerChannels {
+    tls: ClientTls,
+    routes: Arc<BTreeMap<u64, String>>,
+    open: Arc<Mutex<Open>>,
+}
+
+impl fmt::Debug for PeerChannels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PeerChannels").finish_non_exhaustive()
+    }
+}
+
+impl PeerChannels {
+    /// With no channel yet.
+    pub fn new(tls: ClientTls) -> Self {
+        Self { tls, routes: Arc::default(), open: Arc::default() }
+    }
+
+    /// Reaches these nodes at these addresses, whatever a caller names: where this node sees a peer at another address than
+    /// the others do (a tunnel, a forwarded port).
+    #[must_use]
+    pub fn with_routes(mut self, routes: BTreeMap<u64, String>) -> Self {
+        self.routes = Arc::new(routes);
+        self
+    }
+
+    /// The same identity and routes with connections of its own: to try an address while calls go on elsewhere.
+    #[must_use]
+    pub fn apart(&self) -> Self {
+        Self { tls: self.tls.clone(), routes: Arc::clone(&self.routes), open: Arc::default() }
+    }
+
+    /// From now on calls to `node` go to `address`, whatever a caller names.
+    pub fn send_to(&self, node: u64, address: &str) {
+        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        if open.found.get(&node).is_none_or(|found| found != address) {
+            open.found.insert(node, address.to_owned());
+        }
+    }
+
+    /// The channel to `node` at `address` (`host:port`). Cheap: ask for it at each call and keep none, because another
+    /// address or a reload of the credentials makes a new one here, and a kept one would go on presenting the old
+    /// certificate until the other side refuses it. Calls that run on a replaced channel end undisturbed. Needs a Tokio
+    /// runtime.
+    pub fn channel(&self, node: u64, address: &str, lane: Lane) -> Result<Channel, ChannelError> {
+        self.cached(node, address, lane, |cached| cached.channel.clone())
+    }
+
+    /// The same, and what is kept open on that channel: it has to go when the channel does, or the connection would stay, and the
+    /// old certificate with it. One type for each lane.
+    pub fn channel_keeping<K: Default + Send + Sync + 'static>(
+        &self,
+        node: u64,
+        address: &str,
+        lane: Lane,
+    ) -> Result<(Channel, Arc<K>), ChannelError> {
+        self.cached(node, address, lane, |cached| {
+            let kept = cached.kept.take().and_then(|kept| kept.downcast::<K>().ok()).unwrap_or_default();
+            cached.kept = Some(kept.clone());
+            (cached.channel.clone(), kept)
+        })
+    }
+
+    /// Whether the computer of `node` refuses a new connection, as it does when the process has ended; see
+    /// [`ClientTls::is_refused_at`].
+    pub async fn refuses(&self, node: u64, address: &str, time_max: Duration) -> bool {
+        let found = self.open.lock().unwrap_or_else(PoisonError::into_inner).found.get(&node).cloned();
+        let address = self.routes.get(&node).or(found.as_ref()).map_or(address, String::as_str);
+        self.tls.is_refused_at(address, time_max).await
+    }
+
+    fn cached<T>(
+        &self,
+        node: u64,
+        address: &str,
+        lane: Lane,
+        give: impl FnOnce(&mut Cached) -> T,
+    ) -> Result<T, ChannelError> {
+        let generation = self.tls.generation();
+        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let Open { channels: cached, found: places } = &mut *open;
+        let address = self.routes.get(&node).or_else(|| places.get(&node)).map_or(address, String::as_str);
+        if let Some(found) = cached.get_mut(&(node, lane))
+            && found.generation == generation
+            && found.address == address
+        {
+            return Ok(give(found));
+        }
+        // Those of other lanes too: one that is seldom used would go on showing the old certificate for as long.
+        cached.retain(|_, cached| cached.generation == generation);
+        let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
+        let channel = channel(&self.tls, &target, &lane.options())?;
+        let mut entry = Cached { address: address.to_owned(), generation, channel, kept: None };
+        let given = give(&mut entry);
+        cached.insert((node, lane), entry);
+        Ok(given)
+    }
+
+    /// Closes the channels to a node that was removed, once the calls on them have ended.
+    pub fn forget(&self, node: u64) {
+        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        open.channels.retain(|(id, _), _| *id != node);
+        open.found.remove(&node);
+    }
+}

@@ -1,0 +1,39 @@
+//! The identity of a caller whose request another node relays. The caller's certificates travel with the request, and
+//! the serving node checks chain, validity and revocation as if the caller had connected directly. Only the handshake
+//! proves that the caller has the key, so the relaying node vouches for that.
+
+use super::acceptor::{PeerIdentity, PresentedChain};
+use plantao_client_core::transport::{Leaf, LeafError};
+use rustls::pki_types::CertificateDer;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Weak};
+
+/// Of no roots: they are looked at again before the first request.
+const NEVER_CHECKED: u64 = u64::MAX;
+
+impl PeerIdentity {
+    /// The certificates that the caller showed, in DER; its own is the first.
+    pub fn shown(&self) -> impl Iterator<Item = &[u8]> {
+        self.proof.chain.iter().map(AsRef::as_ref)
+    }
+
+    /// A caller that showed these to the node with this identity, over whose connection its request comes. Nothing is verified yet:
+    /// [`super::PlaneLayer`] does that at each request.
+    ///
+    /// # Errors
+    /// The first is no certificate of ours, or there is none.
+    pub fn bring(&self, chain: Vec<Vec<u8>>) -> Result<Self, LeafError> {
+        let chain: Vec<_> = chain.into_iter().map(CertificateDer::from).collect();
+        let none = CertificateDer::from(Vec::new());
+        let leaf = Leaf::from_der(chain.first().unwrap_or(&none))?;
+        Ok(Self {
+            identity: leaf.identity.clone(),
+            not_after: leaf.not_after,
+            fingerprint: leaf.fingerprint,
+            leaf: Arc::new(leaf),
+            remote_addr: self.remote_addr,
+            proof: Arc::new(PresentedChain { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
+            open: Weak::clone(&self.open),
+        })
+    }
+}

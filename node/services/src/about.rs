@@ -1,0 +1,22 @@
+//! What the running node is: its identity, its start, and the parts whose state several services report.
+
+use crate::tasks::TaskReport;
+use plantao_node_data::archive::Archiver;
+use plantao_node_raft::transport::ReloadStatus;
+use plantao_node_store::storage::identity::NodeIdentity;
+use std::sync::Arc;
+use std::time::Instant;
+use tokio::sync::watch;
+
+/// The facts about this node that `status` reports.
+#[derive(Clone)]
+pub struct About {
+    pub node: Arc<NodeIdentity>,
+    /// `fjall` or `sled`.
+    pub engine: &'static str,
+    /// When the process started.
+    pub started: Instant,
+    pub certificate: watch::Receiver<ReloadStatus>,
+    pub tasks: TaskReport,
+    pub archiver: Archiver,
+}

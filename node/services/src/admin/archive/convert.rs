@@ -1,0 +1,170 @@
+//! Converts rows about the archive, its copies and drills to and from protobuf messages.
+
+use super::warnings::overdue_days;
+use crate::admin::About;
+use bytes::Bytes;
+pub(super) use plantao_domain::Actor;
+use plantao_domain::archive::{CopyContent, DrillRow, NoteCopy, Scenario, Verdict};
+use plantao_domain::{ClusterTime, Command, CopyId, ImageId, Interval, rows};
+use plantao_node_data::archive::{State, chunks_of_image};
+use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
+use plantao_node_data::images::keeping::ImagesReport;
+use plantao_node_data::requests::{Error, Requests};
+use plantao_proto::admin::v1;
+
+/// Longer than any election.
+const LEADER_SILENCE_MAX: std::time::Duration = std::time::Duration::from_secs(10);
+const PAGE_IMAGES_MAX: usize = 256;
+/// A page ends with the first image that takes it past this number of chunks.
+const PAGE_CHUNKS: usize = 2_000;
+
+pub(super) const fn state(state: State) -> v1::ArchiveState {
+    match state {
+        State::Starting => v1::ArchiveState::Starting,
+        State::Running => v1::ArchiveState::Running,
+        State::Paused => v1::ArchiveState::Paused,
+        State::Failing => v1::ArchiveState::Failing,
+        State::Disabled => v1::ArchiveState::Disabled,
+    }
+}
+
+pub(super) fn archive(
+    requests: &Requests,
+    about: &About,
+    images: &ImagesReport,
+) -> Result<v1::GetArchiveResponse, Error> {
+    let (status, now) = (about.archiver.status(), requests.consensus().time());
+    let applied_index = requests.consensus().progress().index;
+    let copies = rows::archive_copies(requests.state())?.into_iter().map(|(id, row)| v1::ArchiveCopy {
+        id: Bytes::copy_from_slice(id.as_bytes()),
+        period: Some(v1::ArchivePeriod {
+            from_ms: row.content.period.start.millis(),
+            to_ms: row.content.period.end.millis(),
+        }),
+        bytes: row.content.bytes,
+        missing_chunks: row.content.missing_chunks,
+        seen_ms: row.seen_at.millis(),
+        overdue: overdue_days(&row, now).is_some(),
+        place: row.content.place,
+    });
+    let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
+    let backlog_time = backlog.and_then(|backlog| backlog.time).unwrap_or_default();
+    Ok(v1::GetArchiveResponse {
+        node_id: requests.node().0,
+        node_name: about.node.name.clone(),
+        unsealed: !requests.keyring().is_sealed(),
+        now_ms: now.millis(),
+        state: state(status.state).into(),
+        periods: status
+            .periods
+            .iter()
+            .map(|one| v1::ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms })
+            .collect(),
+        bytes: status.bytes,
+        network_key: status.head.map(|head| head.grant.network_key.to_string()).unwrap_or_default(),
+        image_bytes: images.head.image_bytes,
+        image_backlog_bytes: backlog.map_or(0, |backlog| backlog.amount.bytes),
+        image_backlog_ms: u64::try_from(backlog_time.as_millis()).unwrap_or(u64::MAX),
+        applied_index,
+        has_leader: requests.consensus().leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX),
+        copies: copies.collect(),
+    })
+}
+
+pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
+    let after = if token.is_empty() { None } else { Some(ImageId::from_bytes(id("page_token", token)?)) };
+    let mut page = v1::ListImageChunksResponse::default();
+    for (image, row) in rows::images(requests.state(), after, PAGE_IMAGES_MAX)? {
+        let chunks = chunks_of_image(requests.state(), &row)?;
+        page.chunk_ids.extend(chunks.iter().map(|chunk| Bytes::copy_from_slice(chunk.as_bytes())));
+        page.next_page_token = Bytes::copy_from_slice(image.as_bytes());
+        if page.chunk_ids.len() >= PAGE_CHUNKS {
+            break;
+        }
+    }
+    Ok(page)
+}
+
+pub(super) fn note_copy(request: v1::NoteCopyRequest) -> Result<Command, Error> {
+    let copy = request.copy.unwrap_or_default();
+    let period = copy.period.unwrap_or_default();
+    let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);
+    let content = CopyContent {
+        place: copy.place,
+        period: Interval { start, end },
+        bytes: copy.bytes,
+        missing_chunks: copy.missing_chunks,
+    };
+    let copy = CopyId::from_bytes(id("copy.id", &copy.id)?);
+    Ok(Command::NoteCopy(NoteCopy { copy, content: (!request.forget).then_some(content) }))
+}
+
+fn id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {
+    bytes.try_into().map_err(|_| Error::Invalid { field, why: "must be 16 bytes, not all zero" })
+}
+
+const fn scenario(scenario: Scenario) -> v1::DrillScenario {
+    match scenario {
+        Scenario::Deletion => v1::DrillScenario::Deletion,
+        Scenario::Corruption => v1::DrillScenario::Corruption,
+        Scenario::Ransomware => v1::DrillScenario::Ransomware,
+        Scenario::NetworkLoss => v1::DrillScenario::NetworkLoss,
+        Scenario::StorageFailure => v1::DrillScenario::StorageFailure,
+    }
+}
+
+pub(super) fn scenario_of(wire: v1::DrillScenario) -> Result<Scenario, Error> {
+    let found = Scenario::ALL.into_iter().find(|one| scenario(*one) == wire);
+    found.ok_or(Error::Invalid { field: "scenario", why: "is missing" })
+}
+
+pub(super) fn drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {
+    let (drills, now, nodes) =
+        (rows::drills(requests.state(), DRILLS_READ_MAX)?, requests.consensus().time(), requests.nodes()?);
+    let scenarios = Scenario::ALL.map(|one| {
+        let record = Record::of(one, &drills);
+        let restored_ms = record.restored_at.map_or(0, ClusterTime::millis);
+        v1::DrillDue { scenario: scenario(one).into(), restored_ms, overdue: record.is_overdue(now) }
+    });
+    let named = drills.into_iter().map(|row| {
+        let node = nodes.iter().find(|(id, _)| *id == row.node);
+        drill(row, node.map(|(_, node)| node.description.name.clone()).unwrap_or_default(), now)
+    });
+    Ok(v1::ListDrillsResponse { drills: named.collect(), scenarios: scenarios.into() })
+}
+
+fn drill(row: DrillRow, node_name: String, now: ClusterTime) -> v1::Drill {
+    let verdict = match row.verdict(now) {
+        None => v1::DrillVerdict::Unspecified,
+        Some(Verdict::Passed) => v1::DrillVerdict::Passed,
+        Some(Verdict::GoalMissed) => v1::DrillVerdict::GoalMissed,
+        Some(Verdict::Failed) => v1::DrillVerdict::Failed,
+        Some(Verdict::Stopped) => v1::DrillVerdict::Stopped,
+    };
+    let begun = v1::Drill {
+        number: row.number,
+        scenario: scenario(row.scenario).into(),
+        node_name,
+        started_ms: row.started_at.millis(),
+        verdict: verdict.into(),
+        ..v1::Drill::default()
+    };
+    let Some((ended_at, result)) = row.end else { return begun };
+    let measures = result.measures.iter().map(|one| v1::DrillMeasure {
+        module: module_name(one.module).to_owned(),
+        restored: one.restored,
+        live: one.live,
+        compared: one.compared,
+        rpo_ms: one.rpo_ms,
+        rto_ms: one.rto_ms,
+        estimated: one.is_estimated,
+    });
+    v1::Drill {
+        ended_ms: ended_at.millis(),
+        rpo_goal_ms: result.rpo_goal_ms,
+        rto_goal_ms: result.rto_goal_ms,
+        measures: measures.collect(),
+        finding: result.finding,
+        ..begun
+    }
+}

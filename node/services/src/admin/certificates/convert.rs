@@ -1,0 +1,41 @@
+//! Converts certificate leases between protobuf messages and domain types.
+
+use crate::api::convert::time;
+use crate::leases::lease_of;
+use plantao_domain::certificates::{Admit, Certificate, Lease, Revoke};
+use plantao_domain::{ClusterTime, Command, View, rows};
+use plantao_node_data::requests::Error;
+use plantao_proto::admin::v1;
+
+pub(super) fn admit(request: &v1::AdmitCertificateRequest) -> Result<Command, Error> {
+    Ok(Command::AdmitCertificate(Admit(certificate(&request.certificate.clone().unwrap_or_default())?)))
+}
+
+pub(super) fn revoke(request: &v1::RevokeCertificatesRequest) -> Result<Command, Error> {
+    Ok(Command::RevokeCertificates(Revoke(request.certificates.iter().map(certificate).collect::<Result<_, _>>()?)))
+}
+
+fn certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {
+    let identity = wire.identity.parse().map_err(|_| Error::Invalid { field: "identity", why: "is no identity" })?;
+    Ok(Certificate {
+        serial: wire.serial.clone(),
+        identity: wire.identity.clone(),
+        not_after: time("not_after_ms", wire.not_after_ms)?,
+        lease: if wire.leased { lease_of(&identity) } else { Lease::None },
+    })
+}
+
+pub(super) fn known(view: &dyn View) -> Result<Vec<v1::KnownCertificate>, Error> {
+    let clock = rows::lease_clock(view)?;
+    let all = rows::certificates(view)?.into_iter().map(|row| v1::KnownCertificate {
+        lease_days_left: row.days_left(&clock),
+        revoked_ms: row.revoked_at.map(ClusterTime::millis),
+        certificate: Some(v1::Certificate {
+            serial: row.certificate.serial,
+            identity: row.certificate.identity,
+            not_after_ms: row.certificate.not_after.millis(),
+            leased: row.certificate.lease != Lease::None,
+        }),
+    });
+    Ok(all.collect())
+}

@@ -1,0 +1,170 @@
+//! The standard gRPC services of a port. `grpc.reflection` lists the services, in its current version and in the one
+//! that older tools use. `grpc.health.v1` reports which of them are serving.
+
+use anyhow::Context;
+use plantao_node_data::requests::Requests;
+use plantao_proto::public::v1;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tonic::service::RoutesBuilder;
+use tonic_health::ServingStatus;
+use tonic_health::server::HealthReporter;
+use tracing::info;
+
+/// Between two looks.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+/// The service name that stands for the whole server. A load balancer asks for it by default.
+const ALL: &str = "";
+
+/// The public services, and whether each is reported as serving on a node without the root key. Such a node answers
+/// reads of the agenda but refuses every booking, so clients should use another node.
+const SERVICES: [(&str, bool); 8] = [
+    (v1::agenda_service_server::SERVICE_NAME, false),
+    (v1::audit_service_server::SERVICE_NAME, true),
+    (v1::change_service_server::SERVICE_NAME, true),
+    (v1::consent_service_server::SERVICE_NAME, false),
+    (v1::directory_service_server::SERVICE_NAME, false),
+    (v1::image_service_server::SERVICE_NAME, false),
+    (v1::patient_service_server::SERVICE_NAME, false),
+    (v1::record_service_server::SERVICE_NAME, false),
+];
+
+/// Adds reflection of what `descriptors` has.
+///
+/// # Errors
+/// They are damaged.
+pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyhow::Result<()> {
+    let builder = || {
+        let own = [tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET, tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET];
+        let all = descriptors.iter().copied().chain(own);
+        all.fold(tonic_reflection::server::Builder::configure().include_reflection_service(false), |builder, set| {
+            builder.register_encoded_file_descriptor_set(set)
+        })
+    };
+    routes.add_service(builder().build_v1().context("the descriptors cannot be served")?);
+    routes.add_service(builder().build_v1alpha().context("the descriptors cannot be served")?);
+    Ok(())
+}
+
+/// The facts that decide which services are reported as serving.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct Condition {
+    /// Programs are to go elsewhere: an operator drained this node, or it stops.
+    leaves: bool,
+    /// There is no root key here.
+    sealed: bool,
+}
+
+impl Condition {
+    fn status(self, works_sealed: bool) -> ServingStatus {
+        let serves = !self.leaves && (!self.sealed || works_sealed);
+        if serves { ServingStatus::Serving } else { ServingStatus::NotServing }
+    }
+}
+
+/// Publishes the serving status for gRPC health checks. Clones share their state.
+#[derive(Clone)]
+pub struct Serving {
+    reporter: HealthReporter,
+    stops: Arc<AtomicBool>,
+}
+
+impl Serving {
+    /// Through a reporter whose service is served.
+    pub fn new(reporter: HealthReporter) -> Self {
+        Self { reporter, stops: Arc::default() }
+    }
+
+    /// The node does not serve yet: programs are to go elsewhere until [`Self::follow`] says otherwise.
+    pub async fn not_yet(&self) {
+        self.publish(Condition { leaves: true, sealed: false }).await;
+    }
+
+    async fn publish(&self, condition: Condition) {
+        for (service, works_sealed) in SERVICES {
+            self.reporter.set_service_status(service, condition.status(works_sealed)).await;
+        }
+        self.reporter.set_service_status(ALL, condition.status(false)).await;
+    }
+
+    /// Follows the state of the node, for as long as it runs.
+    pub async fn follow(self, requests: Requests) {
+        let mut told = None;
+        loop {
+            let drained = requests.lead_policy().is_ok_and(|policy| policy.is_drained(requests.node()));
+            let leaves = drained || self.stops.load(Ordering::Relaxed);
+            let now = Condition { leaves, sealed: requests.keyring().is_sealed() };
+            if told != Some(now) {
+                self.publish(now).await;
+                if told.is_some() {
+                    info!(leaves = now.leaves, sealed = now.sealed, "health follows");
+                }
+                told = Some(now);
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// The node stops: nothing is served from now on, as far as health checks hear.
+    pub async fn stop(&self) {
+        self.stops.store(true, Ordering::Relaxed);
+        self.publish(Condition { leaves: true, sealed: false }).await;
+    }
+
+    /// Ends the health watch streams, because an open stream would delay the server's shutdown.
+    pub async fn end_streams(mut self) {
+        for (service, _) in SERVICES {
+            self.reporter.clear_service_status(service).await;
+        }
+        self.reporter.clear_service_status(ALL).await;
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use tokio_stream::StreamExt;
+    use tonic_health::pb::HealthCheckRequest;
+    use tonic_health::pb::health_server::Health;
+    use tonic_health::server::HealthService;
+
+    fn about(service: &str) -> tonic::Request<HealthCheckRequest> {
+        tonic::Request::new(HealthCheckRequest { service: service.to_owned() })
+    }
+
+    #[tokio::test]
+    async fn each_service_is_told_by_its_name_and_a_sealed_node_serves_none_that_it_refuses() {
+        let reporter = HealthReporter::new();
+        let (serving, health) = (Serving::new(reporter.clone()), HealthService::from_health_reporter(reporter));
+        let check = async |service: &str| health.check(about(service)).await.map(|answer| answer.get_ref().status);
+        let (open, closed) = (ServingStatus::Serving as i32, ServingStatus::NotServing as i32);
+        let told = async |condition| {
+            serving.publish(condition).await;
+            let names = [ALL, "plantao.public.v1.PatientService", "plantao.public.v1.AuditService"];
+            [check(names[0]).await.ok(), check(names[1]).await.ok(), check(names[2]).await.ok()]
+        };
+        let all = Condition { leaves: false, sealed: false };
+        assert_eq!(told(all).await, [Some(open); 3]);
+        assert_eq!(told(Condition { sealed: true, ..all }).await, [Some(closed), Some(closed), Some(open)]);
+        assert_eq!(told(Condition { leaves: true, ..all }).await, [Some(closed); 3]);
+        assert_eq!(
+            check("plantao.admin.v1.ClusterService").await.map_err(|status| status.code()),
+            Err(tonic::Code::NotFound)
+        );
+    }
+
+    #[tokio::test]
+    async fn whoever_follows_hears_of_the_stop_and_then_the_stream_ends() {
+        let reporter = HealthReporter::new();
+        let (serving, health) = (Serving::new(reporter.clone()), HealthService::from_health_reporter(reporter));
+        let mut stream = health.watch(about(ALL)).await.unwrap().into_inner();
+        assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::Serving as i32);
+        serving.stop().await;
+        assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::NotServing as i32);
+        serving.end_streams().await;
+        assert!(stream.next().await.is_none());
+    }
+}

@@ -1,0 +1,109 @@
+//! The watch service. It streams the audit trail from a log index on, without gaps or duplicates.
+
+use super::{PublicServices, caller, convert, refuse};
+use futures_util::Stream;
+use plantao_node_base::work;
+use plantao_node_data::requests::{Following, Requests};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
+use std::pin::Pin;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Response, Status};
+
+/// When nothing happens, the watcher hears that after this time.
+const QUIET: Duration = Duration::from_secs(10);
+/// How long a leader is asked at a time whether the log has come to an index: the watcher must hear something meanwhile.
+const ASK_TIME_MAX: Duration = Duration::from_secs(3);
+
+#[tonic::async_trait]
+impl v1::change_service_server::ChangeService for PublicServices {
+    type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
+
+    async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
+        let who = caller(&request)?;
+        let actor = self.0.caller(&who).await.map_err(refuse)?;
+        let message = request.into_inner();
+        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
+        let modules = convert::module_filters(&message.modules).map_err(refuse)?;
+        self.0.may_follow(&actor, unit, &modules).await.map_err(refuse)?;
+        let applied = self.0.consensus().progress().index;
+        let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
+        let (sender, stream) = mpsc::channel(64);
+        let following = self.0.follow(actor, unit, modules, from_index);
+        let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.clone() };
+        work::spawn(watcher.run(from_index));
+        Ok(Response::new(Box::pin(ReceiverStream::new(stream))))
+    }
+}
+
+struct Watcher {
+    requests: Requests,
+    following: Following,
+    sender: mpsc::Sender<Result<v1::WatchResponse, Status>>,
+    stopping: CancellationToken,
+    who: plantao_node_data::requests::Caller,
+}
+
+impl Watcher {
+    async fn send(&self, event: Event) -> bool {
+        self.sender.send(Ok(v1::WatchResponse { event: Some(event) })).await.is_ok()
+    }
+
+    /// Whether the log has come to where the watch begins; `None`: no leader says so yet.
+    async fn has_begun(&self, from_index: u64) -> Option<bool> {
+        timeout(ASK_TIME_MAX, self.requests.has_come_to(from_index)).await.ok()?.ok()
+    }
+
+    async fn run(mut self, from_index: u64) {
+        let mut progress = self.requests.consensus().watch_progress();
+        let mut has_begun = self.has_begun(from_index).await;
+        let incarnation = self.requests.incarnation();
+        if has_begun != Some(false) && !self.send(Event::Started(Started { from_index, incarnation })).await {
+            return;
+        }
+        loop {
+            // A session may have ended.
+            if self.who.person.is_some() && self.requests.caller(&self.who).await.is_err() {
+                return;
+            }
+            if has_begun.is_none() {
+                has_begun = self.has_begun(from_index).await;
+            }
+            let applied = progress.borrow_and_update().index;
+            if has_begun == Some(false) {
+                // What the caller saw last is not in this log: a recovered quorum went on without it.
+                self.send(Event::Compacted(Compacted { list_from_index: applied + 1 })).await;
+                return;
+            }
+            loop {
+                let changes = match self.following.next(applied) {
+                    Ok(Some(changes)) => changes,
+                    Ok(None) => break,
+                    Err(error) => {
+                        drop(self.sender.send(Err(refuse(error))).await);
+                        return;
+                    }
+                };
+                for entry in &changes {
+                    if !self.send(Event::Change(convert::change(entry))).await {
+                        return;
+                    }
+                }
+            }
+            tokio::select! {
+                () = self.sender.closed() => return,
+                () = self.stopping.cancelled() => return,
+                changed = progress.changed() => if changed.is_err() { return },
+                () = tokio::time::sleep(QUIET) => {
+                    if !self.send(Event::Progress(Progress { index: applied })).await {
+                        return;
+                    }
+                }
+            }
+        }
+    }
+}

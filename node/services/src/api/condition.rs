@@ -1,0 +1,71 @@
+//! Whether this node can work, and how well the data is protected.
+
+use super::people::convert::may_see_protection;
+use super::{caller, refuse};
+use crate::outages::Outages;
+use crate::protection::Protection;
+use plantao_node_data::requests::Error;
+use plantao_node_data::requests::Requests;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
+use std::sync::Arc;
+use tonic::{Request, Response, Status};
+
+pub struct ConditionServices {
+    pub requests: Requests,
+    pub node: Arc<NodeIdentity>,
+    pub outages: Outages,
+    pub protection: Protection,
+}
+
+#[tonic::async_trait]
+impl v1::condition_service_server::ConditionService for ConditionServices {
+    async fn get_condition(
+        &self,
+        request: Request<v1::GetConditionRequest>,
+    ) -> Result<Response<v1::GetConditionResponse>, Status> {
+        let (condition, consensus) = (self.outages.condition(), self.requests.consensus());
+        let others =
+            consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
+        let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
+        let follows = (1..index).contains(&after) && caller(&request)?.check_is_page().is_ok();
+        let changed =
+            follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
+        Ok(Response::new(v1::GetConditionResponse {
+            index,
+            changed_unit_ids: changed
+                .into_iter()
+                .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
+                .collect(),
+            data_age_ms: u64::try_from(self.requests.data_age_ms()).unwrap_or(0),
+            node_id: self.node.node.0,
+            node_name: self.node.name.clone(),
+            network: self.node.cluster_name.clone(),
+            confirmed: condition.is_confirmed,
+            lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
+            unsealed: !self.requests.keyring().is_sealed(),
+            disks_full: consensus.disks_stop_writes().is_some(),
+            contact: self.requests.contact().map_err(refuse)?,
+            other_units: others
+                .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
+                .collect(),
+        }))
+    }
+
+    async fn get_protection(
+        &self,
+        request: Request<v1::GetProtectionRequest>,
+    ) -> Result<Response<v1::GetProtectionResponse>, Status> {
+        if !may_see_protection(&self.requests.caller(&caller(&request)?).await.map_err(refuse)?) {
+            return Err(refuse(Error::Denied));
+        }
+        let lines =
+            self.protection.recent().await.map_err(refuse)?.lines().into_iter().map(|line| v1::ProtectionLine {
+                topic: line.topic.to_owned(),
+                answer: line.answer,
+                detail: line.detail,
+                advice: line.advice.unwrap_or_default().to_owned(),
+            });
+        Ok(Response::new(v1::GetProtectionResponse { lines: lines.collect() }))
+    }
+}

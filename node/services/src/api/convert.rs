@@ -1,0 +1,306 @@
+//! Converts between protobuf messages and domain types, which no other part of the public services does. This file has
+//! what all calls share: ids, times, pages, errors and write outcomes. Each service has a submodule for its own
+//! messages.
+
+mod agenda;
+mod consents;
+mod directory;
+mod fuzzing;
+mod late;
+mod patients;
+mod records;
+mod trail;
+
+pub(crate) use agenda::*;
+pub(crate) use consents::*;
+pub(crate) use directory::*;
+pub use fuzzing::*;
+pub(crate) use patients::*;
+pub(crate) use records::*;
+pub(crate) use trail::*;
+
+use super::check::*;
+use bytes::Bytes;
+use plantao_domain::audit::{self, Action, AuditEntry, Object};
+use plantao_domain::command;
+use plantao_domain::outcome::{Outcome, Rejection, Resource};
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, RecordCursor};
+use plantao_domain::view::Order;
+use plantao_domain::*;
+use plantao_node_data::requests::{
+    Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading, Written,
+};
+pub use plantao_node_raft::refusal::error_status;
+use plantao_proto::public::v1;
+use tonic::{Code, Status};
+
+// What a program may send is what the rules take.
+const _: () = assert!(plantao_proto::limits::IMAGE_BYTES_MAX == images::IMAGE_BYTES_MAX);
+
+/// Entries of a page.
+const PAGE_MAX: u32 = 500;
+const PAGE_DEFAULT: u32 = 100;
+
+pub(super) type Checked<T> = Result<T, Error>;
+
+pub(super) fn invalid<T>(field: &'static str, why: &'static str) -> Checked<T> {
+    Err(Error::Invalid { field, why })
+}
+
+/// A status with its number, what to do, and whether anything was done.
+pub(crate) fn status(error: &Error) -> Status {
+    let grpc = match error {
+        Error::Invalid { .. } | Error::StillToCome { .. } => Code::InvalidArgument,
+        Error::OtherPlan => Code::Aborted,
+        Error::NoSession | Error::Denied | Error::UnknownUnit => Code::PermissionDenied,
+        Error::NotFound(_) | Error::Rejected(..) | Error::NoCopy | Error::Erased => Code::NotFound,
+        // Another node can do it, or knows better: clients ask each one once.
+        Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,
+        Error::Unavailable { .. } | Error::TooStale { .. } => Code::Unavailable,
+        Error::Busy | Error::Journal(plantao_node_store::journal::NoteError::Full) => Code::ResourceExhausted,
+        Error::Unknown => Code::DeadlineExceeded,
+        Error::Journal(_) | Error::State(_) => Code::Internal,
+        Error::Damaged => Code::DataLoss,
+    };
+    error_status(grpc, error.to_string(), error.code(), error.help(), error.is_not_done())
+}
+
+pub(super) fn bytes16(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {
+    match <[u8; 16]>::try_from(bytes) {
+        Ok(id) if id != [0; 16] => Ok(id),
+        _ => invalid(field, "must be 16 bytes, not all zero"),
+    }
+}
+
+macro_rules! ids {
+    ($($function:ident -> $name:ident),* $(,)?) => {$(
+        pub(crate) fn $function(field: &'static str, bytes: &[u8]) -> Checked<$name> {
+            bytes16(field, bytes).map($name::from_bytes)
+        }
+    )*};
+}
+ids!(
+    unit_id -> UnitId, patient_id -> PatientId, practitioner_id -> PractitionerId, room_id -> RoomId,
+    appointment_id -> AppointmentId, record_id -> RecordId, consent_id -> ConsentId, actor_id -> ActorId,
+    request_id -> RequestId, image_id -> ImageId, upload_id -> UploadId,
+);
+
+/// `None` when the field is empty.
+pub(crate) fn optional<T>(bytes: &[u8], parse: impl FnOnce(&[u8]) -> Checked<T>) -> Checked<Option<T>> {
+    if bytes.is_empty() { Ok(None) } else { parse(bytes).map(Some) }
+}
+
+pub(super) fn wire(id: &[u8; 16]) -> Bytes {
+    Bytes::copy_from_slice(id)
+}
+
+pub(crate) fn time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
+    match ClusterTime::from_millis(millis) {
+        Some(time) => Ok(time),
+        None => invalid(field, "lies outside the years 1900 to 9999: it counts milliseconds since 1970"),
+    }
+}
+
+/// The year 1970 in milliseconds. A time of ours that is given in seconds lands there, whatever its year up to 2969.
+const YEAR_1970: std::ops::Range<i64> = 0..365 * DAY_MS;
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+
+/// A time of something that this network plans or allows, so never in 1970. Records may be that old: they take [`time`].
+pub(crate) fn modern_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
+    match millis {
+        0 => invalid(field, "is missing"),
+        _ if YEAR_1970.contains(&millis) => {
+            invalid(field, "lies in 1970: it counts milliseconds since 1970, not seconds")
+        }
+        _ => time(field, millis),
+    }
+}
+
+/// A time soon after `now`, which is in 1970 itself where time is simulated.
+pub(crate) fn coming_time(field: &'static str, millis: i64, now: ClusterTime) -> Checked<ClusterTime> {
+    if now.millis() < YEAR_1970.end { time(field, millis) } else { modern_time(field, millis) }
+}
+
+/// As [`modern_time`]. The first day of 1970 is taken too: other products write it where nobody knows since when.
+pub(crate) fn since_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
+    if (0..DAY_MS).contains(&millis) { time(field, millis) } else { modern_time(field, millis) }
+}
+
+pub(crate) fn header(header: Option<&v1::RequestHeader>, now: ClusterTime) -> Checked<Header> {
+    let Some(header) = header else { return invalid("header", "is missing") };
+    Ok(Header {
+        request_id: request_id("header.request_id", &header.request_id)?,
+        not_after: coming_time("header.not_after_ms", header.not_after_ms, now)?,
+    })
+}
+
+pub(crate) fn consistency(read: Option<&v1::ReadOptions>) -> Checked<Consistency> {
+    let Some(read) = read else { return Ok(Consistency::Linearizable) };
+    match v1::Consistency::try_from(read.consistency) {
+        Ok(v1::Consistency::Unspecified | v1::Consistency::Linearizable) => Ok(Consistency::Linearizable),
+        Ok(v1::Consistency::Local) => Ok(Consistency::Local {
+            staleness_ms_max: (read.staleness_ms_max > 0).then_some(read.staleness_ms_max.into()),
+        }),
+        Err(_) => invalid("read.consistency", "is no consistency that this version knows"),
+    }
+}
+
+pub(crate) fn as_of(reading: &Reading, node: NodeId) -> Option<v1::AsOf> {
+    let consistency = match reading.consistency {
+        Consistency::Linearizable => v1::Consistency::Linearizable,
+        Consistency::Local { .. } => v1::Consistency::Local,
+    };
+    Some(v1::AsOf {
+        index: reading.index,
+        time_ms: reading.time.millis(),
+        consistency: consistency.into(),
+        node_id: node.0,
+        staleness_ms: reading.staleness_ms,
+    })
+}
+
+/// Size and token of a page.
+pub(crate) fn page(page: Option<&v1::Page>) -> Checked<(usize, Bytes)> {
+    let Some(page) = page else { return Ok((PAGE_DEFAULT as usize, Bytes::new())) };
+    Ok((page_size(page.size)?, page.token.clone()))
+}
+
+pub(crate) fn page_size(size: u32) -> Checked<usize> {
+    match size {
+        0 => Ok(PAGE_DEFAULT as usize),
+        1..=PAGE_MAX => Ok(size as usize),
+        _ => invalid("page.size", "is more than 500"),
+    }
+}
+
+/// The token of the next page: the last item of this one, when the page is full.
+pub(crate) fn next<T>(items: &[T], size: usize, token: impl Fn(&T) -> Bytes) -> Bytes {
+    items.last().filter(|_| items.len() == size).map(token).unwrap_or_default()
+}
+
+/// A place in a list that is sorted by a time and an id.
+pub(super) fn place(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
+    if token.is_empty() {
+        return Ok(None);
+    }
+    let (Some(time), Some(id)) =
+        (token.first_chunk::<8>(), token.get(8..).and_then(|id| <[u8; 16]>::try_from(id).ok()))
+    else {
+        return invalid("page.token", "is not one that was given");
+    };
+    Ok(Some((ClusterTime::from_key(*time), id)))
+}
+
+pub(super) fn place_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
+    let mut token = time.to_key().to_vec();
+    token.extend_from_slice(id);
+    token.into()
+}
+
+/// What became of a request.
+pub(crate) fn outcome(written: Written) -> Option<v1::WriteOutcome> {
+    outcome_comparing(written, None)
+}
+
+/// Whether everything was already as asked.
+pub(super) fn is_unchanged(written: &Written) -> bool {
+    matches!(written.outcome, Outcome::Confirmed { changed: false, .. })
+}
+
+/// `is_kept`: whether what the network has is what the request brought, where that was compared.
+pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Option<v1::WriteOutcome> {
+    use v1::write_outcome::Outcome as Wire;
+    let kept_content = match is_kept {
+        None => v1::KeptContent::Unspecified,
+        Some(true) => v1::KeptContent::Same,
+        Some(false) => v1::KeptContent::Different,
+    };
+    let outcome = match written.outcome {
+        Outcome::Confirmed { version, changed, .. } => {
+            Wire::Confirmed(v1::Confirmed { version, changed, kept_content: kept_content.into() })
+        }
+        Outcome::ConfirmedWithConflict { resource: held, holder } => Wire::Conflict(v1::Conflict {
+            resource: Some(resource(held)),
+            holder_appointment_id: wire(holder.as_bytes()),
+        }),
+        Outcome::Rejected(rejected) => {
+            let mut wired = rejection(&rejected);
+            if let Some(late) = written.late {
+                late::explain_clock(&rejected, late, &mut wired);
+            }
+            Wire::Rejection(wired)
+        }
+    };
+    Some(v1::WriteOutcome { outcome: Some(outcome), index: written.index })
+}
+
+pub(super) fn rejection(rejection: &Rejection) -> v1::Rejection {
+    let mut wired = v1::Rejection {
+        code: rejection.code().into(),
+        message: rejection.to_string(),
+        help: rejection.help().to_string(),
+        ..v1::Rejection::default()
+    };
+    match rejection {
+        Rejection::SlotTaken { resource: held, holder } => {
+            wired.resource = Some(resource(*held));
+            wired.holder_appointment_id = wire(holder.as_bytes());
+        }
+        Rejection::StaleVersion { current } => wired.current_version = *current,
+        Rejection::Duplicate { patient, .. } => wired.existing_patient_id = wire(patient.as_bytes()),
+        _ => {}
+    }
+    wired
+}
+
+fn resource(resource: Resource) -> v1::Resource {
+    let (kind, id) = match resource {
+        Resource::Practitioner(id) => (v1::ResourceKind::Practitioner, *id.as_bytes()),
+        Resource::Room(id) => (v1::ResourceKind::Room, *id.as_bytes()),
+        Resource::Patient(id) => (v1::ResourceKind::Patient, *id.as_bytes()),
+    };
+    v1::Resource { kind: kind.into(), id: wire(&id) }
+}
+
+pub(crate) fn interval(from_ms: i64, to_ms: i64) -> Checked<Interval> {
+    let interval = Interval { start: time("from_ms", from_ms)?, end: time("to_ms", to_ms)? };
+    if interval.start < interval.end { Ok(interval) } else { invalid("to_ms", "is not after from_ms") }
+}
+
+pub(crate) fn order(newest_first: bool) -> Order {
+    if newest_first { Order::Descending } else { Order::Ascending }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 22 December 2026, noon, in seconds.
+    const SECONDS: i64 = 1_797_940_800;
+    const MILLIS: i64 = SECONDS * 1_000;
+
+    #[test]
+    fn seconds_are_not_taken_for_milliseconds() {
+        let told = |checked: Checked<ClusterTime>| checked.map_err(|error| error.to_string());
+        for seconds in [1, SECONDS, 4_102_444_800] {
+            let refused = told(modern_time("slot.start_ms", seconds)).expect_err("it lies in 1970");
+            assert!(refused.contains("slot.start_ms") && refused.contains("not seconds"), "{refused}");
+        }
+        assert!(told(modern_time("slot.start_ms", 0)).is_err_and(|refused| refused.contains("missing")));
+        for good in [MILLIS, -1, YEAR_1970.end] {
+            assert_eq!(told(modern_time("slot.start_ms", good)).map(ClusterTime::millis), Ok(good));
+        }
+        let microseconds = told(modern_time("slot.start_ms", MILLIS * 1_000)).expect_err("the year 58,000");
+        assert!(microseconds.contains("milliseconds"), "{microseconds}");
+        assert!(time("authored_ms", SECONDS).is_ok(), "a record may be of 1970");
+        assert!(since_time("valid_from_ms", 0).is_ok() && since_time("valid_from_ms", SECONDS).is_err());
+    }
+
+    #[test]
+    fn a_limit_in_seconds_is_told_as_such_and_not_as_too_late() {
+        let at = |millis| coming_time("header.not_after_ms", SECONDS, ClusterTime::saturating_from_millis(millis));
+        assert!(at(MILLIS).is_err());
+        assert!(at(SECONDS - 60_000).is_ok(), "a simulated network lives in 1970");
+        assert!(at(-60_000).is_ok(), "and its clocks may be slow");
+    }
+}

@@ -1,0 +1,144 @@
+//! Converts bookings and agenda queries.
+
+use super::*;
+use plantao_domain::agenda::{Block, BlockTime};
+use plantao_domain::outcome::Resource;
+use plantao_node_data::requests::days::Days;
+
+pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
+    Ok(place(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
+}
+
+pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Bytes {
+    place_token(item.1.slot.interval.start, item.0.as_bytes())
+}
+
+fn slot(slot: Option<&v1::Slot>) -> Checked<command::Slot> {
+    let Some(slot) = slot else { return invalid("slot", "is missing") };
+    Ok(command::Slot {
+        unit: unit_id("slot.unit_id", &slot.unit_id)?,
+        practitioner: practitioner_id("slot.practitioner_id", &slot.practitioner_id)?,
+        room: room_id("slot.room_id", &slot.room_id)?,
+        interval: Interval {
+            start: modern_time("slot.start_ms", slot.start_ms)?,
+            end: modern_time("slot.end_ms", slot.end_ms)?,
+        },
+    })
+}
+
+fn encaixe_reason(text: &str) -> Checked<Option<String>> {
+    if text.is_empty() { Ok(None) } else { line("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some) }
+}
+
+pub(crate) fn book_draft(request: &v1::BookRequest) -> Checked<Draft> {
+    Ok(Draft::Book {
+        id: appointment_id("appointment_id", &request.appointment_id)?,
+        patient: patient_id("patient_id", &request.patient_id)?,
+        slot: slot(request.slot.as_ref())?,
+        encaixe_reason: encaixe_reason(&request.encaixe_reason)?,
+        document: document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+    })
+}
+
+pub(crate) fn move_draft(request: &v1::MoveAppointmentRequest) -> Checked<Draft> {
+    Ok(Draft::Move {
+        id: appointment_id("appointment_id", &request.appointment_id)?,
+        seen_version: request.seen_version,
+        slot: slot(request.slot.as_ref())?,
+        encaixe_reason: encaixe_reason(&request.encaixe_reason)?,
+    })
+}
+
+pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checked<Draft> {
+    use v1::AppointmentState as Wire;
+    let state = match Wire::try_from(request.state) {
+        Ok(Wire::Booked) => command::AppointmentState::Booked,
+        Ok(Wire::Arrived) => command::AppointmentState::Arrived,
+        Ok(Wire::Closed) => command::AppointmentState::Closed,
+        Ok(Wire::Cancelled) => command::AppointmentState::Cancelled,
+        Ok(Wire::NoShow) => command::AppointmentState::NoShow,
+        Ok(Wire::Unspecified) | Err(_) => return invalid("state", "is no state that this version knows"),
+    };
+    Ok(Draft::State {
+        id: appointment_id("appointment_id", &request.appointment_id)?,
+        seen_version: request.seen_version,
+        state,
+        reason: line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+    })
+}
+
+pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::AppointmentState {
+    use command::AppointmentState as State;
+    match state {
+        State::Booked => v1::AppointmentState::Booked,
+        State::Arrived => v1::AppointmentState::Arrived,
+        State::Closed => v1::AppointmentState::Closed,
+        State::Cancelled => v1::AppointmentState::Cancelled,
+        State::NoShow => v1::AppointmentState::NoShow,
+    }
+}
+
+pub(crate) fn wire_slot(slot: &command::Slot) -> v1::Slot {
+    v1::Slot {
+        unit_id: wire(slot.unit.as_bytes()),
+        practitioner_id: wire(slot.practitioner.as_bytes()),
+        room_id: wire(slot.room.as_bytes()),
+        start_ms: slot.interval.start.millis(),
+        end_ms: slot.interval.end.millis(),
+    }
+}
+
+pub(crate) fn appointment(id: AppointmentId, row: &rows::AppointmentRow, document: Vec<u8>) -> v1::Appointment {
+    v1::Appointment {
+        id: wire(id.as_bytes()),
+        patient_id: wire(row.patient.as_bytes()),
+        slot: Some(wire_slot(&row.slot)),
+        state: appointment_state(row.state).into(),
+        encaixe: row.encaixe.is_some(),
+        version: row.version,
+        document: document.into(),
+    }
+}
+
+pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOf> {
+    use v1::list_appointments_request::Of;
+    match of {
+        None => invalid("of", "is missing: whose agenda?"),
+        Some(Of::UnitId(id)) => Ok(AgendaOf::Unit(unit_id("unit_id", id)?)),
+        Some(Of::PractitionerId(id)) => Ok(AgendaOf::Practitioner(practitioner_id("practitioner_id", id)?)),
+        Some(Of::RoomId(id)) => Ok(AgendaOf::Room(room_id("room_id", id)?)),
+        Some(Of::PatientId(id)) => Ok(AgendaOf::Patient(patient_id("patient_id", id)?)),
+    }
+}
+
+pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
+    let v1::Block { id, resource, start_ms, end_ms, reason } = request.block.clone().unwrap_or_default();
+    let resource = resource.unwrap_or_default();
+    let resource = match resource.kind() {
+        v1::ResourceKind::Practitioner => Resource::Practitioner(practitioner_id("block.resource", &resource.id)?),
+        v1::ResourceKind::Room => Resource::Room(room_id("block.resource", &resource.id)?),
+        _ => return invalid("block.resource", "is missing"),
+    };
+    let during =
+        Interval { start: super::time("block.start_ms", start_ms)?, end: super::time("block.end_ms", end_ms)? };
+    let block = Block { id: appointment_id("block.id", &id)?, during, reason: Sealed::default() };
+    Ok(Draft::Block(BlockTime { resource, block, remove: request.remove }, line("block.reason", &reason, 0, 80)?))
+}
+
+pub(crate) fn days(
+    Days { bookings, patients, blocks, has_more }: Days,
+    as_of: Option<v1::AsOf>,
+) -> v1::OpenAgendaResponse {
+    let items = bookings.into_iter().map(|((id, row), service)| {
+        let (patient_name, phones) = patients.get(&row.patient).cloned().unwrap_or_default();
+        v1::AgendaItem { appointment: Some(appointment(id, &row, Vec::new())), patient_name, phones, service }
+    });
+    let blocks = blocks.into_iter().map(|(resource, Block { id, during, .. }, reason)| v1::Block {
+        id: wire(id.as_bytes()),
+        resource: Some(super::resource(resource)),
+        start_ms: during.start.millis(),
+        end_ms: during.end.millis(),
+        reason,
+    });
+    v1::OpenAgendaResponse { as_of, items: items.collect(), blocks: blocks.collect(), more: has_more }
+}

@@ -1,0 +1,84 @@
+//! The history service. It lists the earlier versions of a booking, and plans and applies an undo.
+
+mod convert;
+
+use super::{PublicServices, caller, convert as common, refuse};
+use futures_util::{Stream, StreamExt, stream};
+use plantao_node_base::work;
+use plantao_node_data::requests::undo::Names;
+use plantao_node_data::requests::{Consistency, Error};
+use plantao_proto::public::v1;
+use std::pin::Pin;
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status};
+
+/// Results that wait for a slow caller.
+const RESULTS_AHEAD: usize = 64;
+
+type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
+
+#[tonic::async_trait]
+impl v1::history_service_server::HistoryService for PublicServices {
+    async fn list_appointment_versions(
+        &self,
+        request: Request<v1::ListAppointmentVersionsRequest>,
+    ) -> Result<Response<v1::ListAppointmentVersionsResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
+        let history = self.0.appointment_history(&actor, id).await.map_err(refuse)?;
+        Ok(Response::new(convert::history(common::as_of(&reading, self.0.node()), history)))
+    }
+
+    type PlanRestoreStream = Answers<v1::PlanRestoreResponse>;
+
+    async fn plan_restore(
+        &self,
+        request: Request<v1::PlanRestoreRequest>,
+    ) -> Result<Response<Self::PlanRestoreStream>, Status> {
+        let (scope, at) = convert::asked(request.get_ref().scope.as_ref(), request.get_ref().at_ms).map_err(refuse)?;
+        let (actor, reading) = self.begin(&request, None).await?;
+        // What needs no search is the answer to the call; a search may take longer than a caller waits for one.
+        self.0.check_restore(&actor, &scope, at).await.map_err(refuse)?;
+        let requests = self.0.clone();
+        let planned = async move {
+            let plan = requests.plan_restore(&actor, &scope, at, None).await?;
+            let names = requests.names_in(&actor, &plan).await?;
+            Ok((plan, names, common::as_of(&reading, requests.node())))
+        };
+        let answers = stream::once(planned).flat_map(|planned| match planned {
+            Ok((plan, names, as_of)) => stream::iter(convert::plan(&plan, &names, as_of)),
+            Err(error) => stream::iter(vec![Err(refuse(error))]),
+        });
+        Ok(Response::new(Box::pin(answers)))
+    }
+
+    type ApplyRestoreStream = Answers<v1::ApplyRestoreResponse>;
+
+    async fn apply_restore(
+        &self,
+        request: Request<v1::ApplyRestoreRequest>,
+    ) -> Result<Response<Self::ApplyRestoreStream>, Status> {
+        let who = caller(&request)?;
+        let restore = convert::restore(request.get_ref()).map_err(refuse)?;
+        let (actor, _) = self.begin(&request, None).await?;
+        self.0.check_restore(&actor, &restore.scope, restore.at).await.map_err(refuse)?;
+        let (told, done) = mpsc::channel(RESULTS_AHEAD);
+        let requests = self.0.clone();
+        // In a task of its own: an entry that is under way ends, even if the caller has gone.
+        let applied = work::spawn(async move {
+            let left = requests.apply_restore(&who, &restore, &told).await?;
+            drop(told);
+            let (actor, reading) = requests.begin(&who, Consistency::Linearizable).await?;
+            let names: Names = requests.names_in(&actor, &left).await?;
+            Ok::<_, Error>((left, names, common::as_of(&reading, requests.node())))
+        });
+        let done = ReceiverStream::new(done).map(|restored| Ok(convert::done(&restored)));
+        let end = stream::once(applied).flat_map(|applied| match applied {
+            Ok(Ok((left, names, as_of))) => stream::iter(convert::left(&left, &names, as_of)),
+            Ok(Err(error)) => stream::iter(vec![Err(refuse(error))]),
+            Err(_) => stream::iter(vec![Err(refuse(Error::Unknown))]),
+        });
+        Ok(Response::new(Box::pin(done.chain(end))))
+    }
+}

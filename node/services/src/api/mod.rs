@@ -1,0 +1,96 @@
+//! The public gRPC services. Each handler validates its input, calls the request layer and converts the answer.
+
+mod about;
+mod agenda;
+mod audit;
+mod changes;
+mod check;
+mod condition;
+mod consents;
+pub mod convert;
+mod directory;
+mod history;
+mod images;
+mod patients;
+mod people;
+mod records;
+
+pub use about::{Serving, add_reflection};
+pub use condition::ConditionServices;
+pub use images::ImageServices;
+
+use plantao_node_data::requests::Caller;
+use plantao_node_data::requests::{Asked, Error, Requests};
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::public::v1;
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Status};
+
+/// All public services of one node.
+#[derive(Clone)]
+pub struct PublicServices(Requests, CancellationToken);
+
+impl PublicServices {
+    pub fn new(requests: Requests) -> Self {
+        Self(requests, CancellationToken::new())
+    }
+
+    /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
+    #[must_use]
+    pub fn until(self, stopping: CancellationToken) -> Self {
+        Self(self.0, stopping)
+    }
+
+    /// Who calls, how fresh the answer must be, and what it then reflects.
+    async fn begin<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
+        let who = &caller(request)?;
+        let consistency = convert::consistency(read).map_err(refuse)?;
+        self.0.begin(who, consistency).await.map_err(refuse)
+    }
+}
+
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
+    people::convert::caller(peer_identity(request)?, request.metadata()).map_err(refuse)
+}
+
+fn refuse(error: Error) -> Status {
+    if matches!(
+        error,
+        Error::State(_) | Error::Damaged | Error::Journal(plantao_node_store::journal::NoteError::Broken)
+    ) {
+        tracing::error!(%error, code = error.code(), "a request failed on this node's own data");
+    }
+    convert::status(&error)
+}
+
+/// A unary write: header, draft, requests, outcome. The canonical request is the message as it came.
+macro_rules! writes {
+    ($service:path; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
+        #[tonic::async_trait]
+        impl $service for crate::api::PublicServices {
+            $(async fn $method(
+                &self,
+                request: tonic::Request<v1::$request>,
+            ) -> Result<tonic::Response<v1::$response>, tonic::Status> {
+                let who = crate::api::caller(&request)?;
+                let message = request.into_inner();
+                let header = convert::header(message.header.as_ref(), self.0.clock().now());
+                let header = header.map_err(crate::api::refuse)?;
+                let draft = $draft(&message).map_err(crate::api::refuse)?;
+                let canonical = prost::Message::encode_to_vec(&message);
+                let written = self.0.write(&who, header, $label, &canonical, draft).await.map_err(crate::api::refuse)?;
+                let is_kept = if convert::is_unchanged(&written) {
+                    // Rare enough to read the message again instead of keeping a copy of every draft.
+                    let draft = $draft(&message).map_err(crate::api::refuse)?;
+                    self.0.is_kept(written.index, &draft).await
+                } else {
+                    None
+                };
+                Ok(tonic::Response::new(v1::$response { outcome: convert::outcome_comparing(written, is_kept) }))
+            })*
+            $($rest)*
+        }
+    };
+}
+use writes;

@@ -1,0 +1,210 @@
+//! Converts requests about people and sessions between protobuf messages and domain types.
+
+use crate::api::check::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
+pub(super) use crate::api::convert::is_unchanged;
+use crate::api::convert::{actor_id, invalid, patient_id, role, time, unit_id, wire};
+pub(super) use crate::api::convert::{consistency, header, outcome, outcome_comparing};
+use plantao_domain::command::Tag;
+use plantao_domain::people::{Change, Invite, Manage, ReviewEmergency, is_staff};
+use plantao_domain::rows::{self, PersonRow};
+use plantao_domain::{Actor, ActorId, ClusterTime, Command, Outcome, Role, Sealed};
+use plantao_node_data::requests::caller::Named;
+use plantao_node_data::requests::people::{OpenEmergency, Profile};
+use plantao_node_data::requests::sessions::{Attempt, Claim, Enrolment, Token};
+use plantao_node_data::requests::{Caller, Draft, Error, Requests, Written, role_of};
+use plantao_node_raft::transport::PeerIdentity;
+use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::public::v1::{self, PersonChange, PersonState};
+use tonic::metadata::MetadataMap;
+
+const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
+
+/// Refuses a call that names a person incompletely: it must not fall back to the program's own rights.
+pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
+    let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
+    let name = metadata
+        .get_bin(USER_NAME_KEY)
+        .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
+    let person = match (text(SESSION_KEY), text(USER_ID_KEY), text(USER_ROLE_KEY), name) {
+        (None, None, None, None) => None,
+        (Some(session), None, None, None) => Some(Named::Session(token(session)?)),
+        (None, Some(id), Some(kind), Some(name)) => Some(Named::Asserted {
+            id: line(USER_ID_KEY, id, 1, 128)?,
+            kind: kind.parse().map_err(|_| Error::Denied)?,
+            name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
+        }),
+        _ => return invalid(USER_ID_KEY, "comes with plantao-user-role and plantao-user-name-bin"),
+    };
+    Ok(Caller {
+        leaf: peer.leaf.clone(),
+        person,
+        unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
+    })
+}
+
+pub(in crate::api) fn may_see_protection(actor: &Actor) -> bool {
+    matches!(actor.role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
+}
+
+fn digest(secret: &str) -> Result<Tag, Error> {
+    if !(32..=64).contains(&secret.len()) {
+        return invalid("secret", "needs 32 to 64 random characters");
+    }
+    Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
+}
+
+pub(super) fn token(text: &str) -> Result<Token, Error> {
+    let parts = text.split_once('.');
+    parts
+        .and_then(|(person, secret)| Some(Token { person: person.parse().ok()?, digest: digest(secret).ok()? }))
+        .ok_or(Error::NoSession)
+}
+
+/// As people type codes: with spaces, hyphens and any case.
+fn code(typed: &str) -> String {
+    typed.chars().filter(char::is_ascii_alphanumeric).take(64).collect::<String>().to_uppercase()
+}
+
+pub(super) fn invite_draft(request: &v1::InvitePersonRequest) -> Result<Draft, Error> {
+    let login = request.login.trim().to_lowercase();
+    if !(3..=64).contains(&login.len())
+        || !login.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_@".contains(&byte))
+    {
+        return invalid("login", "needs 3 to 64 letters without accents, digits or dots");
+    }
+    let Some(role) = request.role.parse().ok().and_then(role_of).filter(|role| *role != Role::Integration) else {
+        return invalid("role", "is no role of a person");
+    };
+    if is_staff(role) && request.unit_ids.is_empty() {
+        return invalid("unit_ids", "this role needs a unit");
+    }
+    let units = request.unit_ids.iter().map(|id| unit_id("unit_ids", id)).collect::<Result<_, _>>()?;
+    let invite = Invite {
+        id: ActorId::from_bytes([0; 16]),
+        role,
+        units,
+        profile: Sealed::default(),
+        invitation: digest(&request.secret)?,
+    };
+    Ok(Draft::Invite(invite, Profile { login, name: line("name", &request.name, 1, NAME_CHARS_MAX)? }))
+}
+
+pub(super) fn manage_draft(request: &v1::ManagePersonRequest) -> Result<Draft, Error> {
+    let change = match request.change() {
+        PersonChange::Unspecified => return invalid("change", "is missing"),
+        PersonChange::Confirm => Change::Confirm,
+        PersonChange::Reset => Change::Reset(digest(&request.secret)?),
+        PersonChange::Keep => Change::Keep,
+        PersonChange::End => Change::End,
+    };
+    Ok(Draft::Plain(Command::ManagePerson(Manage(actor_id("person_id", &request.person_id)?, change))))
+}
+
+pub(super) fn break_draft(request: &v1::BreakGlassRequest) -> Result<Draft, Error> {
+    Ok(Draft::BreakGlass(
+        patient_id("patient_id", &request.patient_id)?,
+        line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+    ))
+}
+
+pub(super) fn review_draft(request: &v1::ReviewEmergencyRequest) -> Result<Draft, Error> {
+    Ok(Draft::Plain(Command::ReviewEmergency(ReviewEmergency(
+        time("at_ms", request.at_ms)?,
+        actor_id("actor_id", &request.actor_id)?,
+    ))))
+}
+
+pub(super) fn enrolment(request: &v1::EnrolRequest) -> Result<Enrolment, Error> {
+    if !PASSWORD_CHARS.contains(&request.password.chars().count()) {
+        return invalid("password", "needs 8 to 256 characters");
+    }
+    if ![0, 20].contains(&request.authenticator_key.len()) {
+        return invalid("authenticator_key", "is not 20 bytes");
+    }
+    Ok(Enrolment {
+        token: token(&request.token)?,
+        password: request.password.clone().into(),
+        authenticator: request.authenticator_key.to_vec(),
+        code: code(&request.code),
+        recovery_codes: request.recovery_codes.iter().map(|one| code(one)).collect(),
+    })
+}
+
+pub(super) fn attempt(request: &v1::SignInRequest) -> Result<Attempt, Error> {
+    let claim = match request.unlock.as_str() {
+        "" => Claim::New {
+            login: request.login.trim().to_lowercase(),
+            code: code(&request.code),
+            session: digest(&request.secret)?,
+        },
+        session => Claim::Unlock(token(session)?),
+    };
+    Ok(Attempt { claim, password: request.password.clone().into(), is_outside: request.outside })
+}
+
+pub(super) fn signed_in(request: &v1::SignInRequest, written: Written, id: ActorId) -> v1::SignInResponse {
+    let token = match written.outcome {
+        Outcome::Rejected(_) => String::new(),
+        _ if request.unlock.is_empty() => format!("{id}.{}", request.secret),
+        _ => request.unlock.clone(),
+    };
+    v1::SignInResponse { outcome: outcome(written), token }
+}
+
+pub(super) fn person(row: &PersonRow, Profile { login, name }: Profile, now: ClusterTime) -> v1::Person {
+    let state = match row {
+        PersonRow { ended_at: Some(_), .. } => PersonState::Ended,
+        PersonRow { awaits_second_to: Some(_), .. } => PersonState::Unconfirmed,
+        _ if row.access.secrets.0.is_empty() => PersonState::Invited,
+        _ if row.is_locked(now) => PersonState::Locked,
+        _ => PersonState::Active,
+    };
+    v1::Person {
+        id: wire(row.id.as_bytes()),
+        login,
+        name,
+        role: role(row.role).to_owned(),
+        unit_ids: row.units.iter().map(|unit| wire(unit.as_bytes())).collect(),
+        state: state.into(),
+        reviewed_ms: row.reviewed_at.millis(),
+        review_due: row.is_review_due(now),
+    }
+}
+
+pub(super) fn invitation(requests: &Requests, row: &PersonRow) -> Result<v1::GetInvitationResponse, Error> {
+    Ok(v1::GetInvitationResponse {
+        person: Some(person(row, requests.profile(row)?, requests.consensus().time())),
+        needs_second_factor: !is_staff(row.role),
+    })
+}
+
+pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionResponse, Error> {
+    let (view, (row, ticket)) = (&**requests.state(), requests.session(&token(text)?)?);
+    let own = rows::units(view, None, rows::PAGE_ROWS_MAX)?
+        .into_iter()
+        .filter(|(id, _)| row.units.is_empty() || row.units.contains(id));
+    let units = own.map(|(id, unit)| {
+        Ok(v1::SessionUnit {
+            id: wire(id.as_bytes()),
+            name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
+            slug: unit.slug,
+            time_zone: rows::unit_zone(view, id)?.unwrap_or_default(),
+        })
+    });
+    Ok(v1::GetSessionResponse {
+        units: units.collect::<Result<_, Error>>()?,
+        has_second_factor: ticket.has_second_factor,
+        person: Some(person(&row, requests.profile(&row)?, requests.consensus().time())),
+    })
+}
+
+pub(super) fn emergency(OpenEmergency { row, name, reason }: OpenEmergency) -> v1::Emergency {
+    v1::Emergency {
+        at_ms: row.at.millis(),
+        actor_id: wire(row.actor.id.as_bytes()),
+        actor_name: name,
+        patient_id: wire(row.patient.as_bytes()),
+        reason,
+        reviewed: row.reviewed_by.is_some(),
+    }
+}

@@ -1,0 +1,104 @@
+//! People, and their sessions.
+
+pub(super) mod convert;
+
+use super::{PublicServices, caller, refuse, writes};
+use plantao_node_data::requests::sessions::Call;
+use plantao_node_data::requests::{Caller, Header};
+use plantao_proto::public::v1;
+use prost::Message as _;
+use tonic::{Request, Response, Status};
+
+writes! {
+    v1::people_service_server::PeopleService;
+    invite_person: InvitePersonRequest -> InvitePersonResponse, "InvitePerson", convert::invite_draft;
+    manage_person: ManagePersonRequest -> ManagePersonResponse, "ManagePerson", convert::manage_draft;
+    break_glass: BreakGlassRequest -> BreakGlassResponse, "BreakGlass", convert::break_draft;
+    review_emergency: ReviewEmergencyRequest -> ReviewEmergencyResponse, "ReviewEmergency", convert::review_draft;
+    ;
+    async fn list_people(
+        &self,
+        request: Request<v1::ListPeopleRequest>,
+    ) -> Result<Response<v1::ListPeopleResponse>, Status> {
+        let (actor, _) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (found, now) = (self.0.people(&actor).await.map_err(refuse)?, self.0.consensus().time());
+        let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, now)).collect();
+        Ok(Response::new(v1::ListPeopleResponse { people }))
+    }
+
+    async fn list_emergencies(
+        &self,
+        request: Request<v1::ListEmergenciesRequest>,
+    ) -> Result<Response<v1::ListEmergenciesResponse>, Status> {
+        let (actor, _) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let emergencies = self.0.emergencies(&actor).await.map_err(refuse)?.into_iter().map(convert::emergency).collect();
+        Ok(Response::new(v1::ListEmergenciesResponse { emergencies }))
+    }
+}
+
+fn page<T>(request: &Request<T>) -> Result<Caller, Status> {
+    let caller = caller(request)?;
+    caller.check_is_page().map_err(refuse)?;
+    Ok(caller)
+}
+
+impl PublicServices {
+    fn header(&self, header: Option<&v1::RequestHeader>) -> Result<Header, Status> {
+        convert::header(header, self.0.clock().now()).map_err(refuse)
+    }
+}
+
+#[tonic::async_trait]
+impl v1::session_service_server::SessionService for PublicServices {
+    async fn get_invitation(
+        &self,
+        request: Request<v1::GetInvitationRequest>,
+    ) -> Result<Response<v1::GetInvitationResponse>, Status> {
+        page(&request)?;
+        let row =
+            self.0.invitation(&convert::token(&request.get_ref().token).map_err(refuse)?).await.map_err(refuse)?;
+        convert::invitation(&self.0, &row).map(Response::new).map_err(refuse)
+    }
+
+    async fn enrol(&self, request: Request<v1::EnrolRequest>) -> Result<Response<v1::EnrolResponse>, Status> {
+        let message = request.get_ref();
+        let call = Call {
+            caller: &page(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let written = self.0.enrol(call, convert::enrolment(message).map_err(refuse)?).await.map_err(refuse)?;
+        Ok(Response::new(v1::EnrolResponse { outcome: convert::outcome(written) }))
+    }
+
+    async fn sign_in(&self, request: Request<v1::SignInRequest>) -> Result<Response<v1::SignInResponse>, Status> {
+        let message = request.get_ref();
+        let call = Call {
+            caller: &page(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let (written, id) = self.0.sign_in(call, convert::attempt(message).map_err(refuse)?).await.map_err(refuse)?;
+        Ok(Response::new(convert::signed_in(message, written, id)))
+    }
+
+    async fn sign_out(&self, request: Request<v1::SignOutRequest>) -> Result<Response<v1::SignOutResponse>, Status> {
+        let message = request.get_ref();
+        let call = Call {
+            caller: &page(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let written = self.0.sign_out(call, convert::token(&message.token).map_err(refuse)?).await.map_err(refuse)?;
+        Ok(Response::new(v1::SignOutResponse { outcome: convert::outcome(written) }))
+    }
+
+    async fn get_session(
+        &self,
+        request: Request<v1::GetSessionRequest>,
+    ) -> Result<Response<v1::GetSessionResponse>, Status> {
+        page(&request)?;
+        self.0.settle(convert::consistency(request.get_ref().read.as_ref()).map_err(refuse)?).await.map_err(refuse)?;
+        convert::session(&self.0, &request.get_ref().token).map(Response::new).map_err(refuse)
+    }
+}

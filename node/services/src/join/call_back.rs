@@ -1,0 +1,180 @@
+//! Checks that the network can reach a new node, before the node spends its join token. The new node sends a random
+//! word to any caller of its peer port. A member that reads the same word there has reached the right machine. No
+//! secret is exchanged.
+//!
+//! ```text
+//! new node: listens on listen.peer ─► CallBack(peer_address, word) ─► member: connects there, reads ─► the same word?
+//! ```
+//! The request needs a token or an invitation, because the member connects to any address that the request names. Older
+//! members do not implement the call, and the node then joins without the check.
+
+use plantao_client_core::transport::{ChannelOptions, ClientTls, Network, Target, channel};
+use plantao_node_base::config::address;
+use plantao_node_base::entropy::{Entropy, random};
+use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
+use plantao_proto::peer::v1::{CallBackRequest, CallBackResponse};
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpStream, lookup_host};
+use tokio::time::timeout;
+use tonic::Code;
+
+/// For the member's call: a port that a firewall swallows says nothing at all.
+const CALL_TIME_MAX: Duration = Duration::from_secs(4);
+/// For the question and its answer.
+const ASK_TIME_MAX: Duration = Duration::from_secs(8);
+/// Bytes of a word.
+pub(super) const WORD_BYTES: usize = 32;
+
+/// What the member found at the new node's address.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Found {
+    /// This node.
+    Us,
+    /// Its computer knows no address for the name; it may be one that appears with the node, as a container's.
+    NoName { why: String },
+    /// Nobody, or somebody else.
+    NotUs { why: String },
+    /// It was not tried.
+    Unknown { why: String },
+}
+
+/// Listens on `listen`, and asks the member at `target` to call this node at `peer_address`.
+pub async fn ask(
+    listen: SocketAddr,
+    peer_address: &str,
+    tls: &ClientTls,
+    target: &Target,
+    token: &str,
+    entropy: &dyn Entropy,
+) -> Found {
+    let unknown = |why: String| Found::Unknown { why };
+    let listener = match Network::System.listen(listen).await {
+        Ok(listener) => listener,
+        Err(error) => return unknown(format!("listen.peer {listen} cannot be opened now: {error}")),
+    };
+    let peer = &target.address;
+    let Ok(channel) = channel(tls, target, &ChannelOptions::default()) else {
+        return unknown("the member's address cannot be used".to_owned());
+    };
+    let word: [u8; WORD_BYTES] = random(entropy);
+    let saying = async {
+        loop {
+            if let Ok((mut caller, _)) = listener.accept().await {
+                // One that does not read is of no interest.
+                let _ = timeout(CALL_TIME_MAX, async {
+                    caller.write_all(&word).await?;
+                    caller.shutdown().await
+                })
+                .await;
+            }
+        }
+    };
+    let request =
+        CallBackRequest { peer_address: peer_address.to_owned(), word: word.to_vec().into(), token: token.to_owned() };
+    let asking = async move { JoinServiceClient::new(channel).call_back(request).await };
+    let answer = tokio::select! {
+        answer = timeout(ASK_TIME_MAX, asking) => answer,
+        () = saying => return unknown("nobody was heard".to_owned()),
+    };
+    match answer {
+        Ok(Ok(answer)) => match answer.into_inner() {
+            CallBackResponse { reached: true, .. } => Found::Us,
+            CallBackResponse { unknown_name: true, reason, .. } => Found::NoName { why: reason },
+            CallBackResponse { reason, .. } => Found::NotUs { why: reason },
+        },
+        Ok(Err(status)) if status.code() == Code::Unimplemented => unknown("it runs an older version".to_owned()),
+        Ok(Err(status)) => unknown(status.message().to_owned()),
+        Err(_) => unknown(format!("no answer from {peer} within {ASK_TIME_MAX:?}")),
+    }
+}
+
+fn no(reason: impl Into<String>) -> CallBackResponse {
+    CallBackResponse { reason: reason.into(), ..CallBackResponse::default() }
+}
+
+/// Why this member cannot reach a node at `place` that called from `caller`.
+fn unreachable_reason(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
+    let (place, caller) = (place.to_canonical(), caller.to_canonical());
+    if place.is_loopback() && !caller.is_loopback() {
+        return Some("for every other computer that address is the computer itself");
+    }
+    address::whole(place)
+}
+
+async fn read_word(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackResponse> {
+    let places: Vec<SocketAddr> = lookup_host(address).await.map(Iterator::collect).unwrap_or_default();
+    if places.is_empty() {
+        return Err(CallBackResponse { unknown_name: true, ..no("it finds no address for the name") });
+    }
+    if let Some(why) = places.iter().find_map(|place| unreachable_reason(place.ip(), caller)) {
+        return Err(no(why));
+    }
+    let failed = |error: io::Error| no(error.kind().to_string());
+    let stream = TcpStream::connect(&*places).await.map_err(failed)?;
+    let mut heard = Vec::new();
+    stream.take(WORD_BYTES as u64).read_to_end(&mut heard).await.map_err(failed)?;
+    Ok(heard)
+}
+
+/// Calls a node that wants to join and asked from `caller`, and says what was there.
+pub(super) async fn call(address: &str, word: &[u8], caller: IpAddr) -> CallBackResponse {
+    match timeout(CALL_TIME_MAX, read_word(address, caller)).await {
+        Ok(Ok(heard)) if heard == word => CallBackResponse { reached: true, ..CallBackResponse::default() },
+        Ok(Ok(_)) => no("something else answers there"),
+        Ok(Err(refused)) => refused,
+        Err(_) => no(format!("nothing answers within {CALL_TIME_MAX:?}")),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+    use std::net::Ipv4Addr;
+    use tokio::net::TcpListener;
+
+    const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+
+    async fn saying(word: &'static [u8]) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        tokio::spawn(async move { listener.accept().await.unwrap().0.write_all(word).await.unwrap() });
+        address
+    }
+
+    #[tokio::test]
+    async fn only_the_word_at_the_address_shows_that_the_node_is_reached() {
+        let word = &[7; WORD_BYTES];
+        assert!(call(&saying(word).await, word, HERE).await.reached);
+        let other = call(&saying(b"SSH-2.0").await, word, HERE).await;
+        assert!(!other.reached && other.reason.contains("something else"), "{other:?}");
+        let closed = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string();
+        let nobody = call(&closed, word, HERE).await;
+        assert!(!nobody.reached && nobody.reason.contains("refused"), "{nobody:?}");
+        // No part of a name is that long, so nobody is asked for it.
+        let nameless = call(&format!("{}:7402", "x".repeat(64)), word, HERE).await;
+        assert!(!nameless.reached && nameless.unknown_name, "{nameless:?}");
+        let elsewhere = IpAddr::from([10, 0, 0, 2]);
+        let itself = call(&saying(word).await, word, elsewhere).await;
+        assert!(!itself.reached && itself.reason.contains("the computer itself"), "{itself:?}");
+    }
+
+    #[test]
+    fn a_member_calls_no_address_that_means_another_computer_to_everybody() {
+        let at = |text: &str| text.parse::<IpAddr>().unwrap();
+        for (place, caller, is_called) in [
+            ("10.0.0.3", "10.0.0.2", true),
+            ("127.0.0.1", "127.0.0.1", true),
+            ("127.0.0.1", "::ffff:127.0.0.1", true),
+            ("::1", "10.0.0.2", false),
+            ("::ffff:127.0.0.1", "10.0.0.2", false),
+            ("169.254.7.7", "10.0.0.2", false),
+            ("0.0.0.0", "127.0.0.1", false),
+        ] {
+            assert_eq!(unreachable_reason(at(place), at(caller)).is_none(), is_called, "{place} for {caller}");
+        }
+    }
+}

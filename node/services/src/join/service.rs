@@ -1,0 +1,205 @@
+//! The join service on the peer plane, and the operator's side of invitations.
+
+use super::Invitations;
+use super::{call_back, convert};
+use crate::api::convert::status;
+use plantao_client_core::identity::{Identity, Slug};
+use plantao_node_data::requests::{Consistency, Requests, propose_as_node};
+use plantao_node_raft::consensus::Forwarder;
+use plantao_node_raft::peer::{Caller, Gate};
+use plantao_node_raft::transport::peer_identity;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_proto::admin::v1 as admin;
+use plantao_proto::peer::v1;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::{Request, Response, Status};
+
+/// Serves nodes that join.
+#[derive(Clone)]
+pub struct JoinServer {
+    gate: Gate,
+    requests: Requests,
+    forwarder: Forwarder,
+    node: Arc<NodeIdentity>,
+    /// This node's certificate identity, for what it proposes.
+    identity: Identity,
+    /// Calls to nodes that want to join, one at a time.
+    calling: Arc<Semaphore>,
+    invitations: Invitations,
+}
+
+impl JoinServer {
+    /// Operators name nodes, as in `switchover --to`: two that work under one name would be mixed up. One that is gone may come
+    /// back under its name, and so may one that is being replaced.
+    async fn check_name(&self, message: &v1::JoinRequest) -> Result<(), Status> {
+        let rows = &**self.requests.state();
+        let replaced = convert::replaced(rows, message).map_err(|fault| status(&fault.into()))?;
+        let seen = self.requests.consensus().status();
+        let namesakes = seen.members.iter().filter(|member| member.member.name == message.name);
+        for member in namesakes.filter(|member| Some(member.id) != replaced) {
+            if self.forwarder.answers(member.id).await {
+                return Err(convert::name_in_use(&message.name, member.id));
+            }
+        }
+        Ok(())
+    }
+
+    pub fn new(
+        gate: Gate,
+        requests: Requests,
+        forwarder: Forwarder,
+        node: Arc<NodeIdentity>,
+        invitations: Invitations,
+    ) -> Self {
+        Self {
+            gate,
+            requests,
+            forwarder,
+            node,
+            identity: invitations.host(),
+            invitations,
+            calling: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    /// Spends the token, and gives the node its number.
+    async fn redeem(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
+        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let level = self.requests.level().map_err(|e| status(&e))?;
+        convert::check_level(&message, level)?;
+        convert::check_numbers(&self.requests.nodes().map_err(|e| status(&e))?)?;
+        let command = convert::redeem(&message, level)?;
+        self.check_name(&message).await?;
+        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
+        let number = convert::number(&written)?;
+        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
+        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| status(&fault.into()))?;
+        let answer = convert::welcome(&self.node, number, &nodes, &self.requests.consensus().status(), slot)?;
+        tracing::info!(node = number.0, "a node joins");
+        Ok(answer)
+    }
+
+    /// Whether no member can hand over the root key, as after the loss of all units.
+    fn lacks_root_key(&self) -> bool {
+        self.requests.keyring().is_sealed()
+            && !self.requests.consensus().status().members.iter().any(|member| member.member.keyed)
+    }
+}
+
+/// Only a node that is to join may ask.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn new_node<T>(request: &Request<T>) -> Result<Slug, Status> {
+    match &peer_identity(request)?.identity {
+        Identity::NewNode { name, .. } => Ok(name.clone()),
+        _ => Err(Status::permission_denied(
+            "only a certificate spiffe://<cluster>/node/new/<name> of the same name may join; \
+             issue one with `plantao pki issue --new-node <name>`",
+        )),
+    }
+}
+
+#[tonic::async_trait]
+impl v1::join_service_server::JoinService for JoinServer {
+    async fn call_back(&self, request: Request<v1::CallBackRequest>) -> Result<Response<v1::CallBackResponse>, Status> {
+        new_node(&request)?;
+        let caller = peer_identity(&request)?.remote_addr.ip();
+        let is_invited = self.invitations.is_open(peer_identity(&request)?.leaf.key.as_bytes());
+        let v1::CallBackRequest { peer_address, word, token } = request.into_inner();
+        if word.len() != call_back::WORD_BYTES {
+            return Err(Status::invalid_argument("word: 32 bytes"));
+        }
+        convert::check_address(&peer_address)?;
+        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        if !is_invited
+            && !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))?
+        {
+            return Err(Status::failed_precondition("the token is unknown, spent or too old"));
+        }
+        let _one = self.calling.try_acquire().map_err(|_| Status::unavailable("another node is being called"))?;
+        Ok(Response::new(call_back::call(&peer_address, &word, caller).await))
+    }
+
+    async fn join(&self, request: Request<v1::JoinRequest>) -> Result<Response<v1::JoinResponse>, Status> {
+        let name = new_node(&request)?;
+        let message = request.into_inner();
+        if name.as_str() != message.name {
+            return Err(Status::permission_denied(format!(
+                "the certificate is that of {name}, and the configuration says {}: issue one with \
+                 `plantao pki issue --new-node {}`",
+                message.name, message.name
+            )));
+        }
+        self.redeem(message).await.map(Response::new)
+    }
+
+    async fn apply(&self, request: Request<v1::ApplyRequest>) -> Result<Response<v1::ApplyResponse>, Status> {
+        let key = peer_identity(&request)?.leaf.key;
+        if let Some(node) = &request.get_ref().node {
+            let level = self.requests.level().map_err(|e| status(&e))?;
+            convert::check_level(node, level)?;
+            convert::redeem(node, level)?;
+        }
+        let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
+        Ok(Response::new(v1::ApplyResponse { needs_paper: answer.keyed && self.lacks_root_key(), ..answer }))
+    }
+
+    async fn fetch_root_key(
+        &self,
+        request: Request<v1::FetchRootKeyRequest>,
+    ) -> Result<Response<v1::FetchRootKeyResponse>, Status> {
+        let refused = |why: &'static str| Err(Status::permission_denied(why));
+        let caller = self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        if self.requests.keyring().is_sealed() {
+            return Err(Status::unavailable("this node is sealed itself: ask another unit's node"));
+        }
+        self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
+        let Some((_, row)) = nodes.into_iter().find(|(id, _)| id.0 == caller) else {
+            return refused("this node is not known to the network");
+        };
+        if self.requests.consensus().member(caller).is_none() {
+            return Err(Status::unavailable("this node is no member yet: ask again in a moment"));
+        }
+        if !row.description.keyed {
+            return refused("an off-site node never gets the root key");
+        }
+        if row.root_handed {
+            return refused(
+                "the root key was handed to this node before, and is handed once: restore its root slot with the paper \
+                 passphrase (`plantaod unseal`)",
+            );
+        }
+        // First the note, then the key: a key that left unnoted would be worse than one that has to be typed in.
+        let command = convert::note_root_handed(caller);
+        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
+        if !convert::changed(&written) {
+            return refused("the root key was handed to this node before, and is handed once");
+        }
+        let key =
+            self.requests.keyring().root_for_handover().map_err(|_| Status::unavailable("this node is sealed"))?;
+        tracing::info!(node = caller, "the root key was handed over");
+        Ok(Response::new(v1::FetchRootKeyResponse { root_key: key.to_vec().into() }))
+    }
+}
+
+#[tonic::async_trait]
+impl admin::invitation_service_server::InvitationService for JoinServer {
+    async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        self.invitations.invite(request.into_inner()).map(Response::new)
+    }
+
+    async fn accept_applicant(
+        &self,
+        request: Request<admin::AcceptApplicantRequest>,
+    ) -> Result<Response<admin::AcceptApplicantResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        let admin::AcceptApplicantRequest { key, applicant, token } = request.into_inner();
+        let joined = self.redeem(v1::JoinRequest { token, ..self.invitations.confirmed(&key, applicant)? }).await?;
+        let node_id = joined.node_id;
+        self.invitations.note_joined(&key, joined)?;
+        Ok(Response::new(admin::AcceptApplicantResponse { node_id }))
+    }
+}

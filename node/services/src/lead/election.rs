@@ -1,0 +1,91 @@
+//! A manual failover: an operator makes this node stand for election. This is safe even if the operator is mistaken,
+//! because the node needs the votes of a majority, and it cannot get them if it lacks an acknowledged entry.
+
+use super::{Error, ForcedElection};
+use plantao_domain::{Actor, Rejection};
+use plantao_node_data::requests::Requests;
+use plantao_node_raft::consensus::{Consensus, Status, TransferError};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// Between two looks whether it was elected.
+const LOOK_EVERY: Duration = Duration::from_millis(10);
+
+/// The result of a forced election.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ElectionOutcome {
+    pub term: u64,
+    /// Whether it did not lead before.
+    pub changed: bool,
+    /// Since this node last heard a leader.
+    pub leader_silent: Option<Duration>,
+}
+
+/// Refuses where too few voters are reached for one to be elected.
+fn majority(consensus: &Consensus, status: &Status) -> Result<(), Error> {
+    let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+    let links = consensus.reachability().links(&voters, std::time::Instant::now());
+    let reached = links.iter().filter(|link| link.from == status.node && link.reachable && voters.contains(&link.to));
+    let reached = reached.count() + 1;
+    if reached > voters.len() / 2 { Ok(()) } else { Err(Error::NoMajority { reached, voters: voters.len() }) }
+}
+
+/// Why it was not elected, as far as this node can tell.
+fn unelected(consensus: &Consensus, status: &Status) -> Error {
+    match (status.leader, majority(consensus, status)) {
+        (Some(leader), _) => Error::LeaderHeard { leader },
+        (None, Err(few)) => few,
+        // Each voter that answers votes for a candidate whose log is at least as complete as its own.
+        (None, Ok(())) => Error::NotElected { node: status.node },
+    }
+}
+
+/// Has this node stand for election, and waits until it leads. Refused while a leader is heard: that one hands over.
+///
+/// # Errors
+/// See [`Error`]; nothing changes then.
+pub async fn stand(
+    requests: &Requests,
+    forced: &ForcedElection,
+    actor: Actor,
+    reason: &str,
+    deadline: Instant,
+) -> Result<ElectionOutcome, Error> {
+    let consensus = requests.consensus();
+    let status = consensus.status();
+    if status.leads() {
+        return Ok(ElectionOutcome { term: status.term, changed: false, leader_silent: None });
+    }
+    if !status.member(status.node).is_some_and(|member| member.voter) {
+        return Err(TransferError::NotVoter { node: status.node }.into());
+    }
+    if consensus.wishes().drained.contains(&status.node) {
+        return Err(Error::Rejected(Rejection::Drained { node: requests.node() }));
+    }
+    let lease = consensus.timers().election_max();
+    let contact = consensus.leader_contact();
+    if let Some(leader) = status.leader.filter(|_| contact.is_some_and(|contact| contact < lease)) {
+        return Err(Error::LeaderHeard { leader });
+    }
+    majority(consensus, &status)?;
+    forced.set(actor, reason);
+    let begun = Instant::now();
+    let mut tried = begun;
+    consensus.stand().await?;
+    loop {
+        let now = consensus.status();
+        if now.leads() {
+            return Ok(ElectionOutcome { term: now.term, changed: true, leader_silent: contact });
+        }
+        if Instant::now() >= deadline {
+            forced.clear();
+            return Err(unelected(consensus, &now));
+        }
+        // The others may have heard the old leader a moment longer than this node.
+        if tried.elapsed() >= lease {
+            tried = Instant::now();
+            consensus.stand().await?;
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}

@@ -1,0 +1,99 @@
+//! A switchover, which is a planned change of leader. The leader checks the request, announces it in the log, transfers
+//! leadership and measures the interruption. Writes continue during the announcement, so only the transfer interrupts
+//! them.
+//!
+//! ```text
+//! leads? expected? ─► to whom ─► could it? ─► BeginHandover in the log ─► transfer: writes wait ─► the new leader is seen
+//! ```
+
+use super::Error;
+use plantao_domain::lead::LeadCause;
+use plantao_domain::{Actor, Command, NodeId, Outcome};
+use plantao_node_data::requests::Requests;
+use plantao_node_raft::consensus::TransferError;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A request for a switchover.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Handover {
+    /// To whom; `None`: to the voter that should and can.
+    pub to: Option<NodeId>,
+    /// Refuse unless this node leads.
+    pub expect_leader: Option<NodeId>,
+    pub cause: LeadCause,
+    pub reason: String,
+}
+
+/// The result of a switchover.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct HandoverOutcome {
+    /// Who led.
+    pub from: u64,
+    /// Who leads; the same where it led already.
+    pub to: u64,
+    /// From when this node stopped taking writes until it saw the new leader.
+    pub gap: Duration,
+    /// The term after it.
+    pub term: u64,
+}
+
+/// Where the lead belongs: on the preferred node, else on any with keys, which may be this one.
+async fn failback_target(requests: &Requests, deadline: Instant) -> Result<u64, Error> {
+    let consensus = requests.consensus();
+    let status = consensus.status();
+    let keyed = |id: u64| status.member(id).is_some_and(|member| member.member.keyed);
+    match consensus.wishes().preferred {
+        Some(preferred) => Ok(preferred),
+        None if status.leads() && keyed(status.node) => Ok(status.node),
+        None => Ok(consensus.successor(deadline).await?),
+    }
+}
+
+/// Hands the lead over from this node, which must lead, in the name of `actor`, whose right was checked.
+///
+/// # Errors
+/// See [`Error`]. Only where the transfer ran out of time may the lead move nevertheless.
+pub async fn hand_over(
+    requests: &Requests,
+    actor: Actor,
+    wanted: &Handover,
+    deadline: Instant,
+) -> Result<HandoverOutcome, Error> {
+    let consensus = requests.consensus();
+    let status = consensus.status();
+    if let Some(expected) = wanted.expect_leader.filter(|expected| status.leader != Some(expected.0)) {
+        return Err(Error::OtherLeader { expected: expected.0, actual: status.leader.unwrap_or(0) });
+    }
+    let to = match wanted.to {
+        Some(to) => to.0,
+        None if wanted.cause == LeadCause::Failback => failback_target(requests, deadline).await?,
+        None => consensus.successor(deadline).await?,
+    };
+    consensus.check_transfer(to)?;
+    if to == status.node {
+        return Ok(HandoverOutcome { from: to, to, gap: Duration::ZERO, term: status.term });
+    }
+    let command = Command::BeginHandover {
+        to: NodeId(to),
+        term: status.term,
+        cause: wanted.cause,
+        reason: wanted.reason.clone(),
+    };
+    let written = requests.propose_once(actor, command).await?;
+    if let Outcome::Rejected(rejection) = written.outcome {
+        return Err(Error::Rejected(rejection));
+    }
+    let begun = Instant::now();
+    match consensus.transfer_leader(to, deadline).await {
+        Ok(()) => {}
+        // Two operators at once: the other one's plan came first.
+        Err(TransferError::NotLeader { leader }) if wanted.expect_leader.is_some() => {
+            return Err(Error::OtherLeader { expected: status.node, actual: leader.unwrap_or(0) });
+        }
+        Err(error) => return Err(error.into()),
+    }
+    let gap = begun.elapsed();
+    tracing::info!(from = status.node, to, cause = ?wanted.cause, "the lead was handed over");
+    Ok(HandoverOutcome { from: status.node, to, gap, term: consensus.status().term })
+}

@@ -1,0 +1,32 @@
+//! Proposes an operator's change of the leadership policy. The domain rules check the bounds. This module makes the
+//! checks that need Raft's membership.
+
+use super::Error;
+use plantao_domain::lead::LeadChange;
+use plantao_domain::{Actor, Command, Outcome, rows};
+use plantao_node_data::requests::Requests;
+
+/// Changes the policy in the name of `actor`, whose right was checked; `false`: it was so already.
+///
+/// # Errors
+/// See [`Error`]; nothing changes then, unless the outcome is unknown.
+pub async fn change_policy(
+    requests: &Requests,
+    actor: Actor,
+    change: LeadChange,
+    reason: String,
+) -> Result<bool, Error> {
+    if let LeadChange::Drain { node } = &change {
+        let policy = rows::lead_policy(&**requests.state()).map_err(plantao_node_data::requests::Error::from)?;
+        let members = requests.consensus().status().members;
+        let stays = |id: u64| id != node.0 && !policy.drained.iter().any(|drained| drained.0 == id);
+        if !members.iter().any(|member| member.voter && stays(member.id)) {
+            return Err(Error::LastVoter { node: node.0 });
+        }
+    }
+    match requests.propose_once(actor, Command::SetLead { change, reason }).await?.outcome {
+        Outcome::Rejected(rejection) => Err(Error::Rejected(rejection)),
+        Outcome::Confirmed { changed, .. } => Ok(changed),
+        Outcome::ConfirmedWithConflict { .. } => Ok(true),
+    }
+}

@@ -1,0 +1,171 @@
+//! Applies the leadership policy in the rows to this node. It gives Raft the preferred and drained nodes and switches
+//! elections on or off. It gives the leader's tasks their handover plan.
+//!
+//! ```text
+//! policy row ─► preferred, drained ─► consensus                  (each node, twice a second)
+//!            ─► paused: stands for no election by itself
+//!            ─► paused, maintenance, schedule ─► handover plan ─► LeaderTasks ─► hand_over
+//! ```
+//! A pause ends when this node's clock reaches its end, or when the node has known of it for its full length, whichever
+//! comes first. A node therefore needs no leader to learn that it may elect one. A pause must not leave the network
+//! without a leader either: once a leader has begun a handover, nodes stand for election until one of them leads.
+
+use super::{Error, Handover, hand_over};
+use plantao_client_core::identity::Identity;
+use plantao_domain::lead::{LeadCause, LeadPolicy, Pause};
+use plantao_domain::{ClusterTime, NodeId, rows};
+use plantao_node_data::requests::{Requests, node_actor};
+use plantao_node_raft::consensus::{HandoverDriver, HandoverPlan, LeaderPreference, TransferError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How much later than its announcement a transfer begins at most: it needs nothing more.
+const HANDOVER_BEGINS_WITHIN: Duration = Duration::from_secs(2);
+
+/// Applies the leadership policy to one node.
+pub struct LeadPolicyDriver {
+    requests: Requests,
+    identity: Identity,
+    /// The pause that was seen last, and when first.
+    pause: Option<(Pause, Instant)>,
+    /// The term of the handover that was seen last in the log, and when first.
+    announced: Option<(u64, Instant)>,
+}
+
+impl LeadPolicyDriver {
+    /// Nothing was seen yet.
+    pub fn new(requests: Requests, identity: Identity) -> Self {
+        Self { requests, identity, pause: None, announced: None }
+    }
+
+    fn is_paused(&mut self, policy: &LeadPolicy, now: ClusterTime, at: Instant) -> bool {
+        let Some(pause) = &policy.pause else {
+            self.pause = None;
+            return false;
+        };
+        if self.pause.as_ref().is_none_or(|(seen, _)| seen != pause) {
+            self.pause = Some((pause.clone(), at));
+        }
+        let first = self.pause.as_ref().map_or(at, |(_, first)| *first);
+        holds(pause, now, at.saturating_duration_since(first))
+    }
+
+    /// Tells Raft of a handover that the log announces, once that leader is silent. The request to take over, which tells the same,
+    /// may have reached nobody who is still there.
+    fn look_for_handover(&mut self, at: Instant) {
+        // Rows that cannot be read stop the node elsewhere.
+        let announced = rows::handover(&**self.requests.state()).ok().flatten().map(|handover| handover.term);
+        if announced != self.announced.map(|(term, _)| term) {
+            self.announced = announced.map(|term| (term, at));
+        }
+        let consensus = self.requests.consensus();
+        if let Some((term, seen)) = self.announced
+            && !consensus.leads()
+            && has_begun(
+                at.saturating_duration_since(seen),
+                consensus.leader_contact(),
+                consensus.timers().election_max(),
+            )
+        {
+            consensus.note_handover(term);
+        }
+    }
+}
+
+/// Whether a handover that was announced `seen_for` ago has begun: its leader has been silent for longer than an election takes, since about
+/// then. A leader that was heard for longer did not come to it, and falls silent for another reason.
+fn has_begun(seen_for: Duration, silent_for: Option<Duration>, election_max: Duration) -> bool {
+    // A node that has heard no leader since it started counts from when it read the announcement.
+    let silent_for = silent_for.unwrap_or(seen_for);
+    silent_for > election_max && seen_for <= silent_for + HANDOVER_BEGINS_WITHIN
+}
+
+/// `seen_for` is how long this node has known of the pause, which bounds it where the clock is wrong.
+fn holds(pause: &Pause, now: ClusterTime, seen_for: Duration) -> bool {
+    let length = u64::try_from(pause.until.millis().saturating_sub(pause.since.millis())).unwrap_or(0);
+    pause.holds(now) && seen_for < Duration::from_millis(length)
+}
+
+fn wishes(policy: &LeadPolicy) -> LeaderPreference {
+    LeaderPreference {
+        preferred: policy.preferred.map(|node| node.0),
+        drained: policy.drained.iter().map(|node| node.0).collect(),
+    }
+}
+
+impl HandoverDriver for LeadPolicyDriver {
+    fn orders(&mut self) -> HandoverPlan {
+        // Rows that cannot be read stop the node elsewhere; until then nothing is to happen by itself.
+        let Ok(policy) = rows::lead_policy(&**self.requests.state()) else {
+            return HandoverPlan { scheduled: None, hands_off: true };
+        };
+        let now = self.requests.consensus().time();
+        let paused = self.is_paused(&policy, now, Instant::now());
+        if paused {
+            self.look_for_handover(Instant::now());
+        }
+        let consensus = self.requests.consensus();
+        consensus.set_wishes(wishes(&policy));
+        let voters = consensus.status().members.iter().filter(|member| member.voter).count();
+        // The only voter has nobody to take the lead from it, and nobody to give it back.
+        consensus.set_elections(!paused || voters <= 1 || consensus.is_lead_open());
+        HandoverPlan {
+            scheduled: policy
+                .schedule
+                .as_ref()
+                .filter(|schedule| schedule.is_due(now))
+                .map(|schedule| schedule.to.map(|node| node.0)),
+            hands_off: paused || policy.is_maintained(now),
+        }
+    }
+
+    async fn hand_over(&mut self, to: u64, cause: LeadCause, deadline: Instant) -> Result<(), TransferError> {
+        let reason = match (cause, rows::lead_policy(&**self.requests.state())) {
+            (LeadCause::Scheduled, Ok(policy)) => policy.schedule.map(|schedule| schedule.reason),
+            _ => None,
+        };
+        let wanted = Handover {
+            to: Some(NodeId(to)),
+            expect_leader: Some(self.requests.node()),
+            cause,
+            reason: reason.unwrap_or_default(),
+        };
+        match hand_over(&self.requests, node_actor(&self.identity), &wanted, deadline).await {
+            Ok(_) => Ok(()),
+            Err(Error::Transfer(error)) => Err(error),
+            Err(Error::OtherLeader { actual, .. }) => {
+                Err(TransferError::NotLeader { leader: (actual != 0).then_some(actual) })
+            }
+            // Drained since, or no majority: the next look decides anew.
+            Err(_) => Err(TransferError::NoCandidate),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_domain::ActorId;
+
+    #[test]
+    fn a_pause_ends_by_the_clock_or_by_its_length() {
+        let time = ClusterTime::saturating_from_millis;
+        let pause = Pause { since: time(1_000), until: time(61_000), reason: String::new(), by: ActorId::default() };
+        let minute = Duration::from_secs(60);
+        assert!(holds(&pause, time(60_999), Duration::ZERO));
+        assert!(!holds(&pause, time(61_000), Duration::ZERO), "its time has come");
+        assert!(holds(&pause, time(0), minute - Duration::from_millis(1)));
+        assert!(!holds(&pause, time(0), minute), "this node's clock stands still, or is hours behind");
+    }
+
+    #[test]
+    fn a_handover_has_begun_when_its_leader_fell_silent_then() {
+        let (ms, max) = (Duration::from_millis, Duration::from_millis(1_200));
+        assert!(!has_begun(ms(900), Some(ms(900)), max), "it may be under way");
+        assert!(has_begun(ms(1_300), Some(ms(1_250)), max));
+        assert!(has_begun(ms(60_000), Some(ms(59_000)), max), "and nobody has led since");
+        assert!(!has_begun(ms(60_000), Some(ms(1_300)), max), "it went on leading for a minute");
+        assert!(!has_begun(ms(100), None, max), "this node has just started: the leader may be there");
+        assert!(has_begun(ms(1_300), None, max));
+    }
+}

@@ -1,0 +1,122 @@
+//! Keeps the TLS ports and the certificate rows consistent with each other. The rules are in `domain::certificates`.
+//!
+//! ```text
+//! rows ──► valid and ended serial numbers ──► ports ──► certificates in use ──► NoteUse, once a day each ──► rows
+//! ```
+
+use plantao_client_core::identity::{Identity, Kind};
+use plantao_client_core::transport::Leaf;
+use plantao_domain::certificates::{BATCH_MAX, Certificate, LEVEL, Lease, LeaseClock, NoteUse, Validity};
+use plantao_domain::{ClusterTime, Command, rows};
+use plantao_node_data::requests::{Error, Requests, propose_as_node};
+use plantao_node_raft::transport::{Admissions, TlsReloader};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::debug;
+
+/// A changed row reaches the ports within this time.
+pub(crate) const FOLLOW_EVERY: Duration = Duration::from_millis(250);
+
+#[derive(Clone)]
+pub struct Leases {
+    requests: Requests,
+    tls: Arc<TlsReloader>,
+    admissions: Admissions,
+}
+
+impl Leases {
+    pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
+        Self { requests, admissions: tls.server().admissions().clone(), tls }
+    }
+
+    /// Tells the ports what the rows say, unless the clock row is still `seen`.
+    pub fn load(&self, seen: Option<LeaseClock>) -> Result<LeaseClock, Error> {
+        let state = &**self.requests.state();
+        let clock = rows::lease_clock(state)?;
+        if seen != Some(clock) {
+            let all = rows::certificates(state)?;
+            let valid = all.iter().filter(|row| row.validity(&clock) == Validity::Valid);
+            self.admissions.set_valid(valid.map(|row| row.certificate.serial.clone()).collect());
+            let ended = all.iter().filter(|row| row.has_ended(&clock));
+            self.tls.revocations().replace_ended(ended.map(|row| row.certificate.serial.clone()).collect());
+        }
+        Ok(clock)
+    }
+
+    /// Two loops, so that a report that waits for a leader delays no revocation.
+    pub async fn run(self) {
+        let follow = async {
+            let mut seen = None;
+            loop {
+                self.admissions.set_leader(self.requests.consensus().status().leader);
+                seen = self.load(seen).ok();
+                sleep(FOLLOW_EVERY).await;
+            }
+        };
+        let report = async {
+            let mut reported = Reported::default();
+            loop {
+                if let Err(error) = self.report(&mut reported).await {
+                    debug!(%error, "the use of certificates is reported later");
+                }
+                sleep(FOLLOW_EVERY).await;
+            }
+        };
+        tokio::join!(follow, report);
+    }
+
+    async fn report(&self, reported: &mut Reported) -> Result<(), Error> {
+        let state = &**self.requests.state();
+        let clock = rows::lease_clock(state)?;
+        let today = clock.advanced(self.requests.consensus().time()).day;
+        if reported.day != today {
+            *reported = Reported { day: today, serials: BTreeSet::new() };
+        }
+        let own = Some(Arc::new(self.tls.client().credentials().leaf().clone())).filter(|leaf| leaf.marks.leased);
+        let is_new = |leaf: &Leaf| !reported.serials.contains(&leaf.serial);
+        let used = own.filter(|leaf| is_new(leaf)).into_iter().chain(self.admissions.used(is_new));
+        let used: Vec<Certificate> = used.take(BATCH_MAX).map(|leaf| of_leaf(&leaf)).collect();
+        if used.is_empty() || self.requests.level()? < LEVEL {
+            return Ok(());
+        }
+        let mut due = Vec::new();
+        for certificate in &used {
+            let row = rows::certificate(state, &certificate.serial)?;
+            if row.is_none_or(|row| row.days_left(&clock).is_some() && row.used_day < today) {
+                due.push(certificate.clone());
+            }
+        }
+        if !due.is_empty() {
+            propose_as_node(&self.requests, &self.tls.identity(), Command::NoteCertificateUse(NoteUse(due))).await?;
+        }
+        reported.serials.extend(used.into_iter().map(|certificate| certificate.serial));
+        Ok(())
+    }
+}
+
+/// What this node has reported on one lease day.
+#[derive(Default)]
+struct Reported {
+    day: u32,
+    serials: BTreeSet<String>,
+}
+
+fn of_leaf(leaf: &Leaf) -> Certificate {
+    Certificate {
+        serial: leaf.serial.clone(),
+        identity: leaf.identity.to_string(),
+        not_after: ClusterTime::saturating_from_millis(leaf.not_after.saturating_mul(1_000)),
+        lease: if leaf.marks.leased { lease_of(&leaf.identity) } else { Lease::None },
+    }
+}
+
+/// The kind of lease of a leased certificate.
+pub(crate) fn lease_of(identity: &Identity) -> Lease {
+    match identity.kind() {
+        None => Lease::Node,
+        Some(Kind::Operator) => Lease::Operator,
+        Some(_) => Lease::Program,
+    }
+}

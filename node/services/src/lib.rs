@@ -1,0 +1,24 @@
+//! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a network.
+//!
+//! ```text
+//! admin ─► health, join ─► api ─► outages, protection ─► about ─► tasks ◄─ telemetry
+//!       └► notices, lead, leases, members, survivor, upgrade
+//! ```
+//! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
+#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
+
+pub mod about;
+pub mod admin;
+pub mod api;
+pub mod health;
+pub mod join;
+pub mod lead;
+pub mod leases;
+pub mod members;
+pub mod notices;
+pub mod outages;
+pub mod protection;
+pub mod survivor;
+pub mod tasks;
+pub mod telemetry;
+pub mod upgrade;

@@ -1,0 +1,31 @@
+//! Membership. The rows hold what operators decided, and the leader changes Raft's membership to match, one step at a
+//! time.
+//!
+//! ```text
+//! rows (domain::layout) ─┐
+//! Raft's membership ─────┴─► plan (pure) ─► one step ─► waited for ─► plan again        a new leader plans from the same rows
+//! ```
+//! If a leader fails during a change, the next leader finishes it. A step that is not safe yet waits, and `GetMembers`
+//! gives the reason. This module makes only one decision by itself: it replaces a voter that has been silent for too
+//! long.
+
+mod check;
+mod plan;
+mod reconcile;
+mod settings;
+
+pub use check::{Forecast, Refusal};
+pub use plan::{Pending, Plan, Step, Wait};
+pub use plantao_node_raft::consensus::is_removed;
+pub use reconcile::Members;
+pub use settings::MemberSettings;
+
+use plantao_domain::NodeId;
+use plantao_domain::cluster::NodeDescription;
+use plantao_node_raft::consensus::Status;
+
+/// Where a node is called: the membership follows a node that moves, its row keeps what it said when it joined.
+pub fn peer_address(status: &Status, node: NodeId, joined: &NodeDescription) -> String {
+    let member = status.member(node.0).map(|member| &member.member.peer_address);
+    member.unwrap_or(&joined.peer_address).clone()
+}

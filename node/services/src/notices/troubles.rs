@@ -1,0 +1,81 @@
+//! Finds the problems that deserve an e-mail. The leader watches the network, and each node watches itself.
+
+use plantao_node_data::requests::{Error, Requests};
+use plantao_proto::admin::v1::Warning;
+use plantao_text::notices::Trouble;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Warnings about the network: full disks, a forgotten backup disk, a failed drill.
+const OF_NETWORK: [u32; 4] = [2105, 2306, 2334, 2335];
+/// Warnings of a node about itself: its key, its certificate, its archive, its images.
+const OF_NODE: [u32; 6] = [2001, 2301, 2332, 3101, 3102, 3103];
+
+/// This node's warnings, as `plantao status` shows them.
+pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
+
+pub(super) struct TroubleScan {
+    /// By topic, with how long each is known to have lasted.
+    pub(super) troubles: BTreeMap<String, (Trouble, Duration)>,
+    /// Beginnings of the topics that this node judges now.
+    watched: Vec<String>,
+}
+
+impl TroubleScan {
+    pub(super) fn covers(&self, topic: &str) -> bool {
+        self.watched.iter().any(|start| topic.starts_with(start))
+    }
+}
+
+pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<TroubleScan, Error> {
+    let (consensus, status) = (requests.consensus(), requests.consensus().status());
+    let own = format!("node-{}-", status.node);
+    let mut sight = TroubleScan { troubles: BTreeMap::new(), watched: vec![own.clone()] };
+    let watches_network = status.leads() && !requests.lead_policy()?.is_maintained(consensus.time());
+    for Warning { code, message, help } in warnings() {
+        let (topic, node) = match code {
+            _ if OF_NODE.contains(&code) => {
+                (format!("{own}{code}"), status.member(status.node).map(|own| own.member.name.as_str()))
+            }
+            _ if OF_NETWORK.contains(&code) && watches_network => {
+                (format!("network-{code}-{:08x}", subject(&message)), None)
+            }
+            _ => continue,
+        };
+        sight.troubles.entry(topic).or_insert((Trouble::warning(node, code, &message, &help), Duration::ZERO));
+    }
+    if !watches_network {
+        return Ok(sight);
+    }
+    sight.watched.extend(["network-".to_owned(), "silent-".to_owned()]);
+    if !requests.unreviewed_emergencies()?.is_empty() {
+        sight.troubles.insert("network-emergency".to_owned(), (Trouble::emergency(), Duration::ZERO));
+    }
+    let silent: Vec<_> =
+        status.members.iter().filter_map(|one| Some((one, consensus.reachability().silent_for(one.id)?))).collect();
+    let voters = status.members.iter().filter(|one| one.voter).count();
+    let spare = (voters.saturating_sub(1) / 2).saturating_sub(silent.iter().filter(|(one, _)| one.voter).count());
+    for (one, lasting) in silent {
+        let trouble = if one.member.keyed { Trouble::silent_unit } else { Trouble::silent_off_site };
+        sight.troubles.insert(format!("silent-{}", one.id), (trouble(&one.member.name, spare), lasting));
+    }
+    Ok(sight)
+}
+
+/// Tells two full disks apart, but not the same forgotten disk on two days.
+fn subject(message: &str) -> u32 {
+    crc32fast::hash(message.split(' ').filter(|word| word.parse::<u64>().is_err()).collect::<String>().as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::subject;
+
+    #[test]
+    fn names_make_another_incident_and_counts_do_not() {
+        let overdue = |copy, days| subject(&format!("the copy {copy} was last attached {days} days ago"));
+        assert_eq!(overdue("usb1", 9), overdue("usb1", 10));
+        assert_ne!(overdue("usb1", 9), overdue("usb2", 9));
+    }
+}

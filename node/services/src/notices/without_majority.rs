@@ -1,0 +1,101 @@
+//! Sends notices while there is no majority, when no row can record what was sent.
+//!
+//! One of the nodes that reach each other sends: the off-site node, or else the one with the lowest number. A unit that
+//! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
+
+use super::Notices;
+use crate::outages::earlier;
+use plantao_domain::notices::{Incident, Notice};
+use plantao_domain::{codec, rows};
+use plantao_node_data::requests::Error;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use plantao_text::notices::Trouble;
+use std::path::Path;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const UNIT_WAITS: Duration = Duration::from_secs(15 * 60);
+const FILE_BYTES_MAX: u64 = 64 << 10;
+
+pub(super) struct MinorityNotifier {
+    /// An incident that the rows lack, with its message until that is sent.
+    unlogged: Option<(Incident, Option<Notice>)>,
+    tried: Option<Instant>,
+}
+
+impl MinorityNotifier {
+    pub(super) fn load(file: &Path) -> Self {
+        let saved = read_bounded(file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
+        Self { unlogged: saved.flatten(), tried: None }
+    }
+
+    pub(super) async fn look(&mut self, notices: &Notices) -> Result<(), Error> {
+        let (before, result) = (self.unlogged.clone(), self.advance(notices).await);
+        if self.unlogged != before {
+            let (file, bytes) = (notices.file.clone(), codec::encode_row(&self.unlogged));
+            // Other tasks report a failing disk, and the incident stays in memory.
+            let _ = plantao_node_base::work::blocking(move || write_durably(&file, &bytes)).await;
+        }
+        result
+    }
+
+    async fn advance(&mut self, notices: &Notices) -> Result<(), Error> {
+        let (view, condition) = (&**notices.requests.state(), notices.outages.condition());
+        let topic = format!("alone-{}", notices.requests.node());
+        let logged = rows::incident(view, &topic)?;
+        self.unlogged.take_if(|(incident, _)| {
+            incident.topic != topic || logged.as_ref().is_some_and(|row| row.since >= incident.since)
+        });
+        if condition.is_confirmed {
+            let ended =
+                || notices.next_incident(&topic, logged.as_ref(), None, earlier(notices.now(), condition.lasting));
+            let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
+            if let Some((incident, notice)) = next {
+                notices.queue(logged, incident, notice).await?;
+            }
+            return Ok(());
+        }
+        // The time of the last confirmation survives a restart, and with it the Message-ID.
+        if let Some(since) =
+            condition.confirmed_at.filter(|_| self.unlogged.is_none() && condition.lasting >= notices.after)
+            && let Some(trouble) = trouble(notices, condition.lasting)?
+        {
+            self.unlogged = notices
+                .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
+                .map(|(incident, notice)| (incident, Some(notice)));
+        }
+        if let Some((_, unsent)) = self.unlogged.as_mut()
+            && let Some(notice) = unsent
+            && self.tried.is_none_or(|at| at.elapsed() >= notices.retry_pause())
+        {
+            self.tried = Some(Instant::now());
+            if notices.send(notice).await.is_ok() {
+                *unsent = None;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// `None` if another node speaks.
+fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Error> {
+    let (consensus, status) = (notices.requests.consensus(), notices.requests.consensus().status());
+    let (silent, reached): (Vec<_>, Vec<_>) =
+        status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
+    // Learners do not greet each other, so a learner of a unit never knows enough.
+    let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
+    let Some(own) = able.min_by_key(|one| (one.member.keyed, one.id)).filter(|one| one.id == status.node) else {
+        return Ok(None);
+    };
+    if own.member.keyed && lasting < UNIT_WAITS {
+        for off_site in silent.iter().filter(|one| !one.member.keyed) {
+            let incident = rows::incident(&**notices.requests.state(), &format!("silent-{}", off_site.id))?;
+            if incident.is_none_or(|incident| incident.ended.is_some()) {
+                return Ok(None);
+            }
+        }
+    }
+    // A node that has a leader and only catches up is no news.
+    let names: Vec<String> = silent.iter().map(|one| one.member.name.clone()).collect();
+    Ok(status.leader.is_none().then(|| Trouble::no_majority(&own.member.name, &names)))
+}

@@ -1,0 +1,129 @@
+//! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_text::protection` judges and words them.
+
+use crate::about::About;
+use plantao_domain::archive::Verdict;
+use plantao_domain::certificates::Lease;
+use plantao_domain::notices::stoppages;
+use plantao_domain::{ClusterTime, Interval, View, rows};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_data::archive::State;
+use plantao_node_data::drill::DRILLS_READ_MAX;
+use plantao_node_data::proof::{self, Prover};
+use plantao_node_data::requests::{Error, Requests};
+use plantao_text::protection::{Certificates, Copies, Drill, Facts, People};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tokio::time::{Instant, timeout};
+
+const DAY_MS: i64 = 86_400_000;
+/// A proof asks every node, so readers share one for this long.
+const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
+const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
+const PROOF: proof::Options = proof::Options { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
+const ENDS_SOON_DAYS: i64 = 10;
+
+#[derive(Clone)]
+pub struct Protection {
+    requests: Requests,
+    about: About,
+    prover: Prover,
+    proved: Arc<Mutex<Option<(Instant, Copies)>>>,
+}
+
+impl Protection {
+    pub fn new(requests: Requests, about: About, prover: Prover) -> Self {
+        Self { requests, about, prover, proved: Arc::default() }
+    }
+
+    /// Today's facts, and the time without writes within `period`.
+    pub(crate) async fn facts(&self, period: Interval) -> Result<Facts, Error> {
+        let copies = self.copies().await;
+        let (view, now) = (&**self.requests.state(), self.requests.consensus().time());
+        let archive = self.about.archiver.status();
+        let whole =
+            stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
+        let within =
+            whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
+        let everybody = rows::people(view)?;
+        let people = People {
+            failed_sign_ins: rows::failed_sign_ins(view, period)?,
+            locked: everybody.iter().filter(|one| one.is_locked(now)).count(),
+            reviews_due: everybody.iter().filter(|one| one.is_review_due(now)).count(),
+            emergencies: self.requests.unreviewed_emergencies()?.len(),
+        };
+        Ok(Facts {
+            people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
+            copies,
+            archived_ms: archive
+                .periods
+                .last()
+                .filter(|_| archive.state == State::Running)
+                .map(|last| now.millis() - last.from_ms),
+            attached_ms_ago: rows::archive_copies(view)?
+                .iter()
+                .map(|(_, copy)| now.millis() - copy.seen_at.millis())
+                .min(),
+            drill: last_drill(view, now)?,
+            stoppages_ms: within.filter(|length| *length > 0).collect(),
+            certificates: self.certificates(view, now)?,
+        })
+    }
+
+    /// The facts of the last 30 days.
+    pub(crate) async fn recent(&self) -> Result<Facts, Error> {
+        let end = self.requests.consensus().time();
+        self.facts(Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }).await
+    }
+
+    async fn copies(&self) -> Option<Copies> {
+        // Held while proving, so that one proof runs at a time.
+        let mut proved = self.proved.lock().await;
+        if proved.as_ref().is_none_or(|(at, _)| at.elapsed() > PROOF_AGE_MAX) {
+            let proving = self.prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
+            let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
+            let nodes =
+                report.holders.iter().map(|one| (one.name.clone(), one.answer == proof::Answer::Answered)).collect();
+            let (holds, is_simulated) =
+                (report.verdict() != proof::Verdict::DoesNotHold, report.verdict() == proof::Verdict::HoldsSimulated);
+            *proved = Some((Instant::now(), Copies { holds, is_simulated, nodes }));
+        }
+        proved.as_ref().map(|(_, copies)| copies.clone())
+    }
+
+    /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use.
+    fn certificates(&self, view: &dyn View, now: ClusterTime) -> Result<Certificates, Error> {
+        let own = format!("spiffe://{}/node/{}", self.about.node.cluster_name, self.about.node.node);
+        let mut days_left =
+            BTreeMap::from([(own, (self.about.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
+        let (clock, mut leased) = (rows::lease_clock(view)?, 0);
+        for row in rows::certificates(view)?
+            .into_iter()
+            .filter(|row| row.revoked_at.is_none() && row.days_left(&clock) != Some(0))
+        {
+            let days = (row.certificate.not_after.millis() - now.millis()) / DAY_MS;
+            leased += usize::from(row.certificate.lease != Lease::None);
+            days_left.entry(row.certificate.identity).and_modify(|most| *most = days.max(*most)).or_insert(days);
+        }
+        days_left.retain(|_, days| *days > -30);
+        Ok(Certificates {
+            in_use: days_left.len(),
+            leased,
+            ending: days_left.values().filter(|days| **days <= ENDS_SOON_DAYS).count(),
+        })
+    }
+}
+
+fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<Drill>, Error> {
+    let mut ended = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter_map(|row| row.end);
+    Ok(ended.find(|(_, result)| result.verdict != Verdict::Stopped).map(|(at, result)| {
+        let worst = |of: fn(&rows::Measure) -> u64| result.measures.iter().map(of).max().unwrap_or(0).cast_signed();
+        Drill {
+            ms_ago: now.millis() - at.millis(),
+            has_restored: result.verdict != Verdict::Failed,
+            rpo_ms: (worst(|one| one.rpo_ms), result.rpo_goal_ms.cast_signed()),
+            rto_ms: (worst(|one| one.rto_ms), result.rto_goal_ms.cast_signed()),
+        }
+    }))
+}

@@ -1,0 +1,260 @@
+//! Lists a node's background tasks and supervises them. Every task that runs for the node's whole life must be in this
+//! list.
+//!
+//! ```text
+//! Task::ALL ─► Supervisor::supervise(task, make) fails ─► log, metric, warning ─► restarts after 1 s, 2 s … 1 min
+//!              Supervisor::once(task, future)    fails ─► log, metric, warning ─► the node stops, or runs without it
+//! ```
+//! A task fails when it panics, and when it ends although it should run on.
+
+mod panics;
+mod switch;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
+
+pub(crate) use panics::log_panics;
+
+#[doc(hidden)]
+pub use switch::PanicSwitch;
+
+use futures_util::future::{BoxFuture, FutureExt};
+use plantao_node_data::metrics;
+use std::collections::BTreeMap;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+use tracing::error;
+
+/// Before the first new start of a task, and the longest pause between two: what fails at once each time must not fill the log.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// A task that ran for so long had recovered: its next pause is the shortest again.
+const CALM_AFTER: Duration = Duration::from_secs(10 * 60);
+/// For how long after a failure the node warns of it.
+const WARN_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// What the supervisor does when a task fails.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Policy {
+    /// It starts again, after a pause that grows.
+    Restart,
+    /// The node cannot work without the task. The process exits, and its service manager restarts it.
+    StopNode,
+    /// It may end by itself. After a panic the node goes on without it.
+    Report,
+}
+
+macro_rules! tasks {
+    ($($task:ident = $name:literal, $policy:ident, $does:literal;)*) => {
+        /// A background task.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+        pub enum Task {
+            $(#[doc = $does] $task,)*
+        }
+
+        impl Task {
+            /// Each of them.
+            pub const ALL: &[Self] = &[$(Self::$task),*];
+
+            /// As logs, metrics and warnings name it.
+            pub const fn name(self) -> &'static str {
+                match self { $(Self::$task => $name),* }
+            }
+
+            /// What follows when it fails.
+            pub const fn policy(self) -> Policy {
+                match self { $(Self::$task => Policy::$policy),* }
+            }
+
+            /// What does not happen without it.
+            pub const fn does(self) -> &'static str {
+                match self { $(Self::$task => $does),* }
+            }
+        }
+    };
+}
+
+tasks! {
+    PublicPort = "public_port", StopNode, "answers programs";
+    AdminPort = "admin_port", StopNode, "answers operators";
+    PeerPort = "peer_port", StopNode, "answers other nodes";
+    Leader = "leader", Restart, "carries out what operators want of the leadership";
+    Health = "health", Restart, "tells health checks which services work";
+    LeadHistory = "lead_history", Restart, "records changes of leader";
+    Members = "members", Restart, "changes the members of the network";
+    Links = "links", Restart, "greets the other nodes and compares clocks";
+    Peers = "peers", Restart, "writes down how far the other nodes are";
+    Checkpoints = "checkpoints", Restart, "makes rows durable";
+    Snapshots = "snapshots", Restart, "makes snapshots, so that the log can be shortened";
+    Archive = "archive", Restart, "writes the archive";
+    Drills = "drills", Restart, "runs recovery drills";
+    SubmitReads = "submit_reads", Restart, "sends notes of reads to the audit trail";
+    RegisterStore = "register_store", Restart, "registers the directory of images";
+    Uploads = "uploads", Restart, "forgets uploads that nobody continues";
+    Repair = "repair", Restart, "fetches missing copies of images";
+    Scrub = "scrub", Restart, "checks copies of images";
+    Collect = "collect", Restart, "deletes left-over copies of images";
+    PlaceAnew = "place_anew", Restart, "places images on further nodes";
+    EndUploads = "end_uploads", Restart, "ends uploads whose time is over";
+    Tls = "tls", Restart, "takes new certificates and revocation lists";
+    Leases = "leases", Restart, "extends and enforces the leases of certificates";
+    Outages = "outages", Restart, "measures times without a majority";
+    Notices = "notices", Restart, "sends e-mail";
+    Unseal = "unseal", Report, "fetches the root key";
+    DiskSpace = "disk_space", Restart, "watches the space on the disk";
+    Events = "events", Restart, "records events";
+    NodeMetrics = "node_metrics", Restart, "refreshes the metrics of the node";
+    DiskMetrics = "disk_metrics", Restart, "refreshes the metrics of the disks";
+    CopyMetrics = "copy_metrics", Restart, "refreshes the metrics of images";
+}
+
+/// How often a task failed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Failed {
+    /// Since the node started.
+    pub(crate) times: u64,
+    last: Instant,
+}
+
+/// The failures of a node's tasks. Clones share their state.
+#[derive(Clone)]
+pub struct TaskReport(Arc<Report>);
+
+struct Report {
+    failed: Mutex<BTreeMap<Task, Failed>>,
+    /// The task without which the node cannot go on.
+    fatal: watch::Sender<Option<Task>>,
+    /// Only in tests.
+    switch: Option<PanicSwitch>,
+}
+
+impl Default for TaskReport {
+    fn default() -> Self {
+        Self::new(None)
+    }
+}
+
+impl TaskReport {
+    fn new(switch: Option<PanicSwitch>) -> Self {
+        Self(Arc::new(Report { failed: Mutex::default(), fatal: watch::Sender::new(None), switch }))
+    }
+
+    /// Tasks that failed within a day, with how often.
+    pub fn failed_lately(&self) -> Vec<(Task, Failed)> {
+        let failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
+        failed.iter().filter(|(_, failed)| failed.last.elapsed() < WARN_FOR).map(|(task, of)| (*task, *of)).collect()
+    }
+
+    /// Waits for the failure of a task without which the node cannot go on. Cancel safe.
+    pub async fn fatal(&self) -> Task {
+        let mut fatal = self.0.fatal.subscribe();
+        match fatal.wait_for(Option::is_some).await.map(|task| *task) {
+            Ok(Some(task)) => task,
+            // The sender lives as long as this.
+            _ => std::future::pending().await,
+        }
+    }
+
+    fn note(&self, task: Task) {
+        metrics::task_failed(task.name());
+        let mut failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
+        let times = failed.get(&task).map_or(0, |failed| failed.times) + 1;
+        failed.insert(task, Failed { times, last: Instant::now() });
+    }
+}
+
+/// Runs tasks. No task outlives its supervisor.
+pub struct Supervisor {
+    running: JoinSet<()>,
+    report: TaskReport,
+    /// Once the node stops, a task may end.
+    stopping: CancellationToken,
+}
+
+impl Supervisor {
+    pub fn new(report: TaskReport, stopping: CancellationToken) -> Self {
+        Self { running: JoinSet::new(), report, stopping }
+    }
+
+    /// Runs the future from `make`, and a new one after each failure. The first future is made before this returns.
+    pub fn supervise<F>(&mut self, task: Task, mut make: impl FnMut() -> F + Send + 'static)
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let first = make().boxed();
+        self.start(task, first, Some(Box::new(move || make().boxed())));
+    }
+
+    /// Runs a task that owns something and so cannot start a second time: if its policy is to restart, the node does.
+    pub fn once(&mut self, task: Task, run: impl Future<Output = ()> + Send + 'static) {
+        self.start(task, run.boxed(), None);
+    }
+
+    fn start(&mut self, task: Task, first: BoxFuture<'static, ()>, make: Option<Make>) {
+        self.running.spawn(supervise(task, first, make, self.report.clone(), self.stopping.clone()));
+    }
+
+    /// Waits until every task has ended by itself. Cancel safe.
+    pub async fn ended(&mut self) {
+        while self.running.join_next().await.is_some() {}
+    }
+
+    /// Ends those that still run.
+    pub async fn shutdown(&mut self) {
+        self.running.shutdown().await;
+    }
+}
+
+type Make = Box<dyn FnMut() -> BoxFuture<'static, ()> + Send>;
+
+async fn supervise(
+    task: Task,
+    mut run: BoxFuture<'static, ()>,
+    mut make: Option<Make>,
+    report: TaskReport,
+    stopping: CancellationToken,
+) {
+    let mut pause = PAUSE_MIN;
+    loop {
+        let began = Instant::now();
+        if let Some(switch) = &report.0.switch {
+            run = switch.wrap(task, run);
+        }
+        let ended = panics::caught(AssertUnwindSafe(run)).await;
+        if stopping.is_cancelled() || (ended.is_ok() && task.policy() == Policy::Report) {
+            return;
+        }
+        report.note(task);
+        if began.elapsed() >= CALM_AFTER {
+            pause = PAUSE_MIN;
+        }
+        let how = if ended.is_err() { "panicked" } else { "ended" };
+        let panics::Panic { place, reason } = ended.err().unwrap_or_default();
+        let (name, does) = (task.name(), task.does());
+        let next = match (task.policy(), &mut make) {
+            (Policy::Restart, Some(make)) => make,
+            (Policy::Report, _) => {
+                error!(task = name, does, how, place, reason, "a background task failed; the node goes on without it");
+                return;
+            }
+            (Policy::StopNode | Policy::Restart, _) => {
+                error!(
+                    task = name,
+                    does, how, place, reason, "a background task failed, and the node cannot do without"
+                );
+                report.0.fatal.send_replace(Some(task));
+                return;
+            }
+        };
+        let pause_ms = u64::try_from(pause.as_millis()).unwrap_or(u64::MAX);
+        error!(task = name, does, how, place, reason, pause_ms, "a background task failed; it starts again");
+        sleep(pause).await;
+        pause = (pause * 2).min(PAUSE_MAX);
+        run = next();
+    }
+}

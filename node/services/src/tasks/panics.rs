@@ -1,0 +1,70 @@
+//! Logs panics. A formatted panic message may contain the data that the code was processing, so the log gets only a
+//! literal message and the source location.
+
+use futures_util::future::FutureExt;
+use plantao_node_data::metrics;
+use std::any::Any;
+use std::cell::Cell;
+use std::panic::{PanicHookInfo, UnwindSafe};
+use tracing::error;
+
+/// The parts of a panic that are safe to log.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub(super) struct Panic {
+    /// File, line and column; empty where [`log_panics`] is not in force.
+    pub(super) place: String,
+    pub(super) reason: &'static str,
+}
+
+impl Panic {
+    fn of(info: &PanicHookInfo<'_>) -> Self {
+        Self { place: info.location().map(ToString::to_string).unwrap_or_default(), reason: literal(info.payload()) }
+    }
+}
+
+/// What a panic says, if it stands in the program word for word.
+fn literal(payload: &(dyn Any + Send)) -> &'static str {
+    payload.downcast_ref::<&'static str>().copied().unwrap_or_default()
+}
+
+tokio::task_local! {
+    /// The panic of the supervised task that runs here, for its supervisor to tell.
+    static LAST: Cell<Option<Panic>>;
+}
+
+/// Has every panic of this process be one line of the log. That of a supervised task is written by its supervisor.
+pub(crate) fn log_panics() {
+    std::panic::set_hook(Box::new(|info| {
+        let panic = Panic::of(info);
+        if LAST.try_with(|last| last.set(Some(panic.clone()))).is_err() {
+            let thread = std::thread::current();
+            metrics::task_failed("other");
+            let (thread, Panic { place, reason }) = (thread.name().unwrap_or_default(), panic);
+            error!(thread, place, reason, "a part of this node panicked; the log's next lines say what follows");
+        }
+    }));
+}
+
+/// Runs `future`; its panic becomes an error.
+pub(super) async fn caught(future: impl Future<Output = ()> + UnwindSafe) -> Result<(), Panic> {
+    let run = async {
+        let ended = future.catch_unwind().await;
+        ended.map_err(|_| LAST.with(Cell::take).unwrap_or_default())
+    };
+    LAST.scope(Cell::default(), run).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::hint::black_box;
+    use std::panic::catch_unwind;
+
+    #[test]
+    fn what_the_code_was_looking_at_is_not_told() {
+        let said = |panic: fn()| literal(&*catch_unwind(panic).expect_err("it panics"));
+        assert_eq!(said(|| panic!("a literal")), "a literal");
+        assert_eq!(said(|| panic!("no {} of a patient", black_box("name"))), "");
+        assert_eq!(said(|| black_box(Err::<(), _>("Maria da Silva")).expect("a result")), "");
+    }
+}

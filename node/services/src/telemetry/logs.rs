@@ -1,0 +1,85 @@
+//! Writes log lines to standard error: JSON for journald and collectors, or text for a person.
+//!
+//! Spans of libraries are off by default, because we do not control what their fields contain.
+
+use super::LogFormat;
+use crate::tasks::log_panics;
+use tracing_subscriber::EnvFilter;
+
+/// openraft and h2 tell steps at info that only matter while their own code is looked at. What openraft warns of where it calls
+/// other nodes is every call that fails; who does not answer is told by `health::events`. Its `management` says `error` of a
+/// change of members whose leader was voted out meanwhile: the caller has that as an answer, and asks again.
+const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=error,\
+    openraft::engine::handler::replication_handler=error,openraft::raft::api::management=off,\
+    h2=warn,hyper=warn,sled=warn,fjall=warn,lsm_tree=warn,raft_log=warn,chunked_wal=warn";
+
+/// Crates that re-export the modules of others, and the endings of those others' names.
+const FACADES: [(&str, &[&str]); 2] =
+    [("plantao_node", &["base", "store", "raft", "data", "services", "app", "local"]), ("plantao_client", &["core"])];
+
+/// Why there are no logs.
+#[derive(Debug, thiserror::Error)]
+pub enum LogError {
+    /// The filter does not parse.
+    #[error("the log filter is not understood")]
+    Filter(#[source] tracing_subscriber::filter::ParseError),
+    /// Someone else logs already.
+    #[error("logging was started twice")]
+    Twice,
+}
+
+/// Starts logging for the whole process, its panics too.
+///
+/// # Errors
+/// See [`LogError`].
+pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
+    let filter = EnvFilter::builder().parse(format!("{QUIET},{}", for_all_crates(level))).map_err(LogError::Filter)?;
+    let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    match format {
+        LogFormat::Json => lines.json().flatten_event(true).with_current_span(false).try_init(),
+        LogFormat::Text => lines.with_ansi(false).try_init(),
+    }
+    .map_err(|_| LogError::Twice)?;
+    log_panics();
+    Ok(())
+}
+
+/// A log line names the crate that holds its module, as `plantao_node_raft::consensus`. Operators write the public path,
+/// `plantao_node::consensus=debug`, so each such directive is repeated for every crate that may hold the module. A bare
+/// `plantao_node` needs nothing, because a filter matches by prefix.
+fn for_all_crates(filter: &str) -> String {
+    let mut directives = Vec::new();
+    for directive in filter.split(',') {
+        directives.push(directive.to_owned());
+        let Some((name, rest)) = directive.split_once("::").filter(|_| !directive.contains('{')) else { continue };
+        let endings = FACADES.iter().filter(|(facade, _)| *facade == name).flat_map(|(_, endings)| *endings);
+        directives.extend(endings.map(|ending| format!("{name}_{ending}::{rest}")));
+    }
+    directives.join(",")
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use tracing::{Level, enabled};
+
+    fn with_filter<T>(filter: &str, ask: impl FnOnce() -> T) -> T {
+        let filter = EnvFilter::builder().parse(for_all_crates(filter)).unwrap();
+        tracing::subscriber::with_default(tracing_subscriber::fmt().with_env_filter(filter).finish(), ask)
+    }
+
+    #[test]
+    fn a_filter_finds_a_module_by_its_public_path() {
+        let ask = || {
+            [
+                enabled!(target: "plantao_node_raft::consensus::forward", Level::DEBUG),
+                enabled!(target: "plantao_node_store::storage::wal", Level::DEBUG),
+                enabled!(target: "plantao_client_core::transport", Level::DEBUG),
+            ]
+        };
+        assert_eq!(with_filter("info,plantao_node::consensus=debug", ask), [true, false, false]);
+        assert_eq!(with_filter("plantao_node=debug", ask), [true, true, false]);
+        assert_eq!(with_filter("debug,plantao_client::transport=warn", ask), [true, true, false]);
+    }
+}

@@ -1,0 +1,117 @@
+//! Serves the metrics to Prometheus, and refreshes the gauges. Their names are in `plantao_node_data::metrics`.
+
+pub use plantao_node_data::metrics::*;
+
+use crate::tasks::Task;
+use metrics::{counter, gauge};
+use metrics_exporter_prometheus::PrometheusBuilder;
+use plantao_node_data::images::keeping::{ImagesReport, Keeper};
+use plantao_node_data::requests::Requests;
+use plantao_node_raft::consensus::{Role, Status};
+use plantao_node_raft::transport::ReloadStatus;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+
+/// Why there are no metrics.
+#[derive(Debug, thiserror::Error)]
+#[error("the metrics listener cannot start on {address}")]
+pub struct MetricsError {
+    address: SocketAddr,
+    #[source]
+    source: metrics_exporter_prometheus::BuildError,
+}
+
+/// Starts the listener. Call once per process, inside the runtime.
+///
+/// # Errors
+/// The address cannot be used, or a recorder is there already.
+pub fn serve(address: SocketAddr) -> Result<(), MetricsError> {
+    let built = PrometheusBuilder::new().with_http_listener(address);
+    built.install().map_err(|source| MetricsError { address, source })?;
+    describe();
+    Ok(())
+}
+
+/// Refreshes what is told of images, for as long as the node runs.
+pub async fn watch_copies(keeper: Keeper) {
+    let mut tick = tokio::time::interval(Duration::from_secs(2));
+    loop {
+        tick.tick().await;
+        let (chunks, bytes) = keeper.figures().fetched();
+        counter!(COPIES_FETCHED).absolute(chunks);
+        counter!(COPIES_FETCHED_BYTES).absolute(bytes);
+        counter!(COPIES_UNLINKED).absolute(keeper.figures().unlinked());
+        gauge!(COPIES_WITHOUT_SOURCE).set(number(keeper.figures().without_source()));
+        if let Some(directory) = keeper.own_directory() {
+            gauge!(COPIES_OLDEST_CHECK).set(directory.oldest_check_age.as_secs_f64());
+        }
+        // A state that cannot be read stops the node elsewhere.
+        if let Ok(ImagesReport { head, nodes, .. }) = keeper.own_report() {
+            gauge!(TOMBSTONES).set(number(head.tombstones));
+            if let Some(own) = nodes.first() {
+                gauge!(COPIES_EXPECTED_BYTES).set(number(own.expected.bytes));
+                gauge!(COPIES_BACKLOG).set(number(own.backlog.amount.chunks));
+                gauge!(COPIES_BACKLOG_BYTES).set(number(own.backlog.amount.bytes));
+                gauge!(COPIES_BACKLOG_SECONDS).set(own.backlog.time.map_or(f64::NAN, |time| time.as_secs_f64()));
+            }
+        }
+    }
+}
+
+/// Refreshes how full the disks are, for as long as the node runs; `places` are directories by what they are for.
+pub async fn watch_disks(places: [(&'static str, PathBuf); 2]) {
+    let mut tick = tokio::time::interval(Duration::from_secs(10));
+    loop {
+        tick.tick().await;
+        for (place, directory) in &places {
+            let directory = directory.clone();
+            // A disk of another computer may keep the one who asks waiting.
+            let asked = plantao_node_base::work::blocking(move || rustix::fs::statvfs(&directory)).await;
+            // The component that needs a missing directory reports it.
+            let Ok(Ok(figures)) = asked else { continue };
+            gauge!(DISK_FREE, "disk" => *place).set(number(figures.f_bavail.saturating_mul(figures.f_frsize)));
+            gauge!(DISK_SIZE, "disk" => *place).set(number(figures.f_blocks.saturating_mul(figures.f_frsize)));
+        }
+    }
+}
+
+/// Refreshes the gauges for as long as the node runs.
+pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadStatus>, started: Instant) {
+    // Told as zero before the first of them happens: an alert on an increase needs the beginning.
+    for task in Task::ALL.iter().map(|task| task.name()).chain(["other"]) {
+        counter!(TASK_FAILURES, "task" => task).increment(0);
+    }
+    let mut tick = tokio::time::interval(Duration::from_secs(1));
+    loop {
+        tick.tick().await;
+        let Status { role, term, leader, last_index, committed_index, applied_index, members, .. } =
+            requests.consensus().status();
+        let voters: Vec<u64> = members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+        let links = requests.consensus().reachability().links(&voters, Instant::now());
+        gauge!(LINKS_CUT).set(number(links.iter().filter(|link| link.cut).count() as u64));
+        gauge!(TIME_AHEAD).set(requests.consensus().ahead().map_or(0.0, |ahead| ahead.by.as_secs_f64()));
+        gauge!(RAFT_TERM).set(number(term));
+        gauge!(RAFT_LEADER).set(f64::from(u8::from(role == Role::Leader)));
+        gauge!(RAFT_LEADER_KNOWN).set(f64::from(u8::from(leader.is_some())));
+        gauge!(RAFT_APPLIED).set(number(applied_index));
+        gauge!(RAFT_COMMITTED).set(number(committed_index));
+        gauge!(RAFT_LAST).set(number(last_index));
+        // A node that starts cut off has heard nobody for as long as it runs.
+        let contact = requests.consensus().leader_contact().unwrap_or_else(|| started.elapsed());
+        gauge!(RAFT_LEADER_CONTACT).set(contact.as_secs_f64());
+        gauge!(STATE_ROWS).set(number(requests.state().count()));
+        gauge!(JOURNAL_BACKLOG).set(number(requests.journal().backlog().borrow().waiting()));
+        gauge!(KEYRING_UNSEALED).set(f64::from(u8::from(!requests.keyring().is_sealed())));
+        let now = requests.clock().now().millis() / 1000;
+        let left = certificate.borrow().not_after.saturating_sub(now);
+        let renewal = certificate.borrow().renewal_due.saturating_sub(now);
+        let sign = if renewal < 0 { -1.0 } else { 1.0 };
+        gauge!(CERTIFICATE_RENEWAL).set(sign * number(renewal.unsigned_abs()));
+        gauge!(CERTIFICATE_LEFT).set(number(u64::try_from(left).unwrap_or(0)));
+        gauge!(CERTIFICATE_LIFE_LEFT).set(certificate.borrow().life_left(now));
+        gauge!(CERTIFICATE_RELOAD_FAILED).set(f64::from(u8::from(certificate.borrow().is_failing())));
+        gauge!(UPTIME).set(started.elapsed().as_secs_f64());
+    }
+}

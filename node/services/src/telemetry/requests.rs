@@ -1,0 +1,186 @@
+//! Counts and times requests by plane and gRPC code, including those that the caller cancels. It records nothing of
+//! their content.
+
+use super::metrics;
+use plantao_node_data::deadline::CallerTimeout;
+use plantao_node_raft::transport::{Plane, ServerLimits};
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::{Context, Poll};
+use std::time::{Duration, Instant};
+use tonic::Status;
+use tonic::body::Body;
+use tower::{Layer, Service};
+
+/// The request counts of one plane since the start, for the node's health service.
+#[derive(Debug, Default)]
+pub struct RequestCounts {
+    total: AtomicU64,
+    failures: AtomicU64,
+}
+
+impl RequestCounts {
+    /// All of them.
+    pub fn total(&self) -> u64 {
+        self.total.load(Ordering::Relaxed)
+    }
+
+    /// Those that ended otherwise than well.
+    pub fn failures(&self) -> u64 {
+        self.failures.load(Ordering::Relaxed)
+    }
+
+    fn note(&self, result: &str) {
+        self.total.fetch_add(1, Ordering::Relaxed);
+        if result != "ok" {
+            self.failures.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+}
+
+/// Measures the services of one plane, until the head of each answer.
+#[derive(Clone, Debug)]
+pub struct RequestMeter {
+    plane: &'static str,
+    counts: Arc<RequestCounts>,
+    answers_within: Option<Duration>,
+}
+
+impl RequestMeter {
+    /// For a plane. Where the plane has a limit, each request is answered within it, and before its caller gives up.
+    pub fn for_plane(plane: Plane) -> Self {
+        let answers_within = ServerLimits::for_plane(plane).request_timeout;
+        Self { plane: plane.as_str(), counts: Arc::default(), answers_within }
+    }
+
+    /// Counts into `counts` too.
+    #[must_use]
+    pub fn counting(self, counts: Arc<RequestCounts>) -> Self {
+        Self { counts, ..self }
+    }
+}
+
+impl<S> Layer<S> for RequestMeter {
+    type Service = MeteredService<S>;
+
+    fn layer(&self, inner: S) -> MeteredService<S> {
+        MeteredService { meter: self.clone(), inner }
+    }
+}
+
+/// The service that [`RequestMeter`] makes.
+#[derive(Clone, Debug)]
+pub struct MeteredService<S> {
+    meter: RequestMeter,
+    inner: S,
+}
+
+/// A request under way. Dropped before its end, it was given up.
+struct Open {
+    plane: &'static str,
+    counts: Arc<RequestCounts>,
+    started: Instant,
+    result: &'static str,
+}
+
+impl Drop for Open {
+    fn drop(&mut self) {
+        metrics::request(self.plane, self.result, self.started.elapsed());
+        self.counts.note(self.result);
+    }
+}
+
+impl<S, Sent> Service<http::Request<Sent>> for MeteredService<S>
+where
+    S: Service<http::Request<Sent>, Response = http::Response<Body>>,
+    S::Future: Send + 'static,
+    S::Error: Send,
+{
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = Pin<Box<dyn Future<Output = Result<S::Response, S::Error>> + Send>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.inner.poll_ready(context)
+    }
+
+    fn call(&mut self, request: http::Request<Sent>) -> Self::Future {
+        let RequestMeter { plane, counts, answers_within } = self.meter.clone();
+        // Nodes' calls to each other have their callers' deadlines alone: a snapshot takes as long as it takes.
+        let patience = answers_within.and_then(|limit| CallerTimeout::of(request.headers(), Some(limit)));
+        let answer = self.inner.call(request);
+        let open = Open { plane, counts, started: Instant::now(), result: "cancelled" };
+        Box::pin(async move {
+            // As a whole: else only the word would move here, and what is dropped would never hear of the answer.
+            let mut open = open;
+            let answer = match patience {
+                None => answer.await,
+                Some(patience) => patience.wait(answer).await.unwrap_or_else(|| Ok(too_late())),
+            };
+            open.result = answer.as_ref().map_or("failed", result_of);
+            answer
+        })
+    }
+}
+
+/// The request may still take effect, because its handler was cancelled midway.
+fn too_late() -> http::Response<Body> {
+    Status::deadline_exceeded("this node could not answer in time; whether the request takes effect is not known")
+        .into_http()
+}
+
+/// The gRPC code by name; an answer that began well has none in its head.
+fn result_of<Body>(response: &http::Response<Body>) -> &'static str {
+    let Some(code) = response.headers().get("grpc-status") else { return "ok" };
+    match code.as_bytes() {
+        b"0" => "ok",
+        b"1" => "cancelled",
+        b"3" => "invalid_argument",
+        b"4" => "deadline_exceeded",
+        b"5" => "not_found",
+        b"7" => "permission_denied",
+        b"8" => "resource_exhausted",
+        b"9" => "failed_precondition",
+        b"12" => "unimplemented",
+        b"13" => "internal",
+        b"14" => "unavailable",
+        b"15" => "data_loss",
+        b"16" => "unauthenticated",
+        _ => "other",
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::convert::Infallible;
+    use tower::service_fn;
+
+    /// Calls a service that answers after `takes`, for a caller with this timeout who gives up after `waits`.
+    async fn call(takes: Duration, timeout: &'static str, waits: Duration) -> (Option<Option<i32>>, u64, u64) {
+        let counts = Arc::new(RequestCounts::default());
+        let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&counts));
+        let mut service = meter.layer(service_fn(move |_: http::Request<()>| async move {
+            tokio::time::sleep(takes).await;
+            Ok::<_, Infallible>(http::Response::new(Body::empty()))
+        }));
+        let request = http::Request::builder().header("grpc-timeout", timeout).body(()).unwrap();
+        let answer = tokio::time::timeout(waits, service.call(request)).await;
+        let code = |head: &http::HeaderMap| head.get("grpc-status").map(|code| code.to_str().unwrap().parse().unwrap());
+        let answer = answer.ok().map(|answer| code(answer.unwrap().headers()));
+        (answer, counts.total(), counts.failures())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn what_takes_too_long_is_told_so_and_counted() {
+        let second = Duration::from_secs(1);
+        assert_eq!(call(second, "5S", second * 9).await, (Some(None), 1, 0));
+        // DEADLINE_EXCEEDED, which is 4; the limit of the port counts where the caller would wait longer.
+        assert_eq!(call(second * 60, "5S", second * 5).await, (Some(Some(4)), 1, 1));
+        assert_eq!(call(second * 60, "1H", second * 30).await, (Some(Some(4)), 1, 1));
+        assert_eq!(call(second * 60, "5S", second).await, (None, 1, 1), "the caller hung up");
+    }
+}

@@ -1,0 +1,200 @@
+#![allow(clippy::unwrap_used)]
+
+use super::*;
+use proptest::prelude::*;
+use std::collections::BTreeMap;
+
+fn candidate(node: u64, site: u8, country: u8, medium: u8, is_off_site: bool) -> Candidate {
+    Candidate {
+        node: NodeId(node),
+        site: format!("site-{site}"),
+        country: if country == 0 { "BR".to_owned() } else { "PT".to_owned() },
+        medium: if medium == 0 { "ssd".to_owned() } else { format!("hdd-{medium}") },
+        is_off_site,
+    }
+}
+
+fn networks() -> impl Strategy<Value = Vec<Candidate>> {
+    let node =
+        (0..6_u8, prop_oneof![4 => Just(0_u8), 1 => Just(1)], 0..3_u8, prop_oneof![3 => Just(false), 1 => Just(true)]);
+    proptest::collection::vec(node, 0..12).prop_map(|nodes| {
+        let numbered = nodes.into_iter().zip(1..);
+        numbered.map(|((site, country, medium, off_site), id)| candidate(id, site, country, medium, off_site)).collect()
+    })
+}
+
+fn rules() -> impl Strategy<Value = Rules> {
+    (2..=COPIES_MAX, 0..2_usize, any::<bool>(), 1..3_usize).prop_map(|(copies, off_site_min, only_brazil, media)| {
+        Rules {
+            copies,
+            off_site_min,
+            countries: if only_brazil { BTreeSet::from(["BR".to_owned()]) } else { BTreeSet::new() },
+            media,
+        }
+    })
+}
+
+fn set_of(places: &[NodeId]) -> BTreeSet<NodeId> {
+    places.iter().copied().collect()
+}
+
+/// Every set of the right size, tried one by one: what [`place`] must agree with.
+fn best_by_trying_all(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Option<BTreeSet<NodeId>> {
+    let allowed: Vec<&Candidate> = {
+        let mut allowed: Vec<_> =
+            candidates.iter().filter(|c| rules.countries.is_empty() || rules.countries.contains(&c.country)).collect();
+        allowed.sort_by_key(|c| (std::cmp::Reverse(score(key, c.node)), c.node));
+        allowed
+    };
+    let copies = rules.copies.min(allowed.len());
+    let mut best: Option<((usize, usize), Vec<usize>)> = None;
+    for mask in 0_u32..1 << allowed.len() {
+        if mask.count_ones() as usize != copies {
+            continue;
+        }
+        let members: Vec<usize> = (0..allowed.len()).filter(|at| mask >> at & 1 == 1).collect();
+        let count = |of: &dyn Fn(&Candidate) -> String| {
+            members.iter().map(|at| of(allowed[*at])).collect::<BTreeSet<_>>().len()
+        };
+        let off_site = members.iter().filter(|at| allowed[**at].is_off_site).count();
+        let (sites, media) = (count(&|c| c.site.clone()), count(&|c| c.medium.clone()));
+        if sites < SITES_MIN || off_site < rules.off_site_min {
+            continue;
+        }
+        let quality = (sites, media.min(rules.media));
+        let better = best.as_ref().is_none_or(|(q, m)| quality > *q || quality == *q && members < *m);
+        if better {
+            best = Some((quality, members));
+        }
+    }
+    best.map(|(_, members)| members.into_iter().map(|at| allowed[at].node).collect())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() })]
+
+    /// Rules hold or one is named, and no better set exists.
+    #[test]
+    fn places_are_the_best_that_keep_every_rule(nodes in networks(), rules in rules(), key: [u8; 16]) {
+        let placed = place(&key, &nodes, &rules);
+        let best = best_by_trying_all(&key, &nodes, &rules);
+        match placed {
+            Ok(places) => {
+                let countries = &rules.countries;
+                let allowed = nodes.iter().filter(|c| countries.is_empty() || countries.contains(&c.country));
+                prop_assert_eq!(places.len(), rules.copies.min(allowed.count()));
+                prop_assert_eq!(set_of(&places).len(), places.len());
+                prop_assert_eq!(Some(set_of(&places)), best);
+            }
+            Err(_) => prop_assert_eq!(best, None),
+        }
+    }
+
+    #[test]
+    fn the_order_of_candidates_does_not_matter(nodes in networks(), rules in rules(), key: [u8; 16]) {
+        let mut turned = nodes.clone();
+        turned.reverse();
+        prop_assert_eq!(place(&key, &nodes, &rules), place(&key, &turned, &rules));
+    }
+
+    /// A node that holds nothing of it takes nothing along when it leaves.
+    #[test]
+    fn whoever_was_not_chosen_changes_nothing_by_leaving(nodes in networks(), rules in rules(), key: [u8; 16]) {
+        let Ok(places) = place(&key, &nodes, &rules) else { return Ok(()) };
+        for gone in nodes.iter().filter(|c| !places.contains(&c.node)) {
+            let rest: Vec<Candidate> = nodes.iter().filter(|c| c.node != gone.node).cloned().collect();
+            // It may have been what made a third site or a second medium possible only by being chosen, so nothing
+            // changes.
+            prop_assert_eq!(place(&key, &rest, &rules), Ok(places.clone()));
+        }
+    }
+
+    /// A node that comes either takes a copy or changes nothing.
+    #[test]
+    fn whoever_comes_takes_a_copy_or_changes_nothing(
+        nodes in networks(), rules in rules(), key: [u8; 16], site in 0..8_u8, medium in 0..3_u8, off_site: bool,
+    ) {
+        let Ok(before) = place(&key, &nodes, &rules) else { return Ok(()) };
+        let mut more = nodes.clone();
+        more.push(candidate(99, site, 0, medium, off_site));
+        let after = place(&key, &more, &rules).unwrap();
+        prop_assert!(after == before || after.contains(&NodeId(99)), "{before:?} {after:?}");
+    }
+}
+
+/// Ten equal units and two off-site nodes, 3,000 images: each unit holds its share, and one that leaves moves only
+/// that.
+#[test]
+fn copies_are_balanced_and_few_move() {
+    let mut nodes: Vec<Candidate> = (1..=10).map(|n| candidate(n, u8::try_from(n).unwrap(), 0, 0, false)).collect();
+    nodes.extend([candidate(11, 100, 0, 1, true), candidate(12, 101, 0, 1, true)]);
+    let rules = Rules::default();
+    let images: Vec<[u8; 16]> = (0..3_000_u128).map(u128::to_be_bytes).collect();
+    let mut counts: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let rest: Vec<Candidate> = nodes.iter().filter(|c| c.node != NodeId(4)).cloned().collect();
+    let mut moved = 0;
+    for image in &images {
+        let before = place(image, &nodes, &rules).unwrap();
+        assert!(before.iter().any(|node| node.0 > 10), "no copy is off-site: {before:?}");
+        before.iter().for_each(|node| *counts.entry(*node).or_default() += 1);
+        let after = place(image, &rest, &rules).unwrap();
+        moved += set_of(&after).difference(&set_of(&before)).count();
+    }
+    // The off-site copies take one place of three, the others two: 600 each for ten units, a little less where chance
+    // gave both off-site nodes a copy.
+    for node in 1..=10 {
+        let count = counts[&NodeId(node)];
+        assert!((480..=660).contains(&count), "node {node} holds {count}");
+    }
+    let held_by_the_lost = counts[&NodeId(4)];
+    assert_eq!(moved, held_by_the_lost, "each copy of the lost node moves, and no other");
+}
+
+#[test]
+fn a_rule_that_cannot_be_kept_is_named() {
+    let refusal = |nodes: &[Candidate], rules: &Rules| place(b"key", nodes, rules).unwrap_err();
+    let one_site = [candidate(1, 1, 0, 0, false), candidate(2, 1, 0, 0, true)];
+    assert_eq!(refusal(&one_site, &Rules::default()), Refusal::TooFewSites { sites: 1 });
+    let no_cellar = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false)];
+    assert_eq!(refusal(&no_cellar, &Rules::default()), Refusal::TooFewOffSite { needed: 1, nodes: 0 });
+    assert_eq!(refusal(&[], &Rules::default()), Refusal::NoCountry);
+    let abroad = [candidate(1, 1, 1, 0, false), candidate(2, 2, 1, 0, true)];
+    let only_brazil = Rules { countries: BTreeSet::from(["BR".to_owned()]), ..Rules::default() };
+    assert_eq!(refusal(&abroad, &only_brazil), Refusal::NoCountry);
+    assert_eq!(refusal(&no_cellar, &Rules { copies: 1, ..Rules::default() }), Refusal::Rules);
+    let off_site_together = [candidate(1, 1, 0, 0, true), candidate(2, 1, 0, 0, true), candidate(3, 2, 0, 0, false)];
+    let both_off_site = Rules { copies: 2, off_site_min: 2, ..Rules::default() };
+    assert_eq!(refusal(&off_site_together, &both_off_site), Refusal::TooFewSites { sites: 1 });
+}
+
+/// The common network: two units and an off-site node hold everything.
+#[test]
+fn three_nodes_hold_all_copies_and_two_when_one_is_down() {
+    let all = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false), candidate(3, 3, 0, 1, true)];
+    assert_eq!(set_of(&place(b"key", &all, &Rules::default()).unwrap()).len(), 3);
+    let one_down = [all[0].clone(), all[2].clone()];
+    assert_eq!(set_of(&place(b"key", &one_down, &Rules::default()).unwrap()), BTreeSet::from([NodeId(1), NodeId(3)]));
+}
+
+/// The worst that the bounds allow: nothing can be spread, so every set is tried.
+#[test]
+fn the_largest_network_is_placed_in_time() {
+    let nodes: Vec<Candidate> = (0..64).map(|n| candidate(n, u8::from(n > 60), 0, 0, n == 63)).collect();
+    let rules = Rules { copies: COPIES_MAX, ..Rules::default() };
+    // The best of many tries: other work on the machine only adds.
+    let once = || {
+        let started = std::time::Instant::now();
+        let places = place(b"key", &nodes, &rules).unwrap();
+        assert!(places.contains(&NodeId(63)));
+        started.elapsed()
+    };
+    let in_time = std::time::Duration::from_secs(2);
+    assert!((0..20).any(|_| once() < in_time), "never within {in_time:?}");
+}
+
+/// `docs/formats.md` publishes these: every node must place alike.
+#[test]
+fn the_published_score_is_this_one() {
+    let score = score(&[0xb1; 16], NodeId(3));
+    assert!(include_str!("../../../../docs/formats.md").contains(&format!("{score:016x}")), "{score:016x}");
+}

@@ -1,0 +1,98 @@
+//! Keys of the archive. Every node can seal a file; only the root key opens one.
+//!
+//! ```text
+//! root key ─┬► X25519 key: its public half is the recipient       storage key ─► the node's Ed25519 key
+//!           └► the network's Ed25519 key
+//! file = "PLTARCH1" | ephemeral X25519 key[32] | frame under HKDF-Extract(salt = ephemeral | recipient, shared secret)
+//! ```
+//! All keys are derived, so a network of any format level has them without a log entry. Sealing proves nothing about the
+//! author: signed heads do.
+
+use super::keys::{RootKey, StorageKey};
+use super::seal::{Context, DataKey, Kind, Owner, open, seal};
+use hkdf::Hkdf;
+use plantao_client_core::archive::Signer;
+use plantao_domain::ClusterId;
+use plantao_node_base::entropy::{Entropy, random};
+use sha2::Sha256;
+use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
+use zeroize::Zeroizing;
+
+const MAGIC: &[u8; 8] = b"PLTARCH1";
+
+/// The private keys of a network's archives.
+pub struct ArchiveKeys {
+    cluster: ClusterId,
+    secret: Zeroizing<[u8; 32]>,
+    recipient: [u8; 32],
+    signer: Signer,
+}
+
+impl ArchiveKeys {
+    /// The same on every unit, and wherever the paper passphrase is.
+    pub fn of(root: &RootKey, cluster: ClusterId) -> Self {
+        let secret = root.data_key().derive(b"plt1 archive recipient");
+        let signer = Signer::from_seed(&root.data_key().derive(b"plt1 archive network key"));
+        Self { cluster, recipient: x25519(*secret, X25519_BASEPOINT_BYTES), secret, signer }
+    }
+
+    /// The public key for [`seal_file`].
+    pub fn recipient(&self) -> [u8; 32] {
+        self.recipient
+    }
+
+    /// Signs grants and reports.
+    pub fn signer(&self) -> &Signer {
+        &self.signer
+    }
+
+    /// `None` if the file is damaged or another network's.
+    pub fn open_file(&self, file: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+        let (ephemeral, frame) = file.strip_prefix(MAGIC)?.split_first_chunk::<32>()?;
+        let shared = Zeroizing::new(x25519(*self.secret, *ephemeral));
+        open(&file_key(&shared, ephemeral, &self.recipient), &context(self.cluster), frame).ok()
+    }
+}
+
+/// Encrypts one file to the network's public key.
+pub fn seal_file(cluster: ClusterId, recipient: &[u8; 32], plaintext: &[u8], entropy: &dyn Entropy) -> Vec<u8> {
+    // The content enters the key: a virtual machine that is rolled back repeats its random numbers.
+    let secret = Zeroizing::new(*blake3::keyed_hash(&random(entropy), plaintext).as_bytes());
+    let ephemeral = x25519(*secret, X25519_BASEPOINT_BYTES);
+    let key = file_key(&Zeroizing::new(x25519(*secret, *recipient)), &ephemeral, recipient);
+    [MAGIC.as_slice(), &ephemeral, &seal(&key, &context(cluster), plaintext, &ephemeral)].concat()
+}
+
+/// The key with which a node signs its heads.
+pub(super) fn node_signer(storage: &StorageKey) -> Signer {
+    Signer::from_seed(&storage.data_key().derive(b"plt1 archive node key"))
+}
+
+fn file_key(shared: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> DataKey {
+    let (material, _) = Hkdf::<Sha256>::extract(Some(&[*ephemeral, *recipient].concat()), shared);
+    DataKey::from_material(Zeroizing::new(material.into()), DataKey::FIRST_VERSION)
+}
+
+fn context(cluster: ClusterId) -> Context<'static> {
+    Context { cluster, owner: Owner::Cluster, object: &[], object_version: 0, kind: Kind::ArchiveFile, schema: 1 }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_node_base::entropy::SystemEntropy;
+
+    #[test]
+    fn a_file_opens_with_its_root_key_and_unchanged_only() {
+        let cluster = ClusterId::from_bytes([1; 16]);
+        let [ours, other] = [2, 3].map(|byte| ArchiveKeys::of(&RootKey::from_bytes(&[byte; 36]), cluster));
+        let file = seal_file(cluster, &ours.recipient(), b"agenda", &SystemEntropy);
+        assert_eq!(ours.open_file(&file).as_deref().map(Vec::as_slice), Some(b"agenda".as_slice()));
+        assert!(other.open_file(&file).is_none());
+        for at in 0..file.len() {
+            let mut flipped = file.clone();
+            flipped[at] ^= 0x80;
+            assert!(ours.open_file(&flipped).is_none() && ours.open_file(&file[..at]).is_none(), "byte {at}");
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! A person's two factors: a password (Argon2id) and an authenticator app (RFC 6238).
+
+use argon2::{Algorithm, Argon2, Params, Version};
+use minicbor::{Decode, Encode};
+use plantao_client_core::words::fold;
+use ring::hmac;
+use subtle::ConstantTimeEq as _;
+use zeroize::ZeroizeOnDrop;
+
+/// OWASP's minimum. Two checks at once fit a small computer, and the hashes are sealed besides.
+const MEMORY_KIB: u32 = 19 << 10;
+const PASSES: u32 = 2;
+const STEP_MS: i64 = 30_000;
+/// What Brazilians put before a year or `123`. The library's list is English.
+const COMMON_WORDS: &str = "senha minhasenha novasenha mudar trocar alterar acesso admin teste brasil clinica recepcao plantao saude \
+    medico doutor doutora flamengo corinthians palmeiras saopaulo gremio cruzeiro vasco santos jesus jesuscristo deus deusefiel \
+    amor teamo familia felicidade sucesso password qwerty abc abcd";
+
+/// Sealed in a person's row. The default fits no password, and takes as long to check.
+#[derive(Default, Encode, Decode, ZeroizeOnDrop)]
+pub struct Secrets {
+    #[cbor(n(0), with = "minicbor::bytes")]
+    salt: [u8; 16],
+    #[cbor(n(1), with = "minicbor::bytes")]
+    hash: [u8; 32],
+    /// Empty without a second factor.
+    #[cbor(n(2), with = "minicbor::bytes")]
+    authenticator: Vec<u8>,
+}
+
+impl Secrets {
+    /// Blocks for tens of milliseconds, like [`Self::fits`].
+    pub fn new(password: &str, salt: [u8; 16], authenticator: Vec<u8>) -> Self {
+        Self { salt, hash: hash(password, &salt), authenticator }
+    }
+
+    pub fn fits(&self, password: &str) -> bool {
+        hash(password, &self.salt).ct_eq(&self.hash).into()
+    }
+
+    /// The time step of this code. The phone's clock may be one step off.
+    pub fn step_of(&self, typed: &str, now_ms: i64) -> Option<u64> {
+        let times = [STEP_MS, 0, -STEP_MS].map(|offset| now_ms + offset);
+        let time = times
+            .into_iter()
+            .find(|time| code(&self.authenticator, *time).as_bytes().ct_eq(typed.as_bytes()).into())?;
+        u64::try_from(time / STEP_MS).ok().filter(|_| !self.authenticator.is_empty())
+    }
+}
+
+fn hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
+    let (parameters, mut hash) = (Params::new(MEMORY_KIB, PASSES, 1, None).expect("the constants are valid"), [0; 32]);
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters)
+        .hash_password_into(password.as_bytes(), salt, &mut hash)
+        .expect("a request holds no 4 GiB");
+    hash
+}
+
+/// The six digits that an authenticator with this key shows.
+#[must_use]
+pub fn code(key: &[u8], now_ms: i64) -> String {
+    let mac = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, key), &(now_ms / STEP_MS).to_be_bytes());
+    let chosen = mac.as_ref().iter().skip(usize::from(mac.as_ref()[19] & 0xf)).take(4);
+    format!("{:06}", (chosen.fold(0, |number, byte| number << 8 | u32::from(*byte)) & 0x7fff_ffff) % 1_000_000)
+}
+
+/// Whether a password is among the first that somebody would try for this login and name.
+pub fn is_guessable(password: &str, about_owner: &str) -> bool {
+    let (folded, owner) = (fold(password), fold(about_owner));
+    let letters: String = folded.chars().filter(|c| c.is_alphabetic()).collect();
+    let distinct: std::collections::BTreeSet<char> = folded.chars().collect();
+    distinct.len() < 5
+        || folded.bytes().all(|byte| byte.is_ascii_digit())
+        || COMMON_WORDS.split(' ').chain(owner.split(|c: char| !c.is_alphabetic())).any(|word| word == letters)
+        || passwords::analyzer::is_common_password(&folded)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn codes_are_those_of_the_rfc() {
+        let at = |seconds: i64| code(b"12345678901234567890", seconds * 1_000);
+        assert_eq!([59, 1_111_111_109, 20_000_000_000].map(at), ["287082", "081804", "353130"]);
+        assert_eq!(Secrets::default().step_of(&code(b"", 60_000), 60_000), None);
+    }
+
+    #[test]
+    fn common_passwords_and_the_own_name_are_guessable() {
+        for password in ["Senha@2026", "iloveyou", "01021985", "aaaabbbb", "Júlia123!", "1q2w3e4r"] {
+            assert!(is_guessable(password, "julia Júlia Prado"), "{password}");
+        }
+        assert!(!is_guessable("cavalo azul na ponte", "julia Júlia Prado"));
+    }
+}

@@ -1,0 +1,34 @@
+//! Settings of key slots.
+
+use super::SlotSource;
+use plantao_node_base::config::forms::{Form, bytes};
+use plantao_node_base::config::{Value, settings};
+use std::path::Path;
+
+settings! {
+    /// Where the secrets are that open this node's slots.
+    pub struct SlotSettings in "slots" {
+        /// What opens this disk: { key_file = … }, { passphrase_file = … } or { credential = … }.
+        storage: SlotSource = "storage", given("{ key_file = \"/media/chave/storage.key\" }"), slot_form();
+        /// What opens patients' content; units only, an off-site node has none.
+        root: Option<SlotSource> = "root", optional("{ key_file = \"/media/chave/root.key\" }"), slot_form();
+        /// Memory for deriving a key from a passphrase.
+        passphrase_memory_kib: u32 = "passphrase_memory", default("\"64 MiB\""),
+            bytes(8 << 10..=4 << 30).map(|bytes| u32::try_from(bytes >> 10).unwrap_or(u32::MAX));
+    }
+}
+
+/// Where a secret is; never the secret itself.
+pub fn slot_form() -> Form<SlotSource> {
+    let wanted = "{ key_file = \"/path\" }, { passphrase_file = \"/path\" } or { credential = \"name\" }; \
+                  a secret itself is never written here";
+    Form::new(wanted, |value| match value {
+        Value::Choice(kind, text) => match kind.as_str() {
+            "key_file" if Path::new(text).is_absolute() => Some(SlotSource::KeyFile(text.into())),
+            "passphrase_file" if Path::new(text).is_absolute() => Some(SlotSource::PassphraseFile(text.into())),
+            "credential" if !text.is_empty() && !text.contains('/') => Some(SlotSource::Credential(text.clone())),
+            _ => None,
+        },
+        _ => None,
+    })
+}

@@ -1,0 +1,61 @@
+//! The journal's writer thread. All entries that queue up during one sync share the next one.
+
+use super::segment::Segments;
+use super::{Backlog, NoteError, Read};
+use plantao_node_base::work::Worker;
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex, PoisonError};
+use tokio::sync::{mpsc, oneshot, watch};
+
+/// Entries that share one sync at most.
+const GROUP_MAX: usize = 1024;
+
+pub(super) struct Request {
+    pub(super) read: Read,
+    pub(super) answer: oneshot::Sender<Result<(), NoteError>>,
+}
+
+pub(super) fn start(
+    segments: Arc<Mutex<Segments>>,
+    backlog: Arc<watch::Sender<Backlog>>,
+    requests: mpsc::Receiver<Request>,
+) -> io::Result<()> {
+    let work = move |group: &mut Vec<Request>| {
+        if catch_unwind(AssertUnwindSafe(|| write(&segments, &backlog, group))).is_err() {
+            // What it was about to write is unknown. Who waits hears that nothing was noted, and the node stops.
+            backlog.send_modify(|backlog| backlog.broken = true);
+            group.clear();
+        }
+    };
+    Worker::start("journal", requests, GROUP_MAX, work).map(drop)
+}
+
+fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<Backlog>, group: &mut Vec<Request>) {
+    let mut segments = segments.lock().unwrap_or_else(PoisonError::into_inner);
+    if segments.is_full() {
+        for request in group.drain(..) {
+            let _ = request.answer.send(Err(NoteError::Full));
+        }
+        return;
+    }
+    let result =
+        if segments.is_broken() { Err(()) } else { segments.append(group.iter().map(|request| &request.read)) };
+    let last = segments.last();
+    drop(segments);
+    let answer = match result {
+        Ok(()) => {
+            backlog.send_modify(|backlog| backlog.written = backlog.written.max(last));
+            Ok(())
+        }
+        Err(()) => {
+            // A failed sync may have lost pages that look written: nothing more is noted, so nothing more is read.
+            backlog.send_modify(|backlog| backlog.broken = true);
+            Err(NoteError::Broken)
+        }
+    };
+    for request in group.drain(..) {
+        // A caller that hung up needs no answer.
+        let _ = request.answer.send(answer);
+    }
+}

@@ -1,0 +1,606 @@
+//! Snapshot files. A snapshot holds all rows at one log index. It is built from a frozen view, sent in parts, and
+//! verified before use. `parts` defines the parts. Other modules interpret the rows and decide when a snapshot is due.
+//!
+//! ```text
+//! file:  "PLTSNAP1" | snapshot id[16] | frame 0 (header) | frame 1 … N (rows) | frame N+1 (end)
+//! frame: length u32 BE | seal(snapshot_context(id, number), part)
+//! ```
+//! Parts travel in clear inside TLS; each node seals them with its own key.
+
+use super::fs::{FsError, TEMPORARY_SUFFIX, create_dir_durably, rename_durably, sync_dir};
+use super::hold::LogHold;
+use super::keyspaces::snapshot_context;
+use super::row_seal::RowSeal;
+use super::state::meta::Reader;
+use super::state::{Error as StateError, Frozen, RowSource, StateMeta, StateStore};
+use super::wal::WalState;
+use parts::{
+    END, HEADER, PART_BYTES, PartVerifier, ROWS, decode_header, decode_rows, digest_part, end_part, header_part,
+    rows_part,
+};
+use plantao_domain::view::Row;
+use std::fs::{self, File, OpenOptions};
+use std::io;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+mod parts;
+
+pub use parts::{PART_BYTES_MAX, PARTS_MAX, SnapshotId, snapshot_id};
+pub use parts::{parts_of, reencode};
+
+const MAGIC: &[u8; 8] = b"PLTSNAP1";
+/// Where frames begin.
+const FRAMES_AT: u64 = 24;
+/// Longest frame: a part and what sealing adds.
+const FRAME_BYTES_MAX: usize = PART_BYTES_MAX + 1024;
+/// Synced after so many bytes: a gigabyte that reaches the disk at once keeps the log of the same disk waiting for a second.
+const SYNC_BYTES: u64 = 2 * 1024 * 1024;
+/// Verified snapshots that are kept; the newest counts.
+const KEPT: usize = 2;
+const SUFFIX: &str = ".snapshot";
+const BAD_SUFFIX: &str = ".bad";
+
+/// Why a snapshot could not be made, read or received.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// A file could not be read or written.
+    #[error(transparent)]
+    File(#[from] FsError),
+    /// The rows could not be read.
+    #[error(transparent)]
+    State(StateError),
+    /// A part is not what its sender, or this node, wrote: refused, nothing of it is kept.
+    #[error("part {part} of the snapshot is damaged")]
+    Damaged {
+        /// Its number.
+        part: u32,
+    },
+    /// Parts come in order; send from `expected`.
+    #[error("part {offered} of the snapshot was offered where part {expected} is next")]
+    OutOfOrder {
+        /// The next part that is taken.
+        expected: u32,
+        /// What came.
+        offered: u32,
+    },
+    /// The end has not come yet.
+    #[error("the snapshot is not complete: part {expected} is next")]
+    Incomplete {
+        /// The next part that is taken.
+        expected: u32,
+    },
+    /// See [`Snapshots::give_up`].
+    #[error("the snapshot was given up because the node stops")]
+    GivenUp,
+}
+
+fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> Error + 'a {
+    move |source| Error::File(FsError::Io { operation, path: path.to_owned(), source })
+}
+
+/// A complete snapshot whose every byte was read back and checked; after a start, [`Snapshots::check`] does that for the newest
+/// file. The file stays readable while this lives, even when a newer one has replaced it.
+pub struct VerifiedSnapshot {
+    id: SnapshotId,
+    meta: Arc<StateMeta>,
+    file: File,
+    path: PathBuf,
+    parts: u32,
+    seal: Arc<dyn RowSeal>,
+}
+
+impl std::fmt::Debug for VerifiedSnapshot {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("VerifiedSnapshot").field("applied", &self.meta.applied).field("parts", &self.parts).finish()
+    }
+}
+
+impl VerifiedSnapshot {
+    /// Reads a whole file and checks that it is what was written: every part opens as the one of its number, and the end has
+    /// the digest of all before it. The rows in them were checked when they were taken, and are again when they are installed.
+    fn verify(path: &Path, seal: &Arc<dyn RowSeal>) -> Result<Self, Error> {
+        let file = File::open(path).map_err(failed("open", path))?;
+        let length = file.metadata().map_err(failed("read", path))?.len();
+        let id = read_id(&file).map_err(failed("read", path))?.ok_or(Error::Damaged { part: 0 })?;
+        let mut frames = Frames { file: &file, at: FRAMES_AT, next: 0 };
+        let mut digest = blake3::Hasher::new();
+        let mut header = None;
+        let meta = loop {
+            let number = frames.next;
+            let damaged = Error::Damaged { part: number };
+            let Some(part) = frames.read(&id, &**seal).map_err(failed("read", path))? else { return Err(damaged) };
+            match (part.first(), &header) {
+                (Some(&HEADER), None) => header = Some(decode_header(&id, &part).ok_or(damaged)?),
+                (Some(&ROWS), Some(_)) => {}
+                (Some(&END), Some(meta)) if part == end_part(number - 1, meta.rows, &digest) => break meta.clone(),
+                _ => return Err(damaged),
+            }
+            digest_part(&mut digest, &part);
+        };
+        let parts = frames.next;
+        if frames.at != length {
+            return Err(Error::Damaged { part: parts });
+        }
+        Ok(Self { id, meta: Arc::new(meta), path: path.to_owned(), parts, seal: Arc::clone(seal), file })
+    }
+
+    /// Reads the header and the lengths of the other parts.
+    fn read_header(path: &Path, seal: &Arc<dyn RowSeal>) -> Result<Self, Error> {
+        let file = File::open(path).map_err(failed("open", path))?;
+        let length = file.metadata().map_err(failed("read", path))?.len();
+        let id = read_id(&file).map_err(failed("read", path))?.ok_or(Error::Damaged { part: 0 })?;
+        let mut frames = Frames { file: &file, at: FRAMES_AT, next: 0 };
+        let header = frames.read(&id, &**seal).map_err(failed("read", path))?;
+        let header = header.filter(|part| part.first() == Some(&HEADER));
+        let meta = header.and_then(|part| decode_header(&id, &part)).ok_or(Error::Damaged { part: 0 })?;
+        while frames.at < length {
+            frames.skip().map_err(failed("read", path))?.ok_or(Error::Damaged { part: frames.next })?;
+        }
+        let parts = frames.next;
+        // A header and an end at least.
+        if frames.at != length || parts < 2 {
+            return Err(Error::Damaged { part: parts });
+        }
+        Ok(Self { id, meta: Arc::new(meta), path: path.to_owned(), parts, seal: Arc::clone(seal), file })
+    }
+
+    /// Its name on every node.
+    pub fn id(&self) -> &SnapshotId {
+        &self.id
+    }
+
+    /// What its rows are at.
+    pub fn meta(&self) -> &Arc<StateMeta> {
+        &self.meta
+    }
+
+    /// How many parts it has, header and end included.
+    pub fn parts(&self) -> u32 {
+        self.parts
+    }
+
+    /// Its parts in clear for sending, from number `first` on.
+    pub fn reader(self: &Arc<Self>, first: u32) -> Result<SnapshotReader, Error> {
+        let mut frames = Frames { file: &self.file, at: FRAMES_AT, next: 0 };
+        while frames.next < first.min(self.parts) {
+            frames.skip().map_err(failed("read", &self.path))?.ok_or(Error::Damaged { part: frames.next })?;
+        }
+        Ok(SnapshotReader { at: frames.at, next: frames.next, snapshot: Arc::clone(self) })
+    }
+
+    /// Its rows, for an installation.
+    pub fn rows(self: &Arc<Self>) -> Result<SnapshotRows, Error> {
+        Ok(SnapshotRows { reader: self.reader(1)? })
+    }
+}
+
+fn read_id(file: &File) -> io::Result<Option<SnapshotId>> {
+    let mut head = [0; FRAMES_AT as usize];
+    match file.read_exact_at(&mut head, 0) {
+        Ok(()) => {}
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
+        Err(error) => return Err(error),
+    }
+    let mut reader = Reader(&head);
+    Ok((reader.take::<8>() == Some(*MAGIC)).then(|| reader.take()).flatten())
+}
+
+/// Walks the frames of a file. `Ok(None)` is a frame that is not whole or does not open.
+struct Frames<'a> {
+    file: &'a File,
+    at: u64,
+    next: u32,
+}
+
+impl Frames<'_> {
+    fn length(&self) -> io::Result<Option<usize>> {
+        let mut length = [0; 4];
+        match self.file.read_exact_at(&mut length, self.at) {
+            Ok(()) => Ok(Some(u32::from_be_bytes(length) as usize).filter(|length| *length <= FRAME_BYTES_MAX)),
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn skip(&mut self) -> io::Result<Option<()>> {
+        let Some(length) = self.length()? else { return Ok(None) };
+        self.at += 4 + length as u64;
+        self.next += 1;
+        Ok(Some(()))
+    }
+
+    fn read(&mut self, id: &SnapshotId, seal: &dyn RowSeal) -> io::Result<Option<Vec<u8>>> {
+        let Some(length) = self.length()? else { return Ok(None) };
+        let mut sealed = vec![0; length];
+        match self.file.read_exact_at(&mut sealed, self.at + 4) {
+            Ok(()) => {}
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
+            Err(error) => return Err(error),
+        }
+        let Ok(part) = seal.open(&snapshot_context(id, self.next), &sealed) else {
+            return Ok(None);
+        };
+        self.at += 4 + length as u64;
+        self.next += 1;
+        Ok(Some(part))
+    }
+}
+
+/// Yields the parts of a snapshot in clear, in order.
+pub struct SnapshotReader {
+    snapshot: Arc<VerifiedSnapshot>,
+    at: u64,
+    next: u32,
+}
+
+impl SnapshotReader {
+    /// The next part and its number, at most [`PART_BYTES_MAX`] long; `None` behind the end.
+    pub fn next_part(&mut self) -> Result<Option<(u32, Vec<u8>)>, Error> {
+        let number = self.next;
+        if number >= self.snapshot.parts {
+            return Ok(None);
+        }
+        let mut frames = Frames { file: &self.snapshot.file, at: self.at, next: number };
+        let part = frames
+            .read(&self.snapshot.id, &*self.snapshot.seal)
+            .map_err(failed("read", &self.snapshot.path))?
+            .ok_or(Error::Damaged { part: number })?;
+        (self.at, self.next) = (frames.at, frames.next);
+        Ok(Some((number, part)))
+    }
+}
+
+/// The rows of a snapshot, part by part.
+pub struct SnapshotRows {
+    reader: SnapshotReader,
+}
+
+impl RowSource for SnapshotRows {
+    fn next_rows(&mut self) -> Result<Vec<Row>, StateError> {
+        while let Some((_, part)) = self.reader.next_part().map_err(|_| StateError::SnapshotMismatch)? {
+            if let Some((&ROWS, rows)) = part.split_first() {
+                let rows = decode_rows(rows).ok_or(StateError::SnapshotMismatch)?;
+                if !rows.is_empty() {
+                    return Ok(rows);
+                }
+            }
+        }
+        Ok(Vec::new())
+    }
+}
+
+/// Takes the parts of one snapshot in order, and goes on where an earlier attempt stopped. Dropping it keeps what came.
+pub struct SnapshotReceiver {
+    id: SnapshotId,
+    path: PathBuf,
+    file: File,
+    at: u64,
+    /// Up to where it was synced.
+    synced: u64,
+    intake: PartVerifier,
+    seal: Arc<dyn RowSeal>,
+}
+
+impl std::fmt::Debug for SnapshotReceiver {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SnapshotReceiver").field("next", &self.intake.next).finish()
+    }
+}
+
+impl SnapshotReceiver {
+    /// Opens the file at `path`, keeps its leading valid parts, and drops the rest.
+    fn resume(path: PathBuf, id: SnapshotId, seal: Arc<dyn RowSeal>) -> Result<Self, Error> {
+        let file = OpenOptions::new()
+            .read(true)
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .mode(0o600)
+            .open(&path)
+            .map_err(failed("open", &path))?;
+        let mut intake = PartVerifier::default();
+        let mut at = FRAMES_AT;
+        if read_id(&file).map_err(failed("read", &path))? == Some(id) {
+            let mut frames = Frames { file: &file, at, next: 0 };
+            while let Some(part) = frames.read(&id, &*seal).map_err(failed("read", &path))? {
+                if intake.take(&id, &part).is_none() {
+                    break;
+                }
+                at = frames.at;
+            }
+        } else {
+            file.write_all_at(&[MAGIC.as_slice(), &id].concat(), 0).map_err(failed("write", &path))?;
+        }
+        file.set_len(at).map_err(failed("write", &path))?;
+        Ok(Self { id, path, file, at, synced: FRAMES_AT, intake, seal })
+    }
+
+    /// The snapshot that is received.
+    pub fn id(&self) -> &SnapshotId {
+        &self.id
+    }
+
+    /// Number of the part that is taken next: what to ask the sender for.
+    pub fn next_part(&self) -> u32 {
+        self.intake.next
+    }
+
+    /// Whether the end has come.
+    pub fn is_complete(&self) -> bool {
+        self.intake.ended
+    }
+
+    fn start_over(&mut self) -> Result<(), Error> {
+        self.file.set_len(FRAMES_AT).map_err(failed("write", &self.path))?;
+        self.intake = PartVerifier::default();
+        (self.at, self.synced) = (FRAMES_AT, FRAMES_AT);
+        Ok(())
+    }
+
+    /// Takes one part. A refused one changes nothing, but a refused end starts over from part 0; a part that was taken
+    /// already is fine and ignored.
+    pub fn take(&mut self, number: u32, part: &[u8]) -> Result<(), Error> {
+        let expected = self.intake.next;
+        if number < expected {
+            return Ok(());
+        }
+        if number > expected {
+            return Err(Error::OutOfOrder { expected, offered: number });
+        }
+        let before = self.intake.clone();
+        if self.intake.take(&self.id, part).is_none() {
+            if part.first() == Some(&END) {
+                // A refused end means that a part before it is not what its maker wrote: only starting over helps.
+                self.start_over()?;
+            }
+            return Err(Error::Damaged { part: number });
+        }
+        let sealed = self.seal.seal(&snapshot_context(&self.id, number), part);
+        let mut frame = Vec::with_capacity(sealed.len() + 4);
+        frame.extend_from_slice(&u32::try_from(sealed.len()).expect("bounded by PART_BYTES_MAX").to_be_bytes());
+        frame.extend_from_slice(&sealed);
+        if let Err(source) = self.file.write_all_at(&frame, self.at) {
+            self.intake = before;
+            return Err(failed("write", &self.path)(source));
+        }
+        self.at += frame.len() as u64;
+        if self.at - self.synced >= SYNC_BYTES {
+            if let Err(source) = self.file.sync_data() {
+                // What a failed sync was for may be gone, and the next one says nothing of it.
+                self.start_over()?;
+                return Err(failed("sync", &self.path)(source));
+            }
+            self.synced = self.at;
+        }
+        Ok(())
+    }
+}
+
+/// The directory of snapshot files of one node.
+pub struct Snapshots {
+    dir: PathBuf,
+    seal: Arc<dyn RowSeal>,
+    current: Mutex<Option<Arc<VerifiedSnapshot>>>,
+    building: Mutex<()>,
+    is_given_up: AtomicBool,
+    /// Of the current one nothing but its header was read.
+    is_unread: AtomicBool,
+    set_aside: AtomicUsize,
+    hold: LogHold,
+}
+
+impl Snapshots {
+    /// Opens the directory (created if missing) and verifies the newest file in it; one that does not verify is set
+    /// aside as `.bad`, and the next older one is tried.
+    pub fn open(dir: &Path, seal: Arc<dyn RowSeal>) -> Result<Self, Error> {
+        let snapshots = Self::find(dir, seal)?;
+        snapshots.check()?;
+        Ok(snapshots)
+    }
+
+    /// Opens the directory without reading all of the newest file, which takes seconds where it is large: until
+    /// [`Snapshots::check`] has done that, it counts by its header.
+    pub fn find(dir: &Path, seal: Arc<dyn RowSeal>) -> Result<Self, Error> {
+        create_dir_durably(dir)?;
+        let snapshots = Self {
+            dir: dir.to_owned(),
+            seal,
+            current: Mutex::default(),
+            building: Mutex::default(),
+            is_given_up: AtomicBool::new(false),
+            is_unread: AtomicBool::new(true),
+            set_aside: AtomicUsize::new(0),
+            hold: LogHold::default(),
+        };
+        let newest = snapshots.newest(VerifiedSnapshot::read_header)?;
+        *snapshots.lock() = newest;
+        for path in snapshots.files(&format!(".building{TEMPORARY_SUFFIX}"))? {
+            fs::remove_file(&path).map_err(failed("remove", &path))?;
+        }
+        snapshots.prune()?;
+        Ok(snapshots)
+    }
+
+    /// Reads all of the newest file, once after a start and before another one is made or received. One that does not verify is set
+    /// aside, and the next older one is tried.
+    pub fn check(&self) -> Result<(), Error> {
+        if self.is_unread.load(Ordering::Acquire) {
+            let newest = self.newest(VerifiedSnapshot::verify)?;
+            *self.lock() = newest;
+            self.is_unread.store(false, Ordering::Release);
+        }
+        Ok(())
+    }
+
+    /// The newest file that `read` finds good; newer ones are set aside.
+    fn newest(
+        &self,
+        read: fn(&Path, &Arc<dyn RowSeal>) -> Result<VerifiedSnapshot, Error>,
+    ) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
+        for path in self.files(SUFFIX)?.into_iter().rev() {
+            match read(&path, &self.seal) {
+                Ok(found) => return Ok(Some(Arc::new(found))),
+                Err(Error::Damaged { .. }) => {
+                    let mut bad = path.clone().into_os_string();
+                    bad.push(BAD_SUFFIX);
+                    rename_durably(&path, Path::new(&bad))?;
+                    self.set_aside.fetch_add(1, Ordering::Relaxed);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(None)
+    }
+
+    fn lock(&self) -> std::sync::MutexGuard<'_, Option<Arc<VerifiedSnapshot>>> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Files with that end of the name, oldest index first.
+    fn files(&self, suffix: &str) -> Result<Vec<PathBuf>, Error> {
+        let mut files = Vec::new();
+        for entry in fs::read_dir(&self.dir).map_err(failed("list", &self.dir))? {
+            let path = entry.map_err(failed("list", &self.dir))?.path();
+            if path.to_str().is_some_and(|name| name.ends_with(suffix)) {
+                files.push(path);
+            }
+        }
+        files.sort();
+        Ok(files)
+    }
+
+    fn prune(&self) -> Result<(), Error> {
+        for suffix in [SUFFIX, BAD_SUFFIX] {
+            let files = self.files(suffix)?;
+            for path in files.iter().take(files.len().saturating_sub(KEPT)) {
+                fs::remove_file(path).map_err(failed("remove", path))?;
+            }
+        }
+        Ok(sync_dir(&self.dir)?)
+    }
+
+    /// How many files did not verify since the directory was opened.
+    pub fn set_aside(&self) -> usize {
+        self.set_aside.load(Ordering::Relaxed)
+    }
+
+    /// The newest verified snapshot.
+    pub fn current(&self) -> Option<Arc<VerifiedSnapshot>> {
+        self.lock().clone()
+    }
+
+    /// Writes all rows of a frozen view, makes them durable, reads them back, and keeps the file as the current one.
+    /// Takes as long as reading all rows: call it on a thread of its own.
+    pub fn build(&self, frozen: &mut dyn Frozen) -> Result<Arc<VerifiedSnapshot>, Error> {
+        let _one = self.building.lock().unwrap_or_else(PoisonError::into_inner);
+        let id = snapshot_id(frozen.meta());
+        if let Some(current) = self.current().filter(|current| current.id == id) {
+            return Ok(current);
+        }
+        let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", hex(&id)));
+        let built = self.write(frozen, id, path.clone());
+        if built.is_err() {
+            // Left behind it would only take room until the next start removes it.
+            let _ = fs::remove_file(&path);
+        }
+        built
+    }
+
+    /// From now on none is made, and one that is being written ends with its next part: a node that stops does not wait for it.
+    pub fn give_up(&self) {
+        self.is_given_up.store(true, Ordering::Relaxed);
+        self.hold.release();
+    }
+
+    /// What a new snapshot waits for before the log is purged up to it.
+    pub fn hold(&self) -> &LogHold {
+        &self.hold
+    }
+
+    /// Makes a snapshot of the state unless the current one reaches to where Raft will begin the log. Gives it back if it made one.
+    ///
+    /// A node applies what a majority has, whether its own log has synced it or not. If it dies just then, its rows are ahead of its
+    /// log, and Raft begins that log anew behind them. Without a snapshot as new as that, nobody who is further back can follow it.
+    pub fn reach_log(&self, log: &WalState, store: &dyn StateStore) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
+        let applied = store.meta().applied.map(|entry| entry.index);
+        let is_ahead = applied > log.last.map(|entry| entry.index);
+        let purged = if is_ahead { applied } else { log.purged.map(|entry| entry.index) };
+        if purged <= self.current().and_then(|snapshot| snapshot.meta.applied).map(|entry| entry.index) {
+            return Ok(None);
+        }
+        let snapshot = self.build(&mut *store.freeze().map_err(Error::State)?)?;
+        store.checkpoint().map_err(Error::State)?;
+        Ok(Some(snapshot))
+    }
+
+    fn write(&self, frozen: &mut dyn Frozen, id: SnapshotId, path: PathBuf) -> Result<Arc<VerifiedSnapshot>, Error> {
+        let mut writer = SnapshotReceiver::resume(path, id, Arc::clone(&self.seal))?;
+        // A file of an earlier attempt was cut off at its last whole part, which may lie behind the rows read here.
+        if writer.next_part() > 0 {
+            writer.start_over()?;
+        }
+        writer.take(0, &header_part(&id, frozen.meta()))?;
+        loop {
+            if self.is_given_up.load(Ordering::Relaxed) {
+                return Err(Error::GivenUp);
+            }
+            let rows = frozen.part(PART_BYTES).map_err(Error::State)?;
+            if rows.is_empty() {
+                break;
+            }
+            writer.take(writer.next_part(), &rows_part(&rows))?;
+        }
+        let end = writer.intake.end_part();
+        writer.take(writer.next_part(), &end)?;
+        self.adopt(writer)
+    }
+
+    /// Starts, or goes on with, receiving a snapshot. What came of others is removed.
+    pub fn receive(&self, id: SnapshotId) -> Result<SnapshotReceiver, Error> {
+        let suffix = format!(".receiving{TEMPORARY_SUFFIX}");
+        let path = self.dir.join(format!("{}{suffix}", hex(&id)));
+        for other in self.files(&suffix)? {
+            if other != path {
+                fs::remove_file(&other).map_err(failed("remove", &other))?;
+            }
+        }
+        SnapshotReceiver::resume(path, id, Arc::clone(&self.seal))
+    }
+
+    /// Makes a complete file durable, reads it back, and keeps it. A file that cannot be synced or read back is removed. It
+    /// becomes the current snapshot unless that one is newer.
+    pub fn adopt(&self, receiver: SnapshotReceiver) -> Result<Arc<VerifiedSnapshot>, Error> {
+        let SnapshotReceiver { path, file, intake, seal, .. } = receiver;
+        if !intake.ended {
+            return Err(Error::Incomplete { expected: intake.next });
+        }
+        let synced = file.sync_all().map_err(failed("sync", &path));
+        let mut verified = match synced.and_then(|()| VerifiedSnapshot::verify(&path, &seal)) {
+            Ok(verified) => verified,
+            Err(error) => {
+                let _ = fs::remove_file(&path);
+                return Err(error);
+            }
+        };
+        let index = verified.meta.applied.map_or(0, |entry| entry.index);
+        let target = self.dir.join(format!("{index:020}-{}{SUFFIX}", hex(&verified.id)));
+        rename_durably(&path, &target)?;
+        verified.path = target;
+        let verified = Arc::new(verified);
+        {
+            let mut current = self.lock();
+            if current.as_ref().is_none_or(|current| current.meta.applied <= verified.meta.applied) {
+                *current = Some(Arc::clone(&verified));
+            }
+        }
+        self.prune()?;
+        Ok(verified)
+    }
+}
+
+fn hex(id: &SnapshotId) -> String {
+    format!("{:032x}", u128::from_be_bytes(*id))
+}

@@ -1,0 +1,185 @@
+//! Builds the plaintext parts of a snapshot, and checks each part before it is accepted. `snapshot` handles files and
+//! transfers.
+//!
+//! ```text
+//! part:  0x00 | version u8 = 1 | id[16] | meta row bytes[142] | membership                       header
+//!        0x01 | (key length u16 | value length u32 | key | value)*                               rows, in key order
+//!        0x02 | row parts u32 | rows u64 | BLAKE3 over (length u32 | part) of all before [32]    end
+//! ```
+//! The id is a digest of the header's meta, and one rule cuts the parts. Every node therefore makes the same parts from
+//! the same rows, and an interrupted transfer can resume from any other node.
+
+use crate::storage::state::meta::{self, META_BYTES, Reader};
+use crate::storage::state::{EntryId, StateMeta, digest, fill};
+use plantao_domain::view::Row;
+
+const VERSION: u8 = 1;
+pub(super) const HEADER: u8 = 0;
+pub(super) const ROWS: u8 = 1;
+pub(super) const END: u8 = 2;
+/// Rows are gathered until a part holds this many bytes of keys and values; the last row may lead past it.
+pub(super) const PART_BYTES: usize = 512 * 1024;
+/// Longest part, in clear. The longest row on top of `PART_BYTES`, with room to spare.
+pub const PART_BYTES_MAX: usize = 1024 * 1024;
+/// Most parts of one snapshot: 32 GiB of rows, far above what a clinic network's structure needs.
+pub const PARTS_MAX: u32 = 65_536;
+
+/// Names a snapshot: the first half of BLAKE3 of its meta, the same on every node.
+pub type SnapshotId = [u8; 16];
+
+/// The id of the snapshot that a state with this meta makes.
+pub fn snapshot_id(meta: &StateMeta) -> SnapshotId {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(b"plantao snapshot 1");
+    hasher.update(&meta::encode(meta));
+    let mut id = [0; 16];
+    id.copy_from_slice(&hasher.finalize().as_bytes()[..16]);
+    id
+}
+
+/// Checks the parts of one snapshot in order. The readers, the writer and the receiver all use it.
+#[derive(Clone, Default)]
+pub(super) struct PartVerifier {
+    /// The part that is taken next.
+    pub(super) next: u32,
+    meta: Option<StateMeta>,
+    last_key: Option<Vec<u8>>,
+    rows: u64,
+    content: [u8; 32],
+    digest: blake3::Hasher,
+    /// The end has come.
+    pub(super) ended: bool,
+}
+
+impl PartVerifier {
+    /// Takes one part; `None` if it cannot be part `next` of the snapshot `id`. Nothing is changed then.
+    pub(super) fn take(&mut self, id: &SnapshotId, part: &[u8]) -> Option<()> {
+        if self.ended || part.len() > PART_BYTES_MAX || self.next > PARTS_MAX + 1 {
+            return None;
+        }
+        let (kind, rest) = part.split_first()?;
+        match (*kind, &self.meta) {
+            (HEADER, None) => self.meta = Some(decode_header(id, part)?),
+            (ROWS, Some(_)) if !rest.is_empty() => {
+                let mut last = self.last_key.clone();
+                let (mut rows, mut content) = (self.rows, self.content);
+                for (key, value) in decode_rows(rest)? {
+                    if last.as_ref().is_some_and(|last| *last >= key) || fill::check_row(&key, Some(&value)).is_err() {
+                        return None;
+                    }
+                    rows += 1;
+                    digest::add(&mut content, &key, &value);
+                    last = Some(key);
+                }
+                (self.last_key, self.rows, self.content) = (last, rows, content);
+            }
+            (END, Some(meta)) => {
+                let is_whole = meta.rows == self.rows && meta.content == self.content;
+                if !is_whole || part != self.end_part() {
+                    return None;
+                }
+                self.ended = true;
+            }
+            _ => return None,
+        }
+        digest_part(&mut self.digest, part);
+        self.next += 1;
+        Some(())
+    }
+
+    pub(super) fn end_part(&self) -> Vec<u8> {
+        end_part(self.next - 1, self.rows, &self.digest)
+    }
+}
+
+pub(super) fn digest_part(digest: &mut blake3::Hasher, part: &[u8]) {
+    let length = u32::try_from(part.len()).expect("parts are at most PART_BYTES_MAX long");
+    digest.update(&length.to_be_bytes());
+    digest.update(part);
+}
+
+/// The end behind `parts` parts of rows and the header, which are in the digest.
+pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8> {
+    let mut part = vec![END];
+    part.extend_from_slice(&parts.to_be_bytes());
+    part.extend_from_slice(&rows.to_be_bytes());
+    part.extend_from_slice(digest.finalize().as_bytes());
+    part
+}
+
+pub(super) fn decode_header(id: &SnapshotId, part: &[u8]) -> Option<StateMeta> {
+    let mut reader = Reader(part);
+    if reader.take()? != [HEADER, VERSION] || reader.take()? != *id {
+        return None;
+    }
+    let meta = meta::decode(reader.slice(META_BYTES)?, reader.0)?;
+    (snapshot_id(&meta) == *id).then_some(meta)
+}
+
+pub(super) fn header_part(id: &SnapshotId, meta: &StateMeta) -> Vec<u8> {
+    let mut part = vec![HEADER, VERSION];
+    part.extend_from_slice(id);
+    part.extend_from_slice(&meta::encode(meta));
+    part.extend_from_slice(&meta.membership);
+    part
+}
+
+pub(super) fn rows_part(rows: &[Row]) -> Vec<u8> {
+    let mut part = vec![ROWS];
+    for (key, value) in rows {
+        let key_length = u16::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
+        let value_length = u32::try_from(value.len()).expect("values are at most ROW_BYTES_MAX long");
+        part.extend_from_slice(&key_length.to_be_bytes());
+        part.extend_from_slice(&value_length.to_be_bytes());
+        part.extend_from_slice(key);
+        part.extend_from_slice(value);
+    }
+    part
+}
+
+pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
+    let mut reader = Reader(bytes);
+    let mut rows = Vec::new();
+    while !reader.0.is_empty() {
+        let key_length = usize::from(u16::from_be_bytes(reader.take()?));
+        let value_length = u32::from_be_bytes(reader.take()?) as usize;
+        rows.push((reader.slice(key_length)?.to_vec(), reader.slice(value_length)?.to_vec()));
+    }
+    Some(rows)
+}
+
+/// For `plantao_node::fuzzing`: takes parts as a receiver would, up to the first that is refused. Gives those that were taken, made
+/// again from what was read of them, and whether the end was among them.
+pub fn reencode(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
+    let mut intake = PartVerifier::default();
+    let mut made = Vec::new();
+    for part in parts {
+        let before = intake.clone();
+        if intake.take(id, part).is_none() {
+            break;
+        }
+        made.push(match (part.first(), &intake.meta) {
+            (Some(&HEADER), Some(meta)) => header_part(id, meta),
+            (Some(&ROWS), _) => rows_part(&part.get(1..).and_then(decode_rows).unwrap_or_default()),
+            _ => before.end_part(),
+        });
+    }
+    (made, intake.ended)
+}
+
+/// For `plantao_node::fuzzing`: the parts of a snapshot of these rows, and its id.
+pub fn parts_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
+    let mut content = digest::EMPTY;
+    for (key, value) in rows {
+        digest::add(&mut content, key, value);
+    }
+    let meta = StateMeta { applied: Some(applied), rows: rows.len() as u64, content, ..StateMeta::default() };
+    let id = snapshot_id(&meta);
+    let mut intake = PartVerifier::default();
+    let mut parts = vec![header_part(&id, &meta)];
+    parts.extend((!rows.is_empty()).then(|| rows_part(rows)));
+    if parts.iter().all(|part| intake.take(&id, part).is_some()) {
+        parts.push(intake.end_part());
+    }
+    (id, parts)
+}

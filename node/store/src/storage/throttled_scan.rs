@@ -1,0 +1,81 @@
+//! Throttles the scan of a frozen view for background work. At full speed, a scan of millions of rows takes CPU time,
+//! locks and disk bandwidth from the requests that people wait for.
+
+use super::state::{Error, Frozen, StateMeta};
+use plantao_domain::view::Row;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Throttles a scan. Before each batch it sleeps for half the time that the last batch took, including the caller's
+/// work on it, unless concurrent writes are about to overflow the view's buffer.
+pub struct ThrottledScan {
+    view: Box<dyn Frozen>,
+    /// When the last part was asked for.
+    begun: Option<Instant>,
+    rest: fn(Duration),
+}
+
+impl ThrottledScan {
+    /// `rest` waits for so long.
+    pub fn new(view: Box<dyn Frozen>, rest: fn(Duration)) -> Self {
+        Self { view, begun: None, rest }
+    }
+}
+
+impl Frozen for ThrottledScan {
+    fn meta(&self) -> &Arc<StateMeta> {
+        self.view.meta()
+    }
+
+    fn part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error> {
+        if let Some(begun) = self.begun.filter(|_| !self.view.is_pressed()) {
+            (self.rest)(begun.elapsed() / 2);
+        }
+        self.begun = Some(Instant::now());
+        self.view.part(bytes_max)
+    }
+
+    fn is_pressed(&self) -> bool {
+        self.view.is_pressed()
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::cell::Cell;
+    use std::thread;
+
+    thread_local!(static RESTED: Cell<(u32, Duration)> = const { Cell::new((0, Duration::ZERO)) });
+
+    /// Pressed from its third part on.
+    struct Slow(Arc<StateMeta>, u32);
+
+    impl Frozen for Slow {
+        fn meta(&self) -> &Arc<StateMeta> {
+            &self.0
+        }
+
+        fn part(&mut self, _: usize) -> Result<Vec<Row>, Error> {
+            thread::sleep(Duration::from_millis(5));
+            self.1 += 1;
+            Ok(Vec::new())
+        }
+
+        fn is_pressed(&self) -> bool {
+            self.1 >= 3
+        }
+    }
+
+    #[test]
+    fn it_rests_for_half_as_long_as_it_worked_unless_the_view_is_pressed() {
+        let note = |rested| RESTED.set((RESTED.get().0 + 1, RESTED.get().1 + rested));
+        let mut view = ThrottledScan::new(Box::new(Slow(Arc::default(), 0)), note);
+        for (parts, rests) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 2)] {
+            view.part(1).unwrap();
+            assert_eq!(RESTED.get().0, rests, "after {parts} parts");
+        }
+        assert!(RESTED.get().1 >= Duration::from_millis(5));
+    }
+}

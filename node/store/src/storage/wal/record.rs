@@ -1,0 +1,261 @@
+//! The byte format of the log's records. Consecutive entries share one record and one seal, so that a busy node does
+//! not seal and index each entry separately (docs/decisions/raft-log.md).
+//!
+//! ```text
+//! place   'P' record u64 term u64 leader u64 end u64                 where the log ends with this record
+//! run     'R' count u32 length u32 check u32 sealed[length]          its entries; none: what came behind that end is cut off
+//! vote    'V' term u64 node u64 committed u8
+//! sealed, in clear: (length u32 | payload) for each entry
+//! ```
+//! The engine drops a last record that ends early, as a crash leaves it, and refuses any other damage. Damage must
+//! never look like an early end, so every field that determines a record's length has its own check. The count and
+//! length of a run have a CRC-32. Each value has a leading tag, which exposes a flipped type or option byte at once.
+
+use super::{Ballot, EntryId, LogEntry, PayloadSeal};
+use crate::storage::seal::OpenError;
+use bytes::{Buf, Bytes};
+use raft_log::codeq::{Decode, Encode};
+use std::io::{self, Read, Write};
+use std::ops::Range;
+
+/// Entries are put into one record until they have so many bytes: what one flipped bit can cost, and what has to be opened for one of them.
+const RUN_BYTES: usize = 32 * 1024;
+/// The largest sealed run that is read back, in bytes: far more than `RUN_BYTES` and the longest payload behind them seal to. The bound
+/// comes before the allocation.
+const SEALED_BYTES_MAX: u32 = 512 * 1024;
+
+const TAG_PLACE: u8 = b'P';
+const TAG_RUN: u8 = b'R';
+const TAG_VOTE: u8 = b'V';
+
+/// Where the log ends after a record. Records are numbered, so a later record sorts higher even if it shortens the log.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Place {
+    pub(super) record: u64,
+    term: u64,
+    node: u64,
+    /// The index after the last entry.
+    pub(super) end: u64,
+}
+
+impl Place {
+    /// The log ends with `last`, or has no entry.
+    pub(super) fn new(record: u64, last: Option<EntryId>) -> Self {
+        let EntryId { term, node, index } = last.unwrap_or_default();
+        Self { record, term, node, end: last.map_or(0, |_| index.saturating_add(1)) }
+    }
+
+    pub(super) fn last(&self) -> Option<EntryId> {
+        let index = self.end.checked_sub(1)?;
+        Some(EntryId { term: self.term, node: self.node, index })
+    }
+
+    /// The first of the `count` entries that end here; `None` if there cannot be so many, or are none.
+    pub(super) fn first(&self, count: u32) -> Option<EntryId> {
+        let index = self.end.checked_sub(count.into())?;
+        (count > 0).then_some(EntryId { term: self.term, node: self.node, index })
+    }
+}
+
+/// Entries of one leader that follow each other, as they rest on disk.
+#[derive(Clone, Default)]
+pub(super) struct Run {
+    pub(super) count: u32,
+    sealed: Bytes,
+}
+
+/// The engine prints records when it meets the unexpected; sealed bytes are not for logs either.
+impl std::fmt::Debug for Run {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Run({} entries, {} bytes)", self.count, self.sealed.len())
+    }
+}
+
+impl Run {
+    /// Entries that follow each other, in as few runs as may be, each with the id of its first entry.
+    pub(super) fn seal<'a>(
+        entries: impl IntoIterator<Item = &'a LogEntry>,
+        seal: &dyn PayloadSeal,
+    ) -> Vec<(EntryId, Self)> {
+        let mut entries = entries.into_iter().peekable();
+        let mut runs = Vec::new();
+        while let Some(first) = entries.peek().map(|entry| entry.id) {
+            let (mut count, mut frames) = (0, Vec::new());
+            let leader = (first.term, first.node);
+            while let Some(LogEntry { payload, .. }) =
+                entries.next_if(|entry| (entry.id.term, entry.id.node) == leader && frames.len() < RUN_BYTES)
+            {
+                let length = u32::try_from(payload.len()).expect("payloads are at most PAYLOAD_BYTES_MAX long");
+                frames.extend_from_slice(&length.to_be_bytes());
+                frames.extend_from_slice(payload);
+                count += 1;
+            }
+            runs.push((first, Self { count, sealed: seal.seal(first.index, &frames).into() }));
+        }
+        runs
+    }
+
+    /// The entries, of which `first` is the first.
+    ///
+    /// # Errors
+    /// They are not what was sealed there.
+    pub(super) fn open(&self, first: EntryId, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
+        let mut frames = Bytes::from(seal.open(first.index, &self.sealed)?);
+        let mut entries = Vec::new();
+        for index in (first.index..).take(self.count as usize) {
+            let length = frames.try_get_u32().map_err(|_| OpenError::Rejected)? as usize;
+            if length > frames.len() {
+                return Err(OpenError::Rejected);
+            }
+            entries.push(LogEntry { id: EntryId { index, ..first }, payload: frames.split_to(length) });
+        }
+        if frames.is_empty() { Ok(entries) } else { Err(OpenError::Rejected) }
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.sealed.len()
+    }
+
+    /// Tag, count and length, which the check covers.
+    fn head(count: u32, length: u32) -> [u8; 9] {
+        let mut head = [TAG_RUN; 9];
+        head[1..5].copy_from_slice(&count.to_be_bytes());
+        head[5..].copy_from_slice(&length.to_be_bytes());
+        head
+    }
+}
+
+/// A record with entries that were asked for.
+#[derive(Debug)]
+pub(super) struct Record {
+    pub(super) first: EntryId,
+    pub(super) run: Run,
+    /// Their indexes.
+    pub(super) asked: Range<u64>,
+}
+
+impl Record {
+    /// The entries that were asked for.
+    pub(super) fn open(&self, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
+        let mut entries = self.run.open(self.first, seal)?;
+        entries.retain(|entry| self.asked.contains(&entry.id.index));
+        Ok(entries)
+    }
+
+    /// The first entry that was asked for.
+    pub(super) fn index(&self) -> u64 {
+        self.asked.start
+    }
+}
+
+/// For `plantao_node::fuzzing`: a place, a vote and a run, each read from the front of `bytes`, and what is written for it.
+pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
+    fn one<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
+        let mut made = Vec::new();
+        T::decode(bytes).ok()?.encode(&mut made).ok()?;
+        Some(made)
+    }
+    [one::<Place>(bytes), one::<Ballot>(bytes), one::<Run>(bytes)]
+}
+
+/// For `plantao_node::fuzzing`.
+pub(super) fn run(sealed: &[u8]) -> Vec<u8> {
+    let mut made = Vec::new();
+    // An error leaves what was written before it, which is nothing.
+    let _ = Run { count: 1, sealed: Bytes::copy_from_slice(sealed) }.encode(&mut made);
+    made
+}
+
+pub(super) fn damaged(what: &'static str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, what)
+}
+
+fn read_tag(reader: &mut impl Read, expected: u8) -> io::Result<()> {
+    let mut tag = [0];
+    reader.read_exact(&mut tag)?;
+    if tag == [expected] { Ok(()) } else { Err(damaged("a value begins with the wrong tag")) }
+}
+
+fn read_number(reader: &mut impl Read) -> io::Result<u64> {
+    let mut bytes = [0; 8];
+    reader.read_exact(&mut bytes)?;
+    Ok(u64::from_be_bytes(bytes))
+}
+
+fn read_short(reader: &mut impl Read) -> io::Result<u32> {
+    let mut bytes = [0; 4];
+    reader.read_exact(&mut bytes)?;
+    Ok(u32::from_be_bytes(bytes))
+}
+
+impl Encode for Place {
+    fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
+        let mut bytes = [TAG_PLACE; 33];
+        let (_, numbers) = bytes.split_at_mut(1);
+        for (field, number) in numbers.chunks_exact_mut(8).zip([self.record, self.term, self.node, self.end]) {
+            field.copy_from_slice(&number.to_be_bytes());
+        }
+        writer.write_all(&bytes)?;
+        Ok(bytes.len())
+    }
+}
+
+impl Decode for Place {
+    fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
+        read_tag(&mut reader, TAG_PLACE)?;
+        let mut number = || read_number(&mut reader);
+        Ok(Self { record: number()?, term: number()?, node: number()?, end: number()? })
+    }
+}
+
+impl Encode for Ballot {
+    fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
+        writer.write_all(&[TAG_VOTE])?;
+        writer.write_all(&self.term.to_be_bytes())?;
+        writer.write_all(&self.node.to_be_bytes())?;
+        writer.write_all(&[u8::from(self.committed)])?;
+        Ok(18)
+    }
+}
+
+impl Decode for Ballot {
+    fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
+        read_tag(&mut reader, TAG_VOTE)?;
+        let (term, node) = (read_number(&mut reader)?, read_number(&mut reader)?);
+        let mut committed = [0];
+        reader.read_exact(&mut committed)?;
+        match committed {
+            [0] => Ok(Self { term, node, committed: false }),
+            [1] => Ok(Self { term, node, committed: true }),
+            _ => Err(damaged("a vote is neither committed nor not")),
+        }
+    }
+}
+
+impl Encode for Run {
+    fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
+        let length = u32::try_from(self.sealed.len())
+            .ok()
+            .filter(|length| *length <= SEALED_BYTES_MAX)
+            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "a sealed run is too large"))?;
+        let head = Self::head(self.count, length);
+        writer.write_all(&head)?;
+        writer.write_all(&crc32fast::hash(&head).to_be_bytes())?;
+        writer.write_all(&self.sealed)?;
+        Ok(head.len() + 4 + self.sealed.len())
+    }
+}
+
+impl Decode for Run {
+    fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
+        read_tag(&mut reader, TAG_RUN)?;
+        let (count, length) = (read_short(&mut reader)?, read_short(&mut reader)?);
+        let check = read_short(&mut reader)?;
+        if check != crc32fast::hash(&Self::head(count, length)) || length > SEALED_BYTES_MAX {
+            return Err(damaged("count and length of a run fail their check"));
+        }
+        let mut bytes = vec![0; length as usize];
+        reader.read_exact(&mut bytes)?;
+        Ok(Self { count, sealed: bytes.into() })
+    }
+}
