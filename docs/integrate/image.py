@@ -60,7 +60,11 @@ for sequence, start in enumerate(range(0, len(photo), CHUNK_BYTES)):
     parts.append(images.PutImageRequest(chunk=chunk))
 parts.append(images.PutImageRequest(finish=finish))
 
-result = network.call(ImageServiceStub, "PutImage", parts).finished
+answer = network.call(ImageServiceStub, "PutImage", parts)
+refusal = answer.begun.rejection
+if refusal.code:
+    sys.exit(f"not begun: {refusal.message} (PLT-{refusal.code})")
+result = answer.finished
 while result.HasField("waiting"):  # Not safe yet: a second site has to store it.
     time.sleep(result.waiting.retry_after_ms / 1000)
     result = network.call(ImageServiceStub, "FinishUpload", finish)

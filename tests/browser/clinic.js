@@ -1,4 +1,5 @@
-// What the scenes share: the network that tests/it/pages.rs installed, and a client without JavaScript.
+// What the scenes share: the network that world.json describes, and a client without JavaScript.
+// tests/it/pages.rs and docs/equipe/screenshots.sh write that file.
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
@@ -9,17 +10,26 @@ import https from "node:https";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
+/** @typedef {Record<string, string | number>} Form */
+/** @typedef {{status: number, bytes: Buffer, text: string, location?: string}} Answer */
+/** @typedef {{profissional: string, sala: string}} Seat */
+/** @typedef {{id: string, slug: string, label: string}} Listed */
+
 export const world = JSON.parse(readFileSync("world.json", "utf8"));
 export const PASSWORD = "cavalo azul na ponte";
 export const DAY = new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10);
 export const HOSTILE = `=1+1;"<script>alert('x')</script> `.padEnd(300, "w");
 
+/** @type {(line: string) => string} */
 export const run = (line) => execSync(line, { encoding: "utf8", stdio: "pipe" });
+/** @type {(line: string) => Record<string, Listed[]>} */
 export const software = (line) => JSON.parse(run(`${world.software} ${line} -o json`));
-export const origin = (unit) => `https://${world.hosts[unit]}:7443`;
+/** The demo chooses its own ports. @type {(unit: string) => string} */
+export const origin = (unit) => world.origins?.[unit] ?? `https://${world.hosts[unit]}:7443`;
+/** @type {(minutes: number) => string} */
 export const clock = (minutes) => new Date(minutes * 60_000).toISOString().slice(11, 16);
 
-/** Returns the milliseconds until the condition held. */
+/** Returns the milliseconds until the condition held. @param {() => unknown} condition */
 export async function until(condition) {
   const began = Date.now();
   while (!(await condition())) {
@@ -29,13 +39,16 @@ export async function until(condition) {
   return Date.now() - began;
 }
 
-/** Other tests share the processors, so times get slack unless PLANTAO_STRICT is set. */
+/**
+ * Other tests share the processors, so times get slack unless PLANTAO_STRICT is set.
+ * @param {string} what @param {number} ms @param {number} goal
+ */
 export function within(what, ms, goal) {
   console.log(`${what}: ${Math.round(ms)} ms (goal ${goal})`);
   assert(ms <= goal + (process.env.PLANTAO_STRICT ? 0 : Math.min(4 * goal, 3_000)), what);
 }
 
-/** What an authenticator shows now, or some steps later. */
+/** What an authenticator shows now, or some steps later. @param {string} key */
 export function code(key, steps = 0) {
   const bits = [...key].map((letter) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(letter).toString(2).padStart(5, "0"));
   const step = Buffer.alloc(8);
@@ -47,16 +60,20 @@ export function code(key, steps = 0) {
 let computers = 0;
 
 export class Client {
+  /** @type {Record<string, string>} */
   cookies = {};
   key = "";
+  /** @type {string[]} */
   recovery = [];
   localAddress = `127.0.1.${++computers}`;
 
+  /** @param {string} unit */
   constructor(unit, base = origin(unit), root = "web/raiz.crt") {
     this.ca = readFileSync(`../${unit}/${root}`);
     this.base = base;
   }
 
+  /** @param {string} method @param {string} path @returns {Promise<Answer>} */
   async send(method, path, form = {}, extra = {}) {
     const [url, body] = [new URL(path, this.base), String(new URLSearchParams(form))];
     const cookie = Object.values(this.cookies).join("; ");
@@ -69,14 +86,17 @@ export class Client {
     return { status: answer.statusCode, bytes, text: String(bytes), location: answer.headers.location };
   }
 
+  /** @param {string} path */
   get = (path, headers = {}) => this.send("GET", path, {}, headers);
 
+  /** @param {string} path @param {Form} form */
   async post(path, form, status = 303, headers = {}) {
     const answer = await this.send("POST", path, form, headers);
     assert.equal(answer.status, status, `${path} ${JSON.stringify(form)}: ${answer.text.replace(/<.*?>|\s\s+/g, " ")}`);
     return answer;
   }
 
+  /** @param {string} link @param {string} usuario @param {boolean} hasApp */
   async accept(link, usuario, hasApp) {
     const path = new URL(link).pathname;
     this.key = (await this.get(path)).text.match(/<code>(\w+)/)[1];
@@ -86,7 +106,10 @@ export class Client {
     return this;
   }
 
-  /** As a manager; returns the new person's client, signed in. */
+  /**
+   * As a manager; returns the new person's client, signed in.
+   * @param {string} usuario @param {string} nome @param {string} perfil @param {string} unit
+   */
   async invite(usuario, nome, perfil, unit) {
     const unidades = software("unit list").units.find((one) => one.slug === unit).id;
     const { text } = await this.post("/pessoas", { acao: "convidar", usuario, nome, perfil, unidades }, 200);
@@ -95,12 +118,14 @@ export class Client {
     return new Client(unit).accept(text.match(/<code>(.*?)</)[1], usuario, !isStaff);
   }
 
+  /** @param {string} nome */
   async register(nome, telefones = "") {
     const novo = randomUUID();
     await this.post("/paciente", { novo, nome, telefones, outra: 1 });
     return novo;
   }
 
+  /** @param {string} paciente @param {Seat} seat @param {string} hora @param {Form} more */
   async book(paciente, seat, hora, more = {}) {
     const novo = randomUUID();
     await this.post("/agendamento", { novo, paciente, dia: DAY, hora, minutos: 30, ...seat, ...more });
@@ -108,7 +133,7 @@ export class Client {
   }
 }
 
-/** Adds professionals with a room each; returns all pairs of the unit. */
+/** Adds professionals with a room each; returns all pairs of the unit. @param {string} unit @param {string[]} names */
 export function seats(unit, names) {
   names.forEach((name, at) => {
     run(`plantao practitioner add ${unit}-prof-${at + 2} --unit ${unit} --name '${name}'`);
@@ -119,7 +144,7 @@ export function seats(unit, names) {
   return people.map((one, at) => ({ profissional: one.id, sala: rooms[at].id }));
 }
 
-/** A record and an image of several ranges, both from long ago; returns the image's id. */
+/** A record and an image of several ranges, both from long ago; returns the image's id. @param {string} patient */
 export function chart(patient) {
   run("echo 'Alergia a dipirona' >nota.txt; (head -c 128 /dev/zero; echo DICM; head -c 5000000 /dev/urandom) >exame.dcm");
   software(`record add --patient ${patient} --unit centro --kind nota --authored 2020-01-01 --document nota.txt`);

@@ -1,35 +1,10 @@
 // A day at the desk, in Chromium, which trusts only the units' own roots. PLANTAO_SCREENSHOTS names a directory for pictures.
 
 import assert from "node:assert/strict";
-import { realpathSync } from "node:fs";
-import { createRequire } from "node:module";
+import { browser, click, find, open, require, sees, submit } from "./chromium.js";
 import { Client, DAY, HOSTILE, PASSWORD, chart, clock, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
 
-const require = createRequire(realpathSync(run("command -v playwright-core").trim()));
 const pictures = process.env.PLANTAO_SCREENSHOTS;
-run("mkdir -p .pki/nssdb && certutil -d sql:.pki/nssdb -N --empty-password");
-for (const unit of ["centro", "jardins"]) run(`certutil -d sql:.pki/nssdb -A -t C,, -n ${unit} -i ../${unit}/web/raiz.crt`);
-const browser = await require("playwright-core").chromium.launch({
-  executablePath: run("command -v chromium").trim(),
-  env: { ...process.env, HOME: process.cwd(), LANGUAGE: "pt_BR" },
-  args: ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"],
-});
-
-async function open(address, options = {}) {
-  const page = await browser.newPage({ locale: "pt-BR", viewport: { width: 1920, height: 1080 }, ...options });
-  page.on("pageerror", assert.ifError).on("dialog", () => assert.fail("a name ran as a script"));
-  await page.goto(address);
-  return page;
-}
-
-const find = (page, text) => page.getByText(text).filter({ visible: true }).first();
-const sees = (page, text) => until(() => find(page, text).isVisible());
-const click = (page, text) => page.getByText(text, { exact: true }).filter({ visible: true }).last().click();
-
-async function submit(page, button, fields = {}) {
-  for (const [name, value] of Object.entries(fields)) await page.locator(`main [name=${name}]:visible`).fill(value);
-  await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: button, exact: true }).click()]);
-}
 
 /** On a phone in the dark and on a wide screen: axe-core finds nothing, and nothing sticks out. */
 async function inspect(page, name) {
@@ -87,12 +62,14 @@ within("a booking appears in another unit", (await Promise.all([sees(desk, "Mari
 // The desk's work needs no JavaScript.
 const bare = await open(agenda("centro"), { javaScriptEnabled: false });
 await submit(bare, "Entrar", { usuario: "julia", senha: PASSWORD });
-for (const [name, button, fields, result] of [
+/** @type {[string, string, Record<string, string>, string][]} */
+const steps = [
   [names[0], "Chegou", {}, "08:00–08:30 · Chegou"],
   [names[1], "Faltou", {}, "08:30–09:15 · Faltou"],
   [names[2], "Remarcar", { hora: "13:00" }, "13:00–14:00"],
   ["Bloquear", "Bloquear", { hora: "12:00", fim: "13:00", motivo: "Almoço" }, "Almoço"],
-]) {
+];
+for (const [name, button, fields, result] of steps) {
   await click(bare, name);
   await submit(bare, button, fields);
   await sees(desk, result);
@@ -154,7 +131,7 @@ await tour({ hoje: "/agenda?ver=semana" });
 assert.deepEqual([await manager.locator(".now").count(), await desk.locator(".now").count()], [1, 0]);
 await manager.goto(agenda("centro"));
 await manager.evaluate("document.querySelector('.grid').scrollTop = 200");
-for (const [address, expected] of [[agenda("centro"), 200], [`${origin("centro")}/agenda?dia=2020-01-06`, 0]]) {
+for (const [address, expected] of Object.entries({ [agenda("centro")]: 200, [`${origin("centro")}/agenda?dia=2020-01-06`]: 0 })) {
   await manager.goto(address);
   assert.equal(await manager.evaluate("document.querySelector('.grid').scrollTop"), expected, "only the same day keeps its position");
 }

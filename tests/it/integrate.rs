@@ -1,6 +1,6 @@
-//! What `docs/integrate.md` tells makers of clinic software: it shows or links its programs, and its commands run against a
-//! real network, also when the first node of their list is lost. What a language needs is found on `PATH`, as `.ci/run` puts it
-//! there; where it is missing, the test says so.
+//! The manual for makers of clinic software: `docs/integrate.md` and the pages in `docs/integrate`. The pages show or link
+//! every example program. Their commands run against a real network, also when the first node of their list is lost.
+//! `.ci/run` puts the tools of each language on `PATH`; if one is missing, the test says so.
 
 use crate::gallery::png;
 use crate::quorum::commands;
@@ -17,9 +17,19 @@ use std::process::{Command, Stdio};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::time::timeout;
 
-const PAGE: &str = include_str!("../../docs/integrate.md");
+/// All pages, in the order in which their commands run.
+const PAGES: &str = concat!(
+    include_str!("../../docs/integrate.md"),
+    include_str!("../../docs/integrate/certificates.md"),
+    include_str!("../../docs/integrate/retries.md"),
+    include_str!("../../docs/integrate/ids-and-times.md"),
+    include_str!("../../docs/integrate/images.md"),
+    include_str!("../../docs/integrate/watching-changes.md"),
+    include_str!("../../docs/integrate/other-languages.md"),
+    include_str!("../../docs/integrate/compatibility.md"),
+);
 
-/// The programs of the page, by file name.
+/// The files in `docs/integrate`, by name: the programs and the pages beside them.
 fn programs() -> Vec<(String, String)> {
     let entries = fs::read_dir(root().join("docs/integrate")).unwrap().map(|entry| entry.unwrap().path());
     entries
@@ -35,11 +45,15 @@ fn the_page_shows_every_program_word_for_word_or_links_it() {
             "py" => "python",
             "ts" => "typescript",
             "sh" => "sh",
+            "md" => {
+                assert!(PAGES.contains(&program), "docs/integrate/{name} is missing in PAGES");
+                continue;
+            }
             _ => continue,
         };
-        let is_shown = PAGE.contains(program.lines().next().unwrap());
-        let expected = if is_shown { format!("```{language}\n{program}```\n") } else { format!("](integrate/{name})") };
-        assert!(PAGE.contains(&expected), "docs/integrate.md shows another {name}");
+        let is_shown = PAGES.contains(program.lines().next().unwrap());
+        let expected = if is_shown { format!("```{language}\n{program}```\n") } else { format!("]({name})") };
+        assert!(PAGES.contains(&expected), "the pages show another {name}, or do not link it");
         shown += 1;
     }
     assert!(shown > 3, "only {shown} programs");
@@ -52,7 +66,7 @@ fn the_page_lists_every_role_that_a_certificate_can_have() {
         golden.lines().skip(1).map(|line| line.split(' ').next().unwrap().to_lowercase()).collect();
     assert!(roles.len() > 5, "{roles:?}");
     for role in roles.iter().filter(|role| *role != "node") {
-        assert!(PAGE.contains(&format!("\n| `{role}` |")), "docs/integrate.md does not say what {role} may do");
+        assert!(PAGES.contains(&format!("\n| `{role}` |")), "the pages do not say what {role} may do");
     }
 }
 
@@ -61,8 +75,8 @@ struct Desk {
     directory: PathBuf,
     /// First words of commands that can run.
     there: Vec<&'static str>,
-    /// Addresses of the page and of the network.
-    addresses: [(&'static str, String); 2],
+    /// How the pages write an address, and the address in this network.
+    addresses: [(&'static str, String); 4],
 }
 
 impl Desk {
@@ -79,6 +93,8 @@ impl Desk {
         symlink(root().join("proto"), directory.join("proto")).unwrap();
         symlink(TOOL, directory.join("bin/plantao")).unwrap();
         symlink(world.network.directory().join("network/authority"), directory.join("autoridade")).unwrap();
+        // The test's network has the same files as the one that `plantaod demo --dir demo` makes.
+        symlink(world.network.directory().join("network"), directory.join("demo")).unwrap();
         let mut there = vec!["plantao"];
         let searched = env::var_os("PATH").unwrap_or_default();
         match env::split_paths(&searched).find(|path| path.ends_with("node_modules/.bin") && path.join("tsc").exists())
@@ -103,7 +119,12 @@ impl Desk {
             println!("skipped: grpcurl is not on PATH");
         }
         let address = |name: &str| world.network.node(name).public();
-        let addresses = [("centro.example:7400", address("centro")), ("jardins.example:7400", address("jardins"))];
+        let addresses = [
+            ("centro.example:7400", address("centro")),
+            ("jardins.example:7400", address("jardins")),
+            ("$CENTRO", address("centro")),
+            ("$JARDINS", address("jardins")),
+        ];
         Self { directory, there, addresses }
     }
 
@@ -152,9 +173,10 @@ fn expected(command: &str) -> &'static str {
 async fn the_examples_for_integrators_run_as_written() {
     let mut world = World::start(&[]).await;
     let desk = Desk::new(&world);
-    let mut written = commands(PAGE);
+    let mut written = commands(PAGES);
     assert!(written.len() > 8, "{written:?}");
-    // What the page installs is on `PATH` already.
+    // What the pages install is on `PATH` already.
+    written.retain(|command| !command.contains(" -m venv "));
     written.retain(|command| {
         !command.contains(" install") && desk.there.iter().any(|first| command.split(' ').next() == Some(*first))
     });

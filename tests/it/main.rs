@@ -34,6 +34,7 @@ mod layers;
 mod lead;
 mod links;
 mod machine;
+mod manual;
 mod members;
 mod pages;
 mod people;

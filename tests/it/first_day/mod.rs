@@ -47,7 +47,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let access =
         site.run("notebook", "plantao context setup 10.0.0.3 --dir /media/autoridade --timeout 2 --name notebook");
     assert!(access.contains("vale 30 dias"), "{access}");
-    site.follow(include_str!("../../../docs/operations/quorum-lost.md"));
+    site.follow(include_str!("../../../docs/operations/maioria-perdida.md"));
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
     site.until(OFFICE, "mkdir -p /media/cofre && plantao archive attach /media/cofre", 0, "");
@@ -136,7 +136,7 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
         ("FAKETIME_CACHE_DURATION", "1".into()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
     ];
-    site.follow(include_str!("../../../docs/operations/install.md"));
+    site.follow(include_str!("../../../docs/operations/instalar.md"));
     let (busy, idle) = (program(&site, "ativo", "--role reception"), program(&site, "parado", "--role reception"));
     site.run(OFFICE, &format!("{busy} patient register --id ana --unit centro --name Ana && plantao pki crl --push"));
     let book = |site: &Site, step: i64, node: i64| {

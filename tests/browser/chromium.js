@@ -1,0 +1,45 @@
+// Chromium, which trusts only the units' own roots and reaches only this computer, and what a person does in it.
+
+import assert from "node:assert/strict";
+import { realpathSync } from "node:fs";
+import { createRequire } from "node:module";
+import { run, until } from "./clinic.js";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+/** Loads the packages that `.ci/browser` installed outside the tree. */
+export const require = createRequire(realpathSync(run("command -v playwright-core").trim()));
+run("mkdir -p .pki/nssdb && certutil -d sql:.pki/nssdb -N --empty-password");
+for (const unit of ["centro", "jardins"]) run(`certutil -d sql:.pki/nssdb -A -t C,, -n ${unit} -i ../${unit}/web/raiz.crt`);
+/** @type {import("playwright-core").Browser} */
+export const browser = await require("playwright-core").chromium.launch({
+  executablePath: run("command -v chromium").trim(),
+  env: { ...process.env, HOME: process.cwd(), LANGUAGE: "pt_BR" },
+  args: ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"],
+});
+
+/** Each page has cookies of its own. @param {string} address @param {import("playwright-core").BrowserContextOptions} options */
+export async function open(address, options = {}) {
+  const page = await browser.newPage({ locale: "pt-BR", viewport: { width: 1920, height: 1080 }, ...options });
+  page.on("pageerror", assert.ifError).on("dialog", () => assert.fail("a name ran as a script"));
+  await page.goto(address);
+  return page;
+}
+
+/** @param {Page} page @param {string | RegExp} text */
+export const find = (page, text) => page.getByText(text).filter({ visible: true }).first();
+/** @param {Page} page @param {string | RegExp} text */
+export const sees = (page, text) => until(() => find(page, text).isVisible());
+/** @param {Page} page @param {string} text */
+export const click = (page, text) => page.getByText(text, { exact: true }).filter({ visible: true }).last().click();
+
+/** @param {Page} page @param {Record<string, string>} fields */
+export async function fill(page, fields) {
+  for (const [name, value] of Object.entries(fields)) await page.locator(`main [name=${name}]:visible`).fill(value);
+}
+
+/** @param {Page} page @param {string} button @param {Record<string, string>} fields */
+export async function submit(page, button, fields = {}) {
+  await fill(page, fields);
+  await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: button, exact: true }).click()]);
+}

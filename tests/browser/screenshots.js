@@ -1,0 +1,251 @@
+// The pictures of docs/equipe, in the order of a day at an invented clinic. docs/equipe/screenshots.sh starts the demo for it.
+// Each picture names the words that its guide relies on, so a page that changes fails here.
+
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { browser, click, fill, find, open, sees, submit } from "./chromium.js";
+import { Client, PASSWORD, code, managersLink, origin, run, seats, software, world } from "./clinic.js";
+
+/** @typedef {import("./chromium.js").Page} Page */
+/** @typedef {{width: number, height: number}} Size */
+
+const DAY_MS = 86_400_000;
+const DEMO_PASSWORD = "sexta de plantao";
+const CONTACT = "TI: Marcos, (11) 5555-0100";
+/** @type {Record<string, Size>} */
+const SIZES = {
+  agenda: { width: 1280, height: 849 },
+  agendaTop: { width: 1280, height: 504 },
+  table: { width: 1440, height: 497 },
+  paper: { width: 800, height: 405 },
+  form: { width: 800, height: 900 },
+  list: { width: 1280, height: 900 },
+  wall: { width: 720, height: 540 },
+};
+const PROFESSIONALS = ["Camila Duarte", "Eduardo Rocha", "Paula Nunes", "Rafael Teixeira"];
+/** For each professional: time, minutes, patient, service. @type {[string, number, string, string][][]} */
+const BOOKINGS = [
+  [
+    ["08:00", 45, "Helena Dias", "Peeling"],
+    ["08:45", 60, "Otávio Brandão", "Laser"],
+    ["10:00", 45, "Marina Albuquerque", "Peeling"],
+    ["10:45", 30, "Tiago Fontes", "Retorno"],
+    ["11:15", 45, "Lívia Campos", "Avaliação"],
+    ["13:00", 60, "Sônia Barreto", "Laser"],
+  ],
+  [
+    ["08:00", 30, "João Pedro Ramos", "Retorno"],
+    ["08:30", 45, "Beatriz Sato", "Avaliação"],
+    ["09:15", 45, "Ana Lúcia Moreira", "Biópsia"],
+    ["10:00", 60, "Caio Reis", "Avaliação"],
+    ["11:30", 60, "Isabel Figueiredo", "Cauterização"],
+    ["14:00", 30, "Davi Nogueira", "Retorno"],
+  ],
+  [
+    ["08:15", 60, "Fernanda Queiroz", "Peeling"],
+    ["09:30", 60, "Gustavo Pires", "Laser"],
+    ["10:30", 45, "Yasmin Carvalho", "Limpeza de pele"],
+    ["11:30", 30, "Roberto Assis", "Retorno"],
+    ["12:15", 45, "Clara Monteiro", "Avaliação"],
+  ],
+  [
+    ["08:00", 60, "Vera Antunes", "Laser"],
+    ["09:00", 30, "Lucas Tavares", "Retorno"],
+    ["09:45", 45, "Patrícia Leme", "Avaliação"],
+    ["11:00", 60, "André Siqueira", "Drenagem"],
+    ["13:00", 45, "Ana Beatriz Costa", "Avaliação"],
+  ],
+];
+
+/** @param {number} days @returns {Date} */
+const inDays = (days) => new Date(Date.now() + days * DAY_MS);
+/** @param {Date} date @returns {string} */
+const dayOf = (date) => date.toISOString().slice(0, 10);
+/** The next Tuesday: a working day, and near enough for its bookings to open charts. */
+const dia = dayOf(inDays(7 - ((new Date().getUTCDay() + 5) % 7)));
+const centro = origin("centro");
+const agenda = `${centro}/agenda?dia=${dia}`;
+
+/**
+ * Saves the page once it shows all the texts. The picture ends below the content, or at the size's height.
+ * @param {Page} page @param {string} name @param {Size} size @param {(string | RegExp)[]} texts @returns {Promise<void>}
+ */
+async function picture(page, name, size, texts) {
+  await page.setViewportSize(size);
+  for (const text of texts) await sees(page, text).catch(async () => assert.fail(`${name} lacks ${text}:\n${await page.innerText("body")}`));
+  await page.waitForLoadState();
+  await page.mouse.move(0, 0);
+  await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
+  const main = await page.locator("main").boundingBox();
+  const clip = { x: 0, y: 0, width: size.width, height: Math.min(size.height, Math.ceil(main.y + main.height)) };
+  await page.screenshot({ path: `${world.pictures}/${name}.png`, clip });
+  console.log(`${name}.png`);
+}
+
+/** @param {Page} page @param {string} item @returns {Promise<void>} */
+async function chooseInMenu(page, item) {
+  await page.click("header summary");
+  await submit(page, item);
+}
+
+/** @param {Client} client @param {string} nome @param {number} nth @returns {Promise<string>} */
+async function register(client, nome, nth) {
+  const [novo, nascimento] = [randomUUID(), dayOf(new Date(Date.UTC(1958 + ((nth * 17) % 45), nth * 5, 1 + nth)))];
+  await client.post("/paciente", { novo, nome, nascimento, telefones: `1195555${String(101 + nth).padStart(4, "0")}`, outra: 1 });
+  return novo;
+}
+
+/** Stores a record as the clinic's software would. @param {string} patient @param {number} daysAgo @param {Record<string, unknown>} fhir */
+function addRecord(patient, daysAgo, fhir) {
+  writeFileSync("record.json", JSON.stringify(fhir));
+  const authored = `${dayOf(inDays(-daysAgo))} 10:20`;
+  software(`record add --patient ${patient} --unit centro --kind ${fhir.resourceType} --authored '${authored}' --document record.json`);
+}
+
+// The manager accepts her invitation.
+run(`plantao notice set --contact '${CONTACT}'`);
+const manager = await open(centro + new URL(managersLink).pathname);
+await picture(manager, "convite", SIZES.form, ["Escolha uma senha", "Código que o aplicativo mostra", "Criar meu acesso"]);
+await submit(manager, "Criar meu acesso", { senha: PASSWORD, repetida: PASSWORD, codigo: code(await manager.textContent("code")) });
+await sees(manager, "Seu acesso está pronto");
+const recoveryCodes = await manager.locator("code").allTextContents();
+assert.equal(recoveryCodes.length, 8);
+await manager.goto(agenda);
+await submit(manager, "Entrar", { usuario: "renata", senha: PASSWORD, codigo: recoveryCodes[0] });
+const renata = new Client("centro");
+await renata.post("/entrar", { usuario: "renata", senha: PASSWORD, codigo: recoveryCodes[1] });
+
+// Reception fills the day. `seats` finds no professional from before, so its pairs follow the order of the names.
+const julia = new Client("centro");
+await julia.post("/entrar", { usuario: "julia", senha: DEMO_PASSWORD });
+const columns = seats("centro", PROFESSIONALS);
+/** @type {Record<string, string>} */
+const patients = {};
+for (const [column, bookings] of BOOKINGS.entries()) {
+  for (const [hora, minutos, name, servico] of bookings) {
+    patients[name] = await register(julia, name, Object.keys(patients).length);
+    await julia.book(patients[name], columns[column], hora, { dia, minutos, servico });
+  }
+}
+for (const name of ["Maria Silva", "Mariana Lopes", "Sérgio Valente"]) {
+  patients[name] = await register(julia, name, Object.keys(patients).length);
+}
+await julia.post("/bloqueio", { novo: randomUUID(), de: columns[0].profissional, dia, hora: "12:00", fim: "13:00", motivo: "Almoço" });
+const ana = patients["Ana Lúcia Moreira"];
+addRecord(ana, 190, {
+  resourceType: "AllergyIntolerance", code: { text: "Dipirona" }, clinicalStatus: { coding: [{ code: "active" }] },
+});
+addRecord(ana, 63, { resourceType: "Procedure", code: { text: "Peeling" }, note: [{ text: "Sem intercorrências. Retorno em 15 dias." }] });
+addRecord(ana, 49, { resourceType: "Observation", code: { text: "Avaliação da pele" }, valueString: "Boa evolução, sem eritema." });
+
+const wall = await open(world.wall);
+await picture(wall, "pode-trabalhar", SIZES.wall, ["PODE TRABALHAR", CONTACT, "Abrir a agenda"]);
+const desk = await open(agenda);
+await picture(desk, "entrar", SIZES.form, ["Usuário", "Senha", "Código do aplicativo ou de recuperação"]);
+await submit(desk, "Entrar", { usuario: "julia", senha: DEMO_PASSWORD });
+
+// The morning's patients arrive.
+await click(desk, "Ana Lúcia Moreira");
+await picture(desk, "agendamento", SIZES.form, ["Chegou", "Faltou", "Cancelar…", "Outro horário", "Remarcar"]);
+for (const [button, names] of Object.entries({
+  Chegou: ["Helena Dias", "João Pedro Ramos", "Vera Antunes", "Beatriz Sato", "Otávio Brandão", "Ana Lúcia Moreira", "Fernanda Queiroz", "Gustavo Pires"],
+  Atendido: ["Helena Dias", "João Pedro Ramos", "Vera Antunes"],
+  Faltou: ["Lucas Tavares"],
+})) {
+  for (const name of names) {
+    await desk.goto(agenda);
+    await click(desk, name);
+    await submit(desk, button);
+  }
+}
+
+// From a free time to a booking form. The time is then taken, and reception may not overlap it.
+await desk.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='11:00']").click();
+await sees(desk, "Agendar para quem?");
+await submit(desk, "Buscar", { busca: "maria" });
+await click(desk, "Mariana Lopes");
+await fill(desk, { servico: "Retorno" });
+await picture(desk, "novo-agendamento", SIZES.form, ["Novo agendamento · Unidade Centro", "Minutos", "Serviço (opcional)"]);
+assert(!(await find(desk, "Motivo do encaixe").isVisible()), "reception makes no encaixe");
+await submit(desk, "Agendar");
+await click(desk, "Pacientes");
+await submit(desk, "Buscar", { busca: "maria" });
+await picture(desk, "busca", SIZES.form, ["Novo paciente", "Maria Silva", "Mariana Lopes"]);
+await click(desk, "Novo paciente");
+await submit(desk, "Salvar", { nome: "Helena Dias" });
+await picture(desk, "cadastro-repetido", SIZES.form, ["Talvez esta pessoa já tenha cadastro", "É outra pessoa: cadastrar"]);
+await desk.goto(agenda);
+await click(desk, "Bloquear");
+await desk.selectOption("[name=de]", { label: "Rafael Teixeira" });
+await fill(desk, { hora: "12:00", fim: "13:00", motivo: "Almoço" });
+await picture(desk, "bloqueio", SIZES.form, ["Profissional ou sala", "Último dia (se for outro)", "Término"]);
+await submit(desk, "Bloquear");
+
+// The manager makes an encaixe.
+const slot = new URLSearchParams({ paciente: patients["Maria Silva"], dia, hora: "10:15", ...columns[1] });
+await manager.goto(`${centro}/agendamento?${slot}`);
+await submit(manager, "Agendar");
+await fill(manager, { encaixe: "Dor forte depois do procedimento" });
+await picture(manager, "encaixe", SIZES.form, [/já tem neste horário: Caio Reis/, "Motivo do encaixe (só para horário ocupado)"]);
+await submit(manager, "Agendar");
+await desk.goto(agenda);
+await desk.evaluate("document.querySelector('.grid').scrollTop = 0");
+await picture(desk, "agenda", SIZES.agenda, [...PROFESSIONALS, "24 agendamentos", "Chegou", "Atendido", "Faltou", "Encaixe", "Bloqueado"]);
+
+// A professional takes over the same browser.
+await chooseInMenu(desk, "Trocar de pessoa");
+await click(desk, "Outra pessoa");
+await submit(desk, "Entrar", { usuario: "eduardo", senha: DEMO_PASSWORD });
+await desk.goto(agenda);
+await click(desk, "Ana Lúcia Moreira");
+await click(desk, "Prontuário");
+await picture(desk, "prontuario", SIZES.form, ["Registros", "Imagens", "Dipirona", "Documento completo", "Cada leitura fica registrada"]);
+await desk.goto(`${centro}/prontuario?paciente=${patients["Sérgio Valente"]}`);
+await fill(desk, { motivo: "Reação alérgica, paciente chegou sem agendamento" });
+await picture(desk, "prontuario-fechado", SIZES.form, ["Prontuário fechado", "Motivo da emergência"]);
+await submit(desk, "Abrir em emergência");
+await sees(desk, "Cada leitura fica registrada");
+await chooseInMenu(desk, "Trocar de pessoa");
+await picture(desk, "quem-esta-usando", SIZES.form, ["Quem está usando?", "Eduardo Rocha", "Júlia Prado", "Continuar", "Outra pessoa"]);
+await click(desk, "Júlia Prado");
+await submit(desk, "Continuar", { senha: DEMO_PASSWORD });
+
+// The officer and the manager.
+const denise = await renata.invite("denise", "Denise Alves", "dpo", "centro");
+const officer = await open(`${centro}/entrar`);
+await submit(officer, "Entrar", { usuario: "denise", senha: PASSWORD, codigo: denise.recovery[1] });
+await submit(officer, "Buscar", { busca: "moreira" });
+await click(officer, "Ana Lúcia Moreira");
+await desk.goto(`${centro}/paciente?id=${ana}`);
+await click(officer, "Quem acessou");
+await picture(officer, "quem-acessou", SIZES.table, ["Baixar planilha", "O que fez", "Eduardo Rocha", "consultou: registro"]);
+await renata.post("/pessoas", { acao: "convidar", usuario: "marcos", nome: "Marcos Vieira", perfil: "operator" }, 200);
+await click(manager, "Pessoas");
+await picture(manager, "pessoas", SIZES.list, ["Reação alérgica", "Marcar como revisado", "Convidar alguém", "Aguarda confirmação", "Alterar"]);
+await submit(manager, "Marcar como revisado");
+run("plantao drill run deletion");
+await click(manager, "Proteção");
+await picture(manager, "protecao", SIZES.list, [/pedem? atenção/, "Cópias (regra 3-2-1)", "Backup fora da rede", "Os dados voltaram"]);
+
+// The unit loses the others. The demo would restart a node that is killed, but not one that is frozen.
+await desk.goto(agenda);
+for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
+await picture(wall, "so-consulta", SIZES.wall, ["SÓ CONSULTA", "Sem contato com as outras unidades"]);
+await sees(desk, "Só consulta. Dados de");
+await chooseInMenu(desk, "Trocar de pessoa");
+await sees(desk, "só entra quem já entrou neste navegador nas últimas 24 horas");
+await submit(desk, "Continuar", { senha: DEMO_PASSWORD });
+await desk.goto(agenda);
+await picture(desk, "agenda-so-consulta", SIZES.agendaTop, [/Só consulta. Dados de \d\d:\d\d/, "Imprimir", "Helena Dias"]);
+assert(!(await find(desk, /^(Agendar|Bloquear)$/).isVisible()), "a unit that is cut off offers no booking");
+await desk.emulateMedia({ media: "print" });
+await desk.evaluate("document.body.style.padding = '1cm'");
+await picture(desk, "agenda-impressa", SIZES.paper, ["destrua após o uso", "(11) 95555-0101"]);
+
+// Its own node stops, and then its page.
+process.kill(world.nodes.centro, "SIGSTOP");
+await picture(wall, "ligue-para-a-ti", SIZES.wall, ["LIGUE PARA A TI", CONTACT, "Outra unidade"]);
+process.kill(world.pages.centro, "SIGSTOP");
+await picture(wall, "sem-informacao", SIZES.wall, ["Este endereço parou de responder", "Tente outra unidade"]);
+await browser.close();
