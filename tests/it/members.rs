@@ -255,7 +255,7 @@ pub(crate) async fn what_is_not_safe_or_not_what_was_seen_is_refused(world: &Wor
 /// goes for good, and a follower falls meanwhile.
 pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &mut World) {
     let network = &mut world.network;
-    let leaving = leader(network, &FIVE).await;
+    let leaving = leading_unit(network, &FIVE).await;
     let rest: Vec<&str> = FIVE.into_iter().filter(|name| *name != leaving).collect();
     let fallen = rest.iter().copied().find(|name| THREE.contains(name)).unwrap();
     let demote = ["member", "demote", &leaving, "--reason", "enlace ruim", "--yes"];
@@ -268,7 +268,7 @@ pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &
         both.push((&leaving, Standing::Voter));
     }
     decide(network, &FIVE, &changes(&both)).await;
-    let leads = leader(network, &FIVE).await;
+    let leads = leading_unit(network, &FIVE).await;
     let fallen = *THREE.iter().find(|name| **name != leads && **name != leaving).unwrap();
     network.kill(fallen).await;
     let up: Vec<&str> = FIVE.into_iter().filter(|name| *name != fallen).collect();
@@ -276,7 +276,7 @@ pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &
     network.run_node(fallen).await;
 
     let four = ["centro", "jardins", "cofre", "jardim-sul"];
-    let leads = leader(network, &four).await;
+    let leads = leading_unit(network, &four).await;
     let fallen = *THREE.iter().find(|name| **name != leads).unwrap();
     let remove = ["member", "remove", "jardim-sul", "--reason", "unidade fechou", "--confirm", "jardim-sul"];
     falls_meanwhile(network, &four, fallen, &remove).await;
@@ -288,6 +288,15 @@ pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &
     for name in ["moema", "jardim-sul"] {
         network.kill(name).await;
     }
+}
+
+/// The leader, once it is a unit. The off-site node hands the lead on by itself, perhaps to the node that the tool is not to call.
+async fn leading_unit(network: &Network, nodes: &[&str]) -> String {
+    until("a unit to lead", || async {
+        let leads = leader(network, nodes).await;
+        if leads == "cofre" { Err(leads) } else { Ok(leads) }
+    })
+    .await
 }
 
 /// The tool is at work on a change of members; as soon as it is decided, a node falls. It comes back when the tool is done.
