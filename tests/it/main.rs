@@ -43,6 +43,7 @@ mod proof;
 mod public_paths;
 mod quorum;
 mod raw;
+mod released;
 mod requests;
 mod secrecy;
 mod see;

@@ -15,7 +15,7 @@ use serde_json::json;
 use std::fs;
 use std::time::{Duration, Instant};
 
-const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
+pub(crate) const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 const OLD: &str = "\n[upgrade]\nlevel_max = 1\n";
 const WHY: &str = "todos na versão nova";
 
@@ -44,9 +44,14 @@ fn install(network: &Network, name: &str, old: bool) {
     fs::write(path, if old { config + OLD } else { config }).unwrap();
 }
 
-/// Another program on one node, as the runbook has it: stopped, started, and waited for.
+/// Another program on one node.
 async fn replace(network: &mut Network, name: &str, old: bool) {
     install(network, name, old);
+    restart(network, name).await;
+}
+
+/// Stops a node, starts it, and waits until it has caught up, as the runbook says.
+pub(crate) async fn restart(network: &mut Network, name: &str) {
     network.stop(name).await;
     network.run_node(name).await;
     let others = THREE.into_iter().filter(|other| *other != name);
@@ -62,7 +67,7 @@ async fn replace(network: &mut Network, name: &str, old: bool) {
     .await;
 }
 
-async fn levels(network: &Network, nodes: &[&str], level: u32) {
+pub(crate) async fn levels(network: &Network, nodes: &[&str], level: u32) {
     for name in nodes {
         until(&format!("level {level} on {name}"), || async {
             let status = network.status(name).await.map_err(|error| error.to_string())?;

@@ -57,8 +57,13 @@ pub(crate) fn code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
 
 impl World {
     pub(crate) async fn start(settings: &[&str]) -> Self {
+        Self::start_program(PROGRAM, settings).await
+    }
+
+    /// The same with another `plantaod`.
+    pub(crate) async fn start_program(program: &str, settings: &[&str]) -> Self {
         let nodes = vec![NodeSpec::unit("centro"), NodeSpec::unit("jardins"), NodeSpec::off_site("cofre")];
-        let network = Network::start(PROGRAM, nodes, settings).await;
+        let network = Network::start(program, nodes, settings).await;
         let software = network.client(SOFTWARE, &["centro", "jardins"]);
         let centro = Place::register(&software, "centro").await;
         let jardins = Place::register(&software, "jardins").await;
