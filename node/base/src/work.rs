@@ -23,7 +23,7 @@ use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
 
 /// The result of a task, without its type. Tokio compiles its machinery again for each type of task. All tasks that start here
-/// have one of two types, which costs each of them two allocations.
+/// have one of two types, which costs each of them a few small allocations.
 type Erased = Box<dyn Any + Send>;
 
 /// As [`tokio::spawn`], with less code to compile.
