@@ -77,7 +77,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A unit runs without its root key: it serves no content."
+          summary: "A unit's node runs without its root key, so it cannot open patient data."
           runbook: plantao explain PlantaoUnitSealed
       - alert: PlantaoDiskFilling
         expr: plantao_disk_free_bytes < 0.1 * plantao_disk_size_bytes
@@ -110,14 +110,14 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "New certificate files are not used; the old ones serve on."
+          summary: "A node refused its new certificate files and keeps using the old ones."
           runbook: plantao explain PlantaoCertificateReloadFailed
       - alert: PlantaoJournalBacklog
         expr: plantao_journal_backlog_entries > 10000
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Read notes wait for the log; when the journal is full, records are not read."
+          summary: "A node cannot send its notes of reads to the audit trail; it will refuse reads when they fill its journal."
           runbook: plantao explain PlantaoJournalBacklog
       - alert: PlantaoRequestsFailing
         expr: >-
@@ -156,11 +156,11 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "Copies of images, the off-site ones above all, are hours late or nobody can tell."
+          summary: "A node needs hours to fetch its copies of images, or cannot estimate the time."
           runbook: plantao explain PlantaoImageCopiesLate
       - alert: PlantaoImageCopiesUnchecked
         expr: plantao_image_copies_oldest_check_seconds > 45 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "A copy was not read for 45 days: the scrub does not keep up."
+          summary: "A node has not checked a copy of an image for 45 days."
           runbook: plantao explain PlantaoImageCopiesUnchecked

@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: jardins, place: unit }
             exp_annotations:
-              summary: "A unit runs without its root key: it serves no content."
+              summary: "A unit's node runs without its root key, so it cannot open patient data."
               runbook: plantao explain PlantaoUnitSealed
   - name: a certificate that nobody renews, by shares of its own life
     interval: 1h
@@ -109,7 +109,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: late }
             exp_annotations: &late
-              summary: "Copies of images, the off-site ones above all, are hours late or nobody can tell."
+              summary: "A node needs hours to fetch its copies of images, or cannot estimate the time."
               runbook: plantao explain PlantaoImageCopiesLate
           - exp_labels: { severity: warning, instance: nobody }
             exp_annotations: *late
