@@ -71,7 +71,7 @@ fn arrows_between_crates_are_those_of_the_architecture() {
 /// Each crate that the tests of `selection` compile, with its features.
 fn compiled_for(selection: &[&str]) -> BTreeSet<String> {
     let mut cargo = Command::new(env!("CARGO"));
-    cargo.current_dir(root()).args(["tree", "--frozen", "--prefix", "none", "--format", "{p} [{f}]"]);
+    cargo.current_dir(root()).args(["tree", "--locked", "--prefix", "none", "--format", "{p} [{f}]"]);
     let output = cargo.args(selection).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap().lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
