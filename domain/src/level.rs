@@ -7,7 +7,8 @@
 //! level 2   RaiseLevel (39); RedeemJoinToken says what the program of the node that joins can read
 //! level 3   versions of bookings; ReturnAppointments (40); AmendPatient has a reason; CreateCluster has a level;
 //!           copies and drills (41 to 43)
-//! level 4   commands from 44 on; any unit amends a patient; a no-show can be taken back
+//! level 4   commands 44 to 59; any unit amends a patient; a no-show can be taken back
+//! level 5   commands from 60 on; a restored history has an identity and a parent
 //! ```
 
 use crate::id::ActorId;
@@ -20,9 +21,11 @@ use minicbor::{Decode, Encode};
 /// The level of a network that was never raised; there is no row then.
 pub const LEVEL_FIRST: u32 = 1;
 /// The newest level that this program reads and writes.
-pub const LEVEL_NEWEST: u32 = 4;
+pub const LEVEL_NEWEST: u32 = 5;
 /// The level of leases, notices, merged patients, time zones and people.
 pub const LEVEL_PEOPLE: u32 = 4;
+/// The level of histories with an identity, and of everything else that the next release adds.
+pub const LEVEL_HISTORIES: u32 = 5;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

@@ -111,7 +111,8 @@ fn no_command_of_ours_needs_more_than_this_program_reads() {
 }
 
 /// The last command of each level, from the first on. A program of that level stops at a later one.
-const LAST_COMMANDS: [u8; LEVEL_NEWEST as usize] = [38, 39, 43, 59];
+/// The newest level is not released, so it has no last command.
+const LAST_COMMANDS: [u8; LEVEL_NEWEST as usize] = [38, 39, 43, 59, u8::MAX];
 
 #[test]
 fn a_command_that_came_after_a_level_needs_the_next_one() {
