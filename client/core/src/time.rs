@@ -2,7 +2,10 @@
 //! cluster.
 
 use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// 1900-01-01T00:00:00Z.
@@ -12,6 +15,42 @@ pub const TIME_MS_MAX: i64 = 253_402_300_799_999;
 
 /// The zone in which people write times unless they name another.
 pub const ZONE_DEFAULT: &str = "America/Sao_Paulo";
+
+/// Where the system keeps its time zones, unless `TZDIR` names another directory.
+const ZONES_DIRECTORY: &str = "/usr/share/zoneinfo";
+/// The largest file of the IANA database has 4 KiB.
+const ZONE_BYTES_MAX: u64 = 64 << 10;
+
+/// Finds a time zone by its IANA name, such as `America/Manaus`, in any case.
+///
+/// The system's data comes first, because its updates bring a change of daylight saving time without a new release.
+/// The data inside the program serves where the system has no readable file for the zone.
+/// Two computers may thus answer differently, so no replicated rule may call this.
+pub fn find_zone(name: &str) -> Result<TimeZone, jiff::Error> {
+    let directory = std::env::var_os("TZDIR").filter(|directory| !directory.is_empty());
+    find_zone_in(&directory.map_or_else(|| ZONES_DIRECTORY.into(), PathBuf::from), name)
+}
+
+fn find_zone_in(directory: &Path, name: &str) -> Result<TimeZone, jiff::Error> {
+    let bundled = TimeZone::get(name);
+    // File names are case-sensitive, and the bundled zone knows the right spelling.
+    let name = bundled.as_ref().ok().and_then(TimeZone::iana_name).unwrap_or(name);
+    read_zone(directory, name).map_or(bundled, Ok)
+}
+
+fn read_zone(directory: &Path, name: &str) -> Option<TimeZone> {
+    // This keeps out `..`, and also `localtime` and `right/`, which lie in the directory and are no zones of IANA.
+    let is_part = |part: &str| {
+        part.starts_with(|c: char| c.is_ascii_uppercase())
+            && part.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '+'))
+    };
+    if !name.split('/').all(is_part) {
+        return None;
+    }
+    let mut bytes = Vec::new();
+    std::fs::File::open(directory.join(name)).ok()?.take(ZONE_BYTES_MAX).read_to_end(&mut bytes).ok()?;
+    TimeZone::tzif(name, &bytes).ok()
+}
 
 /// Why a text is no time of ours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -40,7 +79,7 @@ pub fn parse_rfc3339(text: &str) -> Result<i64, ParseTimeError> {
 }
 
 /// Reads a time as a person types it: with an offset, or as the clocks of `zone` show it, with or without seconds.
-pub fn parse_in_zone(text: &str, zone: &jiff::tz::TimeZone) -> Option<i64> {
+pub fn parse_in_zone(text: &str, zone: &TimeZone) -> Option<i64> {
     if let Ok(at) = text.parse::<Timestamp>() {
         return Some(at.as_millisecond());
     }
@@ -71,7 +110,7 @@ pub fn parse_fhir(text: &str) -> Result<i64, ParseTimeError> {
         return Err(ParseTimeError::Format);
     }
     let date: Date = date.parse().map_err(|_| ParseTimeError::Format)?;
-    let zoned = date.to_zoned(jiff::tz::TimeZone::UTC).map_err(|_| ParseTimeError::OutOfRange)?;
+    let zoned = date.to_zoned(TimeZone::UTC).map_err(|_| ParseTimeError::OutOfRange)?;
     in_range(zoned.timestamp().as_millisecond())
 }
 
@@ -120,6 +159,30 @@ mod tests {
         assert_eq!(parse_rfc3339("1899-12-31T23:59:59Z"), Err(ParseTimeError::OutOfRange));
         for bad in ["20x6", "2016-13", "2016-02-30", "2016/06/01", "-016"] {
             assert_eq!(parse_fhir(bad), Err(ParseTimeError::Format), "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_zone_comes_from_the_system_and_otherwise_from_the_program() {
+        // A TZif file of version 1 without transitions: one hour behind UTC for ever.
+        let counts = [0_u32, 0, 0, 0, 1, 4].map(u32::to_be_bytes).concat();
+        let file = [b"TZif".as_slice(), &[0; 16], &counts, &(-3_600_i32).to_be_bytes(), &[0, 0], b"-01\0"].concat();
+        let system = tempfile::tempdir().unwrap();
+        std::fs::create_dir(system.path().join("America")).unwrap();
+        for name in ["America/Sao_Paulo", "America/Nova", "localtime"] {
+            std::fs::write(system.path().join(name), &file).unwrap();
+        }
+        std::fs::write(system.path().join("America/Belem"), &file[..30]).unwrap();
+        let found = |name| {
+            let zone = find_zone_in(system.path(), name).ok()?;
+            Some(format!("{} {}", zone.iana_name()?, zone.to_offset(Timestamp::UNIX_EPOCH)))
+        };
+        assert_eq!(found("america/sao_paulo").unwrap(), "America/Sao_Paulo -01");
+        assert_eq!(found("America/Nova").unwrap(), "America/Nova -01");
+        assert_eq!(found("America/Manaus").unwrap(), "America/Manaus -04");
+        assert_eq!(found("America/Belem").unwrap(), "America/Belem -03");
+        for bad in ["", "America", "localtime", "America/../America/Nova", "/America/Nova"] {
+            assert_eq!(found(bad), None, "{bad}");
         }
     }
 
