@@ -4,6 +4,7 @@
 #   aarch64  rustup target add aarch64-unknown-linux-musl; a C compiler for musl on arm64, named by CC_aarch64_unknown_linux_musl,
 #            or a build on an arm64 machine, which needs musl-tools only
 # With PLANTAO_BIN=DIR the programs in DIR are taken, without what a debugger reads. STRIP names the tool that takes it away.
+# The image gets this computer's public root certificates, or those in the file PLANTAO_ROOTS.
 set -eu
 cd "$(dirname "$0")/../.."
 machine=${1:-x86_64}
@@ -14,6 +15,12 @@ case $machine in
     aarch64) platform=linux/arm64 strip=${STRIP:-aarch64-linux-gnu-strip} ;;
     *) echo "usage: $0 [x86_64|aarch64]" >&2; exit 2 ;;
 esac
+
+roots=${PLANTAO_ROOTS:-/etc/ssl/certs/ca-certificates.crt}
+if ! grep -qs 'BEGIN CERTIFICATE' "$roots"; then
+    echo "$roots has no root certificates, so the image could not send e-mail: install ca-certificates, or set PLANTAO_ROOTS" >&2
+    exit 1
+fi
 
 if [ -z "${PLANTAO_BIN:-}" ]; then
     if [ "$machine" = x86_64 ]; then
@@ -29,6 +36,7 @@ fi
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
 mkdir "$context/empty"
+install -m 0644 "$roots" "$context/ca-certificates.crt"
 for program in plantaod plantao plantao-web; do
     install -m 0755 "$PLANTAO_BIN/$program" "$context/$program"
     # What a debugger reads is five times the program.

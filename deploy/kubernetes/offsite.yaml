@@ -162,7 +162,8 @@ spec:
         - name: keys
           secret: { secretName: plantao-keys, defaultMode: 288 }
 ---
-# In: the units on the peer port, operators on the admin port, Prometheus on the metrics port. Out: the units' peer ports and names. Nothing else.
+# In: the units on the peer port, operators on the admin port, Prometheus on the metrics port.
+# Out: the units' peer ports, the mail server and names. Nothing else.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -189,6 +190,10 @@ spec:
         - ipBlock: { cidr: 203.0.113.0/24 }
       ports:
         - { protocol: TCP, port: 7402 }
+    # This node reports the loss of the units by e-mail. Providers change their addresses, so only the ports are fixed.
+    - ports:
+        - { protocol: TCP, port: 465 }
+        - { protocol: TCP, port: 587 }
     - to:
         - namespaceSelector:
             matchLabels: { kubernetes.io/metadata.name: kube-system }

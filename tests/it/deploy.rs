@@ -216,6 +216,8 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
     assert_eq!(of("FROM"), ["scratch"]);
     assert_eq!(of("USER"), ["10001:10001"]);
     assert!(of("COPY").iter().any(|line| line.ends_with("plantaod plantao plantao-web /usr/bin/")));
+    assert!(of("COPY").iter().any(|line| line.ends_with("ca-certificates.crt /etc/ssl/certs/")), "roots for e-mail");
+    assert!(read("deploy/container/build.sh").contains("$context/ca-certificates.crt"));
     let image = format!("image: plantao:{}", version());
     for file in ["deploy/compose/compose.yaml", "deploy/kubernetes/offsite.yaml", "deploy/kubernetes/offsite-join.yaml"]
     {
@@ -234,6 +236,8 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
     assert!(!read("deploy/compose/compose.yaml").contains("/etc/plantao:ro"));
     let kubernetes = read("deploy/kubernetes/offsite.yaml");
     assert!(!kubernetes.contains("root = {") && !kubernetes.contains("root.key"), "an off-site node has no root slot");
+    let egress = kubernetes.split_once("  egress:").unwrap().1;
+    assert!(egress.contains("port: 465 }") && egress.contains("port: 587 }"), "the off-site node sends e-mail");
     let sections: Vec<&str> = kubernetes.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
     let expected =
         ["Namespace", "ConfigMap", "Service", "Service", "PersistentVolumeClaim", "StatefulSet", "NetworkPolicy"];
