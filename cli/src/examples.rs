@@ -587,6 +587,12 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         WRITE,
     ),
     of("notice", "plantao notice show", "plantao notice test", POLICY),
+    of(
+        "notice retire-page",
+        "plantao notice retire-page jardins",
+        "plantao notice retire-page jardins -o json",
+        POLICY,
+    ),
     of("notice show", "plantao notice show", "plantao notice show -o json", MEMBERS),
     of("notice test", "plantao notice test", "plantao notice test --report --node cofre", POLICY),
     of(

@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "The network's time is ahead of the clocks."
           runbook: plantao explain PlantaoTimeAhead
+      - alert: PlantaoPageDown
+        expr: plantao_pages_silent > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A web page has stopped, or cannot use its node."
+          runbook: plantao explain PlantaoPageDown
       - alert: PlantaoUnitSealed
         expr: plantao_keyring_unsealed{place!="off-site"} == 0
         for: 5m

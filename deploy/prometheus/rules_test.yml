@@ -56,6 +56,21 @@ tests:
             exp_annotations:
               summary: "A unit's node runs without its root key, so it cannot open patient data."
               runbook: plantao explain PlantaoUnitSealed
+  - name: a page that stays down, and one that comes back
+    interval: 1m
+    input_series:
+      - series: 'plantao_pages_silent{instance="jardins"}'
+        values: '0 0 1 1 1'
+      - series: 'plantao_pages_silent{instance="centro"}'
+        values: '0 0 1 0 0'
+    alert_rule_test:
+      - alertname: PlantaoPageDown
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: jardins }
+            exp_annotations:
+              summary: "A web page has stopped, or cannot use its node."
+              runbook: plantao explain PlantaoPageDown
   - name: a certificate that nobody renews, by shares of its own life
     interval: 1h
     input_series:

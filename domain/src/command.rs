@@ -644,6 +644,9 @@ pub enum Command {
     /// The mail server accepted a notice.
     #[n(50)]
     NoteSent(#[n(0)] notices::NoteSent),
+    /// The mail server accepted a notice for some of its recipients.
+    #[n(60)]
+    NoteServed(#[n(0)] notices::NoteServed),
     /// Two registrations are one person, or are not after all.
     #[n(51)]
     MergePatients(#[n(0)] patients::Merge),

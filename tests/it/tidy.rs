@@ -497,6 +497,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("cli/src/cmd/bench.rs", "code:"),
     ("cli/src/cmd/restore/mod.rs", "u32 ="),
     ("node/services/src/health/events.rs", "u32 ="),
+    ("node/services/src/health/sensitive.rs", "u32 ="),
     ("cli/src/exit.rs", "u32 ="),
     ("node/services/src/admin/notices/mod.rs", "u16 ="),
     ("node/raft/src/transport/plane.rs", "to_owned(),"),

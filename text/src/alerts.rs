@@ -48,6 +48,7 @@ pub static ALERTS: &[Alert] = alerts![
     "PlantaoNodeBehind",
     "PlantaoNodeCutOff",
     "PlantaoNodeDown",
+    "PlantaoPageDown",
     "PlantaoRequestsFailing",
     "PlantaoRequestsSlow",
     "PlantaoRestarts",

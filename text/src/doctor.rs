@@ -31,6 +31,7 @@ static SUBJECTS: &[(&str, &str, &str)] = &[
     ("D23", "chaves na memória", "secrets in memory"),
     ("D24", "identidade do nó", "identity of the node"),
     ("D25", "criptografia do disco", "volume of the data"),
+    ("D26", "página web", "web page"),
     ("D31", "seu certificado", "own credentials"),
     ("D32", "seu relógio", "own clock"),
     ("D33", "endereços", "endpoints"),
@@ -330,6 +331,13 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "passe os dados para um volume criptografado (LUKS); ignore se o próprio disco já criptografa",
     ),
     ("D25", "unknown", "daqui não dá para ver se {0} está em um disco criptografado ({1})", ""),
+    ("D26", "ok", "páginas web que usam este nó: {0}", ""),
+    (
+        "D26",
+        "silent",
+        "a página em {0} parou ou não consegue usar o nó",
+        "no computador dela, veja o motivo: journalctl -u plantao-web; se foi desativada de propósito: plantao notice retire-page --help",
+    ),
 ];
 
 /// A node's finding in Portuguese, with its values: what was seen, what to do. `None`: one of a newer node.

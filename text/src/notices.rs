@@ -38,6 +38,20 @@ impl Trouble {
         }
     }
 
+    /// A web page has stopped calling the node `name`.
+    #[must_use]
+    pub fn silent_page(name: &str, address: &str) -> Self {
+        Self {
+            title: format!("a página de {name} ({address}) não está funcionando"),
+            can_work: "Sim, pela página de outra unidade. Se não for possível, anote em papel. Nenhum dado se perdeu."
+                .to_owned(),
+            what_to_do: format!(
+                "Encaminhe à TI (PLT-2342). No computador da página, o motivo aparece em: journalctl -u plantao-web\n\
+                 Se a página foi desativada de propósito: plantao notice retire-page {name}"
+            ),
+        }
+    }
+
     /// The sender reaches no majority, and cannot know whether the others do.
     #[must_use]
     pub fn no_majority(sender: &str, silent: &[String]) -> Self {
@@ -91,6 +105,43 @@ pub const UNSTABLE: &str =
     "\nO problema voltou em menos de uma hora. O próximo aviso só vem depois de uma hora sem falhas.\n";
 /// Subject and body of `plantao notice test`.
 pub const TEST: (&str, &str) = ("Teste de aviso", "Os avisos chegam a este endereço. Não é preciso fazer nada.\n");
+
+/// The subject of a message about a sensitive change, and what follows from the change.
+pub type Sensitive = (&'static str, &'static str);
+
+/// A manager's access was ended.
+pub const MANAGER_ENDED: Sensitive = (
+    "o acesso de uma pessoa da gerência foi encerrado",
+    "Essa pessoa não entra mais no sistema e não confirma mais os convites de outras.",
+);
+/// A manager's password and app were reset.
+pub const MANAGER_RESET: Sensitive = (
+    "a senha de uma pessoa da gerência foi redefinida",
+    "Quem usar o novo link de convite entra com o login dela e pode dar a outros acesso aos prontuários.",
+);
+/// For the former recipients.
+pub const MAIL_CHANGED: Sensitive = (
+    "a configuração dos avisos por e-mail foi alterada",
+    "Mudou o servidor, a conta, o remetente ou a lista de destinatários. Este endereço pode deixar de receber os avisos.",
+);
+/// For the former recipients.
+pub const MAIL_ENDED: Sensitive =
+    ("os avisos por e-mail foram desligados", "Ninguém mais recebe avisos de falhas nem de mudanças na gerência.");
+/// Who made a sensitive change.
+pub const BY_OPERATOR: &str = "alguém da TI";
+/// Who made a sensitive change.
+pub const BY_MANAGER: &str = "alguém da gerência";
+
+/// Subject and body of the message about a sensitive change. It names no person.
+#[must_use]
+pub fn sensitive_change((what, consequence): Sensitive, by: &str, at: &str) -> (String, String) {
+    let body = format!(
+        "O que aconteceu\nEm {at}, {what} por {by}.\n{consequence}\n\nA clínica pode trabalhar?\nSim.\n\n\
+         O que fazer\nConfirme com a gerência que a mudança foi combinada. Se não foi, avise o encarregado de dados: \
+         a trilha de auditoria mostra quem a fez.\n"
+    );
+    (what.to_owned(), body)
+}
 
 /// Subject and body of the last message of an incident.
 #[must_use]

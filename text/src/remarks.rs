@@ -16,6 +16,7 @@ crate::sentences::sentences! {
     mail_off() = "Nenhum aviso é enviado por e-mail → plantao notice set --help", "No notice is sent by e-mail → plantao notice set --help";
     mail_accepted(node) = "O servidor de e-mail aceitou a mensagem de {node}.", "The mail server accepted the message from {node}.";
     mail_waiting(subject) = "Aguardando envio: {subject}", "Waiting to be sent: {subject}";
+    page_retired(node, address) = "{node} não espera mais a página em {address}. Se ela voltar, será monitorada de novo.", "{node} has stopped expecting the page at {address}. If it comes back, it is watched again.";
     asserted(name) = "{name} (segundo o programa)", "{name} (asserted)";
     invitation(link) = "Entregue este link só a essa pessoa; ele vale três dias:\n{link}", "Give this link to that person alone; it lasts three days:\n{link}";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";

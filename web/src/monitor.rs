@@ -22,6 +22,8 @@ const ANSWER_TIME_MAX: Duration = Duration::from_millis(700);
 /// One late answer is no outage.
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 const RELOAD_EVERY: Duration = Duration::from_secs(60);
+/// While its node does not answer, a new certificate may be the cure.
+const RELOAD_UNHEARD_EVERY: Duration = Duration::from_secs(5);
 const OTHERS_MAX: usize = 4;
 
 /// What pages know of the network.
@@ -72,6 +74,17 @@ pub(crate) struct Monitor {
     remembered: Remembered,
     index: u64,
     heard: Instant,
+    /// Tells the own node that this page runs.
+    address: String,
+    /// Older nodes refuse a request with the address, so the page sends it only to a node that offered to watch.
+    is_watched: bool,
+    fault: Option<Fault>,
+}
+
+/// A time in which the own node gives no answer.
+struct Fault {
+    since: Instant,
+    logged: Option<Instant>,
 }
 
 impl Monitor {
@@ -100,6 +113,9 @@ impl Monitor {
             remembered,
             index: 0,
             heard: Instant::now(),
+            address: options.origin("").trim_start_matches("https://").to_owned(),
+            is_watched: false,
+            fault: None,
         };
         monitor.publish_remembered();
         monitor.look().await;
@@ -109,7 +125,7 @@ impl Monitor {
     pub(crate) async fn run(mut self) {
         loop {
             let began = Instant::now();
-            while began.elapsed() < RELOAD_EVERY {
+            while began.elapsed() < if self.fault.is_some() { RELOAD_UNHEARD_EVERY } else { RELOAD_EVERY } {
                 tokio::time::sleep(ASK_EVERY).await;
                 self.look().await;
             }
@@ -117,14 +133,14 @@ impl Monitor {
                 Ok(credentials) => self.tls.replace(credentials),
                 Err(error) => crate::log(format_args!("warning: {error:#}")),
             }
-            if let Err(error) = self.ask(0).await {
-                crate::log(format_args!("warning: {error}; see plantao status and plantao pki list"));
-            }
         }
     }
 
     async fn look(&mut self) {
-        let mut answers = vec![self.ask(0).await.ok()];
+        let own = self.ask(0).await;
+        self.is_watched = own.as_ref().is_ok_and(|own| own.watches_pages);
+        self.log_fault(own.as_ref().err());
+        let mut answers = vec![own.ok()];
         if let Some(own) = &answers[0] {
             self.remember(own);
         }
@@ -147,13 +163,37 @@ impl Monitor {
         }
     }
 
+    /// Logs why the own node does not answer, once a minute, and when it answers again.
+    fn log_fault(&mut self, error: Option<&anyhow::Error>) {
+        let Some(error) = error else {
+            if self.fault.take().is_some_and(|fault| fault.logged.is_some()) {
+                crate::log(format_args!("the node answers again"));
+            }
+            return;
+        };
+        let fault = self.fault.get_or_insert(Fault { since: Instant::now(), logged: None });
+        if fault.since.elapsed() > SILENCE_MAX && fault.logged.is_none_or(|at| at.elapsed() >= RELOAD_EVERY) {
+            fault.logged = Some(Instant::now());
+            let (node, certificate) =
+                (self.given_nodes.first().map_or("", String::as_str), &self.credentials.certificate);
+            crate::log(format_args!(
+                "warning: this page cannot use its node {node}: {error:#}; its certificate is {}; see plantao status and plantao pki list",
+                certificate.display()
+            ));
+        }
+    }
+
     async fn ask(&self, at: usize) -> anyhow::Result<GetConditionResponse> {
         let nodes = self.sight.borrow().nodes.clone();
         // No deadline means one try.
         let once =
             RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: ANSWER_TIME_MAX, ..RetryPolicy::default() };
         let node = nodes.addresses().get(at).and_then(|address| nodes.only(address)).context("no such node")?;
-        Ok(node.with_policy(once).get_condition(GetConditionRequest { changes_after: self.index }).await?)
+        let page_address = if at == 0 && self.is_watched { self.address.clone() } else { String::new() };
+        Ok(node
+            .with_policy(once)
+            .get_condition(GetConditionRequest { changes_after: self.index, page_address })
+            .await?)
     }
 
     fn publish(&self, at: usize, answer: &GetConditionResponse) {

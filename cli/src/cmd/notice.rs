@@ -1,4 +1,4 @@
-//! `plantao notice set|show|test`: e-mail about incidents.
+//! `plantao notice set|show|test|retire-page`: e-mail about incidents, and which pages are watched.
 
 use super::status;
 use crate::exit::Exit;
@@ -6,17 +6,20 @@ use crate::failure::Failure;
 use crate::input;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use clap::{Args, Subcommand};
-use plantao_proto::admin::v1::{GetMailResponse, Mail, MailSecurity, NodeRole, SendTestRequest};
+use clap::{ArgGroup, Args, Subcommand};
+use plantao_client::{AdminNode, Cluster};
+use plantao_proto::admin::v1::{GetMailResponse, Mail, MailSecurity, NodeRole, SendTestRequest, SetMailRequest};
 use plantao_text::{Lang, Word, remarks};
 use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
 
 const FILE_BYTES_MAX: u64 = 16 << 10;
+/// The refusal of a node that does not know a field of the request.
+const UNKNOWN_FIELD: u32 = 1402;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum NoticeCommand {
-    /// Replace the mail server, the recipients and the contact
+    /// Change the mail server, the recipients or the contact; the rest stays
     Set(SetArgs),
     /// Show the settings, and messages that wait
     Show,
@@ -29,34 +32,44 @@ pub(crate) enum NoticeCommand {
         #[arg(long, value_name = "NODE")]
         node: Option<String>,
     },
+    /// Stop the warnings about a web page that was turned off on purpose
+    RetirePage {
+        /// The node that the page used
+        #[arg(value_name = "NODE")]
+        node: String,
+    },
 }
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("change").required(true).multiple(true).args(["smtp", "from", "to", "contact", "off"])))]
 pub(crate) struct SetArgs {
-    /// Mail server, host:port; without it, no e-mail is sent
-    #[arg(long, value_name = "ADDRESS", requires_all = ["from", "to"])]
+    /// Mail server, host:port; replaces its TLS and login too
+    #[arg(long, value_name = "ADDRESS", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     smtp: Option<String>,
     /// Default: tls on port 465, else starttls
-    #[arg(long, value_name = "TLS", value_parser = ["starttls", "tls", "none"])]
+    #[arg(long, value_name = "TLS", value_parser = ["starttls", "tls", "none"], requires = "smtp")]
     security: Option<String>,
     /// Root certificate of a mail server that the system does not trust
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", requires = "smtp")]
     smtp_ca: Option<PathBuf>,
     /// Login at the mail server
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", requires = "smtp")]
     user: Option<String>,
     /// File with its password; default: ask for it
     #[arg(long, value_name = "FILE", requires = "user")]
     password_file: Option<PathBuf>,
     /// Sender
-    #[arg(long, value_name = "EMAIL", requires = "smtp")]
+    #[arg(long, value_name = "EMAIL")]
     from: Option<String>,
     /// Recipients
-    #[arg(long, value_name = "EMAIL", value_delimiter = ',', requires = "smtp")]
+    #[arg(long, value_name = "EMAIL", value_delimiter = ',')]
     to: Vec<String>,
     /// Whom to call, in e-mails and on the status page
     #[arg(long, value_name = "TEXT")]
-    contact: String,
+    contact: Option<String>,
+    /// Stop sending e-mail, and forget the server and the recipients
+    #[arg(long, conflicts_with_all = ["smtp", "security", "smtp_ca", "user", "password_file", "from", "to"])]
+    off: bool,
 }
 
 pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exit, Failure> {
@@ -64,23 +77,70 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
     let remark = match command {
         NoticeCommand::Show => None,
         NoticeCommand::Set(args) => {
-            network.set_mail(mail(args, session)?).await.map_err(Failure::of_order)?;
+            set(&network, request(args, session)?).await?;
             Some(remarks::mail_set(lang))
         }
         NoticeCommand::Test { report, node } => {
-            let asked = status::ask(&network).await;
-            let answers =
-                network.admin_nodes().iter().zip(asked).filter_map(|(admin, asked)| Some((admin, asked.answer.ok()?)));
-            let named = answers.filter(|(_, status)| node.as_ref().is_none_or(|name| *name == status.node_name));
-            let sender = named.max_by_key(|(_, status)| status.role() == NodeRole::Leader);
-            let (admin, status) = sender.ok_or_else(|| Failure::Connect { why: node.unwrap_or_default() })?;
+            let (admin, name) = choose(&network, node).await?;
             admin.send_test(SendTestRequest { report }).await.map_err(Failure::of_lead)?;
-            Some(remarks::mail_accepted(lang, status.node_name))
+            Some(remarks::mail_accepted(lang, name))
+        }
+        NoticeCommand::RetirePage { node } => {
+            let (admin, name) = choose(&network, Some(node)).await?;
+            let retired = admin.retire_pages().await.map_err(Failure::of_lead)?;
+            Some(remarks::page_retired(lang, name, retired.join(", ")))
         }
     };
     session.out.report(&view(lang, network.mail().await?))?;
     remark.iter().for_each(|remark| session.out.remark(remark));
     Ok(Exit::Done)
+}
+
+/// The node of this name, or else the leader.
+async fn choose(network: &Cluster, node: Option<String>) -> Result<(AdminNode, String), Failure> {
+    let asked = status::ask(network).await;
+    let answers =
+        network.admin_nodes().iter().zip(asked).filter_map(|(admin, asked)| Some((admin, asked.answer.ok()?)));
+    let named = answers.filter(|(_, status)| node.as_ref().is_none_or(|name| *name == status.node_name));
+    let chosen = named.max_by_key(|(_, status)| status.role() == NodeRole::Leader);
+    let (admin, status) = chosen.ok_or_else(|| Failure::Connect { why: node.unwrap_or_default() })?;
+    Ok((admin.clone(), status.node_name))
+}
+
+async fn set(network: &Cluster, request: SetMailRequest) -> Result<(), Failure> {
+    match network.change_mail(request.clone()).await {
+        // An older node only replaces everything, and never gives its password back.
+        Err(error) if error.code() == Some(UNKNOWN_FIELD) => {
+            let whole = completed(&request, &network.mail().await?.mail.unwrap_or_default());
+            network.set_mail(whole.ok_or(error)?).await
+        }
+        other => other,
+    }
+    .map_err(Failure::of_order)
+}
+
+/// All settings after the request; `None` if they would lack a password or a server.
+fn completed(request: &SetMailRequest, old: &Mail) -> Option<Mail> {
+    let new = request.mail.as_ref()?;
+    let pick = |keep| if keep { old } else { new };
+    let whole = Mail {
+        from: pick(request.keep_from).from.clone(),
+        to: pick(request.keep_to).to.clone(),
+        contact: pick(request.keep_contact).contact.clone(),
+        ..pick(request.keep_server).clone()
+    };
+    let lacks_server = whole.server.is_empty() && !(whole.from.is_empty() && whole.to.is_empty());
+    (!lacks_server && (!request.keep_server || old.user.is_empty())).then_some(whole)
+}
+
+fn request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> {
+    Ok(SetMailRequest {
+        keep_server: !args.off && args.smtp.is_none(),
+        keep_from: !args.off && args.from.is_none(),
+        keep_to: !args.off && args.to.is_empty(),
+        keep_contact: args.contact.is_none(),
+        mail: Some(mail(args, session)?),
+    })
 }
 
 fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
@@ -104,7 +164,7 @@ fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
         password,
         from: args.from.unwrap_or_default(),
         to: args.to,
-        contact: args.contact,
+        contact: args.contact.unwrap_or_default(),
     })
 }
 

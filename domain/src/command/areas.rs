@@ -114,6 +114,7 @@ impl Command {
             Self::SetMail(command) => ask(command),
             Self::QueueNotice(command) => ask(command),
             Self::NoteSent(command) => ask(command),
+            Self::NoteServed(command) => ask(command),
             Self::MergePatients(command) => ask(command),
             Self::SetUnitZone(command) => ask(command),
             Self::InvitePerson(command) => ask(command),

@@ -1,10 +1,11 @@
 //! Reporting outages, and filling and emptying the outbox.
 
-use super::Incident;
-use super::rows::{self, Mail, Notice, OUTBOX_MAX, Outage, prefix};
+use super::outbox::enqueue;
+use super::rows::{self, Mail, Notice, Outage, prefix};
+use super::{Incident, Sensitive, announce};
 use crate::bounds::{hold, reason, times};
 use crate::id::NodeId;
-use crate::level::LEVEL_PEOPLE;
+use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -60,8 +61,13 @@ impl Rule for Mail {
             .try_for_each(|line| reason(line))
     }
 
-    fn decide(&self, _: &Case<'_>) -> Ruling {
+    fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut changes = Changes::new();
+        let former = Self { contact: self.contact.clone(), ..rows::mail(case.view)? };
+        if !former.server.is_empty() && former != *self {
+            let kind = if self.server.is_empty() { Sensitive::MailEnded } else { Sensitive::MailChanged };
+            announce(case, &mut changes, kind)?;
+        }
         put(&mut changes, rows::mail_key(), self);
         Ok(Done::changed(0, changes))
     }
@@ -87,11 +93,19 @@ impl Rule for QueueNotice {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        match &self.notice {
+            None | Some(Notice { served: None, change: None, former_mail: None, .. }) => LEVEL_PEOPLE,
+            Some(_) => LEVEL_HISTORIES,
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         reason(&self.incident.topic)?;
+        if let Some(notice) = &self.notice {
+            // Only the rules write these two.
+            hold(notice.change.is_none() && notice.former_mail.is_none(), Field::Content)?;
+            recipients(notice.served.as_deref().unwrap_or_default())?;
+        }
         let texts = self
             .notice
             .iter()
@@ -105,11 +119,7 @@ impl Rule for QueueNotice {
         if rows::incident(case.view, &self.incident.topic)? == self.seen {
             put(&mut changes, rows::incident_key(&self.incident.topic), &self.incident);
             if let Some(notice) = &self.notice {
-                let waiting = rows::outbox(case.view)?;
-                if let Some(oldest) = waiting.first().filter(|_| waiting.len() >= OUTBOX_MAX) {
-                    delete(&mut changes, rows::notice_key(oldest.at, &oldest.id));
-                }
-                put(&mut changes, rows::notice_key(notice.at, &notice.id), notice);
+                enqueue(case.view, &mut changes, std::slice::from_ref(notice))?;
             }
         }
         Ok(Done::unlisted(changes))
@@ -136,4 +146,38 @@ impl Rule for NoteSent {
     fn decide(&self, _: &Case<'_>) -> Ruling {
         Ok(Done::unlisted(Changes::from([(rows::notice_key(self.0, &self.1), None)])))
     }
+}
+
+/// Notes which recipients of a notice, named by its date and id, need no further attempt while others still wait.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteServed(#[n(0)] pub ClusterTime, #[n(1)] pub String, #[n(2)] pub Vec<String>);
+
+impl Rule for NoteServed {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        reason(&self.1)?;
+        recipients(&self.2)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        if let Some(notice) = rows::notice(case.view, self.0, &self.1)? {
+            let mut served = notice.mail(&rows::mail(case.view)?).to.clone();
+            served.retain(|to| notice.has_served(to) || self.2.contains(to));
+            put(&mut changes, rows::notice_key(self.0, &self.1), &Notice { served: Some(served), ..notice });
+        }
+        Ok(Done::unlisted(changes))
+    }
+}
+
+fn recipients(addresses: &[String]) -> Result<(), Rejection> {
+    hold(addresses.len() <= RECIPIENTS_MAX, Field::Content)?;
+    addresses.iter().try_for_each(|address| reason(address))
 }

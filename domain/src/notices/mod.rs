@@ -8,9 +8,13 @@
 mod commands;
 mod incident;
 mod outages;
+mod outbox;
 pub(crate) mod rows;
+mod sensitive;
 
-pub use commands::{NoteSent, QueueNotice};
+pub use commands::{NoteSent, NoteServed, QueueNotice};
 pub use incident::{Incident, Turn};
 pub use outages::{Stoppage, stoppages};
 pub use rows::{Mail, Notice, Outage, Password, Security};
+pub(crate) use sensitive::announce;
+pub use sensitive::{Sensitive, SensitiveChange};

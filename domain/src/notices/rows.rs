@@ -3,9 +3,10 @@
 //! ```text
 //! 90                          Mail          92 time[8] | id             Notice
 //! 91 topic                    Incident      93 end[8] | node u64        Outage
+//! 94 number u64               SensitiveChange
 //! ```
 
-use super::Incident;
+use super::{Incident, SensitiveChange};
 use crate::id::NodeId;
 use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, read};
 use crate::time::{ClusterTime, Interval};
@@ -22,6 +23,7 @@ pub(crate) mod prefix {
     pub const INCIDENT: u8 = 0x91;
     pub const NOTICE: u8 = 0x92;
     pub const OUTAGE: u8 = 0x93;
+    pub const SENSITIVE_CHANGE: u8 = 0x94;
 }
 
 /// Where notices go.
@@ -81,7 +83,7 @@ pub enum Security {
 }
 
 /// One e-mail.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct Notice {
     /// The local part of its Message-ID, the same at each attempt.
     #[n(0)]
@@ -95,6 +97,29 @@ pub struct Notice {
     /// Plain text.
     #[n(3)]
     pub body: String,
+    /// The recipients who need no further attempt. Level 5.
+    #[n(4)]
+    pub served: Option<Vec<String>>,
+    /// The rules have no sentences, so the sender writes subject and body from this. Level 5.
+    #[n(5)]
+    pub change: Option<SensitiveChange>,
+    /// Replaced settings, which apply to this notice instead of the current ones. Level 5.
+    #[n(6)]
+    pub former_mail: Option<Box<Mail>>,
+}
+
+impl Notice {
+    /// The settings with which it is sent.
+    #[must_use]
+    pub fn mail<'a>(&'a self, current: &'a Mail) -> &'a Mail {
+        self.former_mail.as_deref().unwrap_or(current)
+    }
+
+    /// Whether this recipient needs no further attempt.
+    #[must_use]
+    pub fn has_served(&self, recipient: &str) -> bool {
+        self.served.iter().flatten().any(|served| served == recipient)
+    }
 }
 
 /// A time in which one node could not confirm a read.
@@ -144,6 +169,19 @@ pub(super) fn notice_key(at: ClusterTime, id: &str) -> Vec<u8> {
 /// The notices that wait, oldest first.
 pub fn outbox(view: &dyn View) -> Result<Vec<Notice>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::NOTICE, &[])), Order::Ascending, OUTBOX_MAX)
+}
+
+pub(super) fn notice(view: &dyn View, at: ClusterTime, id: &str) -> Result<Option<Notice>, ViewFault> {
+    read(view, &notice_key(at, id))
+}
+
+pub(super) fn sensitive_change_key(number: u64) -> Vec<u8> {
+    key(prefix::SENSITIVE_CHANGE, &[&number.to_be_bytes()])
+}
+
+/// The latest sensitive changes, newest first.
+pub fn sensitive_changes(view: &dyn View, limit: usize) -> Result<Vec<SensitiveChange>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::SENSITIVE_CHANGE, &[])), Order::Descending, limit)
 }
 
 pub(super) fn outage_key(end: ClusterTime, node: NodeId) -> Vec<u8> {

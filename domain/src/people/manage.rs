@@ -6,6 +6,7 @@ use crate::bounds::{contents, hold};
 use crate::directory;
 use crate::id::{ActorId, UnitId};
 use crate::level::LEVEL_PEOPLE;
+use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{Actor, Role, Sealed, Tag};
@@ -137,7 +138,13 @@ impl Rule for Manage {
             Change::Reset(invitation) => invited(case, row, invitation)?,
             Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), ..row },
         };
-        Ok(Done::row(rows::person_key(row.id), &row))
+        let mut done = Done::row(rows::person_key(row.id), &row);
+        match (row.role, &self.1) {
+            (Role::Manager, Change::End) => announce(case, &mut done.changes, Sensitive::ManagerEnded)?,
+            (Role::Manager, Change::Reset(_)) => announce(case, &mut done.changes, Sensitive::ManagerReset)?,
+            _ => {}
+        }
+        Ok(done)
     }
 }
 

@@ -186,6 +186,7 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::MAIL => check::<rows::Mail>(value),
         prefix::INCIDENT => check::<plantao_domain::notices::Incident>(value),
         prefix::NOTICE => check::<rows::Notice>(value),
+        prefix::SENSITIVE_CHANGE => check::<plantao_domain::notices::SensitiveChange>(value),
         prefix::PERSON => check::<rows::PersonRow>(value),
         prefix::EMERGENCY => check::<rows::EmergencyRow>(value),
         prefix::ASSERTED_NAME => check::<plantao_domain::Sealed>(value),

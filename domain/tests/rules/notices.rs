@@ -2,6 +2,7 @@
 
 use crate::world::*;
 use plantao_domain::notices::*;
+use plantao_domain::people::{Change, Invite, Manage};
 use plantao_domain::*;
 
 fn seconds(start: i64, end: i64) -> Interval {
@@ -15,7 +16,8 @@ fn outage(node: u64, during: Interval, was_stopped: bool) -> Outage {
 fn announce(topic: &str, id: &str) -> Command {
     let incident =
         Incident { topic: topic.into(), title: "t".into(), since: time(START), ended: None, is_relapse: false };
-    let notice = Some(Notice { id: id.into(), at: time(START), subject: "s".into(), body: "b".into() });
+    let notice =
+        Some(Notice { id: id.into(), at: time(START), subject: "s".into(), body: "b".into(), ..Notice::default() });
     Command::QueueNotice(QueueNotice { seen: None, incident, notice })
 }
 
@@ -30,6 +32,85 @@ pub(crate) fn samples() -> Vec<Command> {
         announce("y", "b"),
         sent,
     ]
+}
+
+fn mail(to: &[&str]) -> Mail {
+    Mail { server: "smtp:587".into(), to: to.iter().map(ToString::to_string).collect(), ..Mail::default() }
+}
+
+fn served(to: &str) -> Command {
+    Command::NoteServed(NoteServed(time(START), "a".into(), vec![to.into()]))
+}
+
+pub(crate) fn samples_of_level_5() -> Vec<Command> {
+    vec![Command::SetMail(mail(&["a@b", "c@d"])), announce("x", "a"), served("a@b"), Command::SetMail(Mail::default())]
+}
+
+#[test]
+fn the_rows_remember_who_has_a_notice_that_waits_for_others() {
+    let mut world = World::begun_at(5);
+    for command in [Command::SetMail(mail(&["a", "b", "c"])), announce("x", "a"), served("c"), served("a"), served("z")]
+    {
+        assert_eq!(world.send(command), confirmed(0, true));
+    }
+    assert_eq!(rows::outbox(&world.rows).unwrap()[0].served, Some(vec!["a".to_owned(), "c".to_owned()]));
+    assert_eq!(World::begun_at(4).send(served("a")), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+}
+
+/// What waits after an operator takes over a manager and diverts the mail, with the recipient of each notice.
+fn take_over(level: u32) -> Vec<(Sensitive, String)> {
+    let mut world = World::begun_at(level);
+    let invite = |n, role| {
+        Command::InvitePerson(Invite {
+            id: person(n),
+            role,
+            units: vec![unit(1)],
+            profile: sealed("n"),
+            invitation: tag(n),
+        })
+    };
+    let manage = |n, change| Command::ManagePerson(Manage(person(n), change));
+    let commands = [
+        Command::SetMail(mail(&["dona"])),
+        Command::SetMail(Mail { contact: "TI".into(), ..mail(&["dona"]) }),
+        invite(1, Role::Manager),
+        invite(2, Role::Manager),
+        invite(3, Role::Reception),
+        manage(3, Change::End),
+        manage(1, Change::End),
+        manage(2, Change::Reset(tag(9))),
+        Command::SetMail(mail(&["outro"])),
+    ];
+    for command in commands {
+        let outcome = world.send_as(who(Role::Operator, None), command);
+        assert!(matches!(outcome, Outcome::Confirmed { .. }), "{outcome:?}");
+    }
+    let (current, outbox) = (rows::mail(&world.rows).unwrap(), rows::outbox(&world.rows).unwrap());
+    outbox.iter().map(|notice| (notice.change.unwrap().kind, notice.mail(&current).to.concat())).collect()
+}
+
+#[test]
+fn no_change_of_the_settings_hides_a_take_over_from_the_former_recipients() {
+    use Sensitive::{MailChanged, ManagerEnded, ManagerReset};
+    let expected = [
+        (ManagerEnded, "outro"),
+        (ManagerEnded, "dona"),
+        (ManagerReset, "outro"),
+        (ManagerReset, "dona"),
+        (MailChanged, "dona"),
+    ];
+    assert_eq!(take_over(5), expected.map(|(kind, to)| (kind, to.to_owned())));
+    assert_eq!(take_over(4), [], "older programs apply the same entries");
+}
+
+#[test]
+fn endless_changes_fill_neither_the_outbox_nor_the_rows() {
+    let mut world = World::begun_at(5);
+    for round in 0..520 {
+        world.send(Command::SetMail(mail(&[&round.to_string()])));
+    }
+    let count = |prefix| world.objects().iter().filter(|(key, _)| key[0] == prefix).count();
+    assert_eq!([rows::prefix::NOTICE, rows::prefix::SENSITIVE_CHANGE].map(count), [500, 100]);
 }
 
 #[test]

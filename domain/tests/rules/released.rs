@@ -95,6 +95,7 @@ fn items() -> BTreeSet<String> {
         (World::with_versions(), crate::archive::samples()),
         (World::newest(), crate::certificates::samples()),
         (World::newest(), crate::notices::samples()),
+        (World::begun_at(5), crate::notices::samples_of_level_5()),
         (World::newest(), crate::desk::samples()),
         (World::newest(), crate::people::samples()),
     ];

@@ -189,7 +189,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         NoteCopy(_) | BeginDrill(_) | AdmitCertificate(_) | RevokeCertificates(_) => Role::Operator,
         BeginHandover { .. } | SetLead { .. } => Role::Operator,
         RegisterUnit { .. } | RegisterPractitioner { .. } | RegisterRoom { .. } => Role::Manager,
-        NoteOutage(_) | QueueNotice(_) | NoteSent(_) => Role::Node,
+        NoteOutage(_) | QueueNotice(_) | NoteSent(_) | NoteServed(_) => Role::Node,
         InvitePerson(_) | ManagePerson(_) | ReviewEmergency(_) => Role::Manager,
         Authenticate(_) | NoteName(_) => Role::Node,
         BreakGlass(_) => return signed_in(9, Role::Clinician),
@@ -246,6 +246,10 @@ impl World {
 
     pub(crate) fn newest() -> Self {
         Self::begun_by(create_cluster_at(4))
+    }
+
+    pub(crate) fn begun_at(level: u32) -> Self {
+        Self::begun_by(create_cluster_at(level))
     }
 
     fn begun_by(first: Command) -> Self {

@@ -33,6 +33,7 @@ names! {
     STATE_ROWS = "plantao_state_rows", gauge, Count, "Rows of the state.";
     JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count, "Read notes that wait for the log.";
     KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count, "1 with the root key, 0 sealed.";
+    PAGES_SILENT = "plantao_pages_silent", gauge, Count, "Web pages that have stopped calling this node.";
     CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds, "Until this node's certificate expires.";
     CERTIFICATE_RENEWAL = "plantao_certificate_renewal_seconds", gauge, Seconds,
         "Until it should be replaced, with a third of its life left; negative after that.";

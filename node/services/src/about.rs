@@ -1,5 +1,6 @@
 //! What the running node is: its identity, its start, and the parts whose state several services report.
 
+use crate::pages::Pages;
 use crate::tasks::TaskReport;
 use plantao_node_data::archive::Archiver;
 use plantao_node_raft::transport::ReloadStatus;
@@ -19,4 +20,5 @@ pub struct About {
     pub certificate: watch::Receiver<ReloadStatus>,
     pub tasks: TaskReport,
     pub archiver: Archiver,
+    pub pages: Pages,
 }

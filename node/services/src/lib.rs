@@ -1,7 +1,7 @@
 //! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a network.
 //!
 //! ```text
-//! admin ─► health, join ─► api ─► outages, protection ─► about ─► tasks ◄─ telemetry
+//! admin ─► health, join ─► api ─► outages, protection ─► about ─► pages, tasks ◄─ telemetry
 //!       └► notices, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
@@ -17,6 +17,7 @@ pub mod leases;
 pub mod members;
 pub mod notices;
 pub mod outages;
+pub mod pages;
 pub mod protection;
 pub mod survivor;
 pub mod tasks;

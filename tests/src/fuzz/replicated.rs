@@ -137,6 +137,7 @@ pub(super) mod row {
             prefix::MAIL => check!(rows::Mail),
             prefix::INCIDENT => check!(plantao_domain::notices::Incident),
             prefix::NOTICE => check!(rows::Notice),
+            prefix::SENSITIVE_CHANGE => check!(plantao_domain::notices::SensitiveChange),
             prefix::PERSON => check!(rows::PersonRow),
             prefix::EMERGENCY => check!(rows::EmergencyRow),
             prefix::ASSERTED_NAME => check!(plantao_domain::Sealed),

@@ -23,6 +23,7 @@ use plantao_node_services::join::JoinServer;
 use plantao_node_services::leases::Leases;
 use plantao_node_services::notices::Notices;
 use plantao_node_services::outages::Outages;
+use plantao_node_services::pages::Pages;
 use plantao_node_services::protection::Protection;
 use plantao_node_services::survivor::Survivors;
 use plantao_node_services::tasks::Task;
@@ -98,6 +99,7 @@ impl App {
             node: Arc::clone(&self.core.identity),
             protection: notices.protection.clone(),
             outages: notices.outages.clone(),
+            pages: None,
         };
         let mut about = Routes::builder();
         add_reflection(&mut about, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
@@ -105,7 +107,6 @@ impl App {
         let routes = about
             .routes()
             .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
-            .add_service(ConditionServiceServer::new(condition))
             .add_service(PeopleServiceServer::new(services.clone()))
             .add_service(SessionServiceServer::new(services.clone()))
             .add_service(DirectoryServiceServer::new(services.clone()))
@@ -119,8 +120,9 @@ impl App {
                 ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
             )
             .add_service(ChangeServiceServer::new(services));
-        self.listeners.public(services_of(routes.clone()));
-        Ok(routes)
+        let direct = ConditionServices { pages: Some(notices.pages.clone()), ..condition.clone() };
+        self.listeners.public(services_of(routes.clone().add_service(ConditionServiceServer::new(direct))));
+        Ok(routes.add_service(ConditionServiceServer::new(condition)))
     }
 
     fn serve_admin(
@@ -138,6 +140,7 @@ impl App {
             certificate: self.core.tls.status(),
             tasks: self.report.clone(),
             archiver: self.giver.archiver().clone(),
+            pages: Pages::load(self.core.data.pages(), config.notices.page_silence),
         };
         let timeline = Timeline::default();
         let services = AdminServices::new(
@@ -153,6 +156,7 @@ impl App {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
             outages,
+            pages: about.pages.clone(),
             protection: Protection::new(self.requests.clone(), about.clone(), self.prover()),
             warnings: Arc::new(move || status.current_warnings()),
             zone: config.links.zone.clone(),

@@ -113,6 +113,13 @@ impl AdminServices {
         if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
             warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
         }
+        for address in self.about.pages.silent() {
+            warn(
+                2342,
+                format!("the page at {address} has stopped, or cannot use its node"),
+                "on its computer, see why: journalctl -u plantao-web; if it is gone on purpose: plantao notice retire-page --help",
+            );
+        }
         for (task, failed) in self.about.tasks.failed_lately() {
             let (name, times) = (task.name(), failed.times);
             let message = format!("the background task {name} of this node failed; failures since its start: {times}");

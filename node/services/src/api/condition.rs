@@ -3,6 +3,7 @@
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};
 use crate::outages::Outages;
+use crate::pages::Pages;
 use crate::protection::Protection;
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::Requests;
@@ -11,11 +12,14 @@ use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
+#[derive(Clone)]
 pub struct ConditionServices {
     pub requests: Requests,
     pub node: Arc<NodeIdentity>,
     pub outages: Outages,
     pub protection: Protection,
+    /// `None` for calls that a starting node passes on, because their page belongs to that node.
+    pub pages: Option<Pages>,
 }
 
 #[tonic::async_trait]
@@ -24,6 +28,11 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
         &self,
         request: Request<v1::GetConditionRequest>,
     ) -> Result<Response<v1::GetConditionResponse>, Status> {
+        if let Some(pages) = self.pages.as_ref().filter(|_| !request.get_ref().page_address.is_empty()) {
+            let page = caller(&request)?;
+            page.check_is_page().map_err(refuse)?;
+            pages.heard(&request.get_ref().page_address, &page.leaf.identity.to_string());
+        }
         let (condition, consensus) = (self.outages.condition(), self.requests.consensus());
         let others =
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
@@ -33,6 +42,7 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
             follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
         Ok(Response::new(v1::GetConditionResponse {
             index,
+            watches_pages: self.pages.is_some(),
             changed_unit_ids: changed
                 .into_iter()
                 .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())

@@ -169,6 +169,9 @@ cases! {
     VOLUME_PLAIN = "D25", "plain", Attention, "{0} lies on {1}, which is not encrypted: a thief of the disk reads which patient id met whom and when",
         "move it to an encrypted volume (LUKS); ignore this if the disk encrypts by itself";
     VOLUME_UNKNOWN = "D25", "unknown", Unknown, "whether {0} lies on an encrypted volume does not show from here ({1})", "";
+    PAGES_OK = "D26", "ok", Ok, "web pages that use this node: {0}", "";
+    PAGES_SILENT = "D26", "silent", Bad, "the page at {0} has stopped, or cannot use its node",
+        "on its computer, see why: journalctl -u plantao-web; if it is gone on purpose: plantao notice retire-page --help";
 }
 
 #[cfg(test)]
@@ -187,7 +190,7 @@ mod tests {
             assert!(!case.seen.ends_with('.') && !case.help.ends_with('.'), "{} {}", case.id, case.name);
         }
         let ids: BTreeSet<_> = CASES.iter().map(|case| case.id).collect();
-        assert_eq!(ids.len(), 25);
+        assert_eq!(ids.len(), 26);
     }
 
     #[test]

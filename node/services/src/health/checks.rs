@@ -39,7 +39,7 @@ fn found<const N: usize>(case: &'static Case, values: [String; N]) -> Finding {
 
 /// Every finding, in the order of the checks.
 pub(super) fn all(facts: &Facts) -> Vec<Finding> {
-    let checks: [fn(&Facts) -> Vec<Finding>; 25] = [
+    let checks: [fn(&Facts) -> Vec<Finding>; 26] = [
         clocks,
         |facts| vec![space(facts)],
         |facts| vec![image_space(facts)],
@@ -65,6 +65,7 @@ pub(super) fn all(facts: &Facts) -> Vec<Finding> {
         secrets,
         |facts| vec![identity(facts)],
         encryption,
+        pages,
     ];
     checks.iter().flat_map(|check| check(facts)).collect()
 }
@@ -390,6 +391,11 @@ fn encryption(facts: &Facts) -> Vec<Finding> {
         _ => None,
     });
     or(wrong.collect(), found(&cases::VOLUME_OK, [by.unwrap_or_default()]))
+}
+
+fn pages(facts: &Facts) -> Vec<Finding> {
+    let silent = facts.silent_pages.iter().map(|address| found(&cases::PAGES_SILENT, [address.clone()]));
+    or(silent.collect(), found(&cases::PAGES_OK, [facts.pages.to_string()]))
 }
 
 #[cfg(test)]

@@ -91,6 +91,8 @@ fn good() -> Facts {
         dumps_possible: false,
         suspension: None,
         encryption: vec![("/var/lib/plantao".to_owned(), Encryption::Encrypted("dm-crypt"))],
+        pages: 1,
+        silent_pages: Vec::new(),
     }
 }
 
@@ -176,6 +178,7 @@ fn every_fault_is_found_and_nothing_else_is() {
         ("D24 keep", Box::new(|facts| facts.suspension = Some(Suspension::Outvoted))),
         ("D25 plain", Box::new(|facts| facts.encryption[0].1 = Encryption::Plain("/dev/sda2".to_owned()))),
         ("D25 unknown", Box::new(|facts| facts.encryption[0].1 = Encryption::Unknown("zfs".to_owned()))),
+        ("D26 silent", Box::new(|facts| facts.silent_pages.push("10.0.0.1:7443".to_owned()))),
     ];
     for (expected, change) in faults {
         assert_eq!(told(change, &mut seen), [expected]);

@@ -173,6 +173,7 @@ fn picture(
             .map(|warning| (Observation::warning_key(warning.code, &warning.message), warning.message.clone()))
             .chain(emergencies)
             .collect(),
+        sensitive: super::sensitive::recent(requests),
     }
 }
 

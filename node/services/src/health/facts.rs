@@ -174,4 +174,7 @@ pub(super) struct Facts {
     pub(super) suspension: Option<Suspension>,
     /// Of the directories of log, state and images: each volume once.
     pub(super) encryption: Vec<(String, Encryption)>,
+    /// The web pages that this node expects, and the addresses of those that are down.
+    pub(super) pages: usize,
+    pub(super) silent_pages: Vec<String>,
 }

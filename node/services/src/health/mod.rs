@@ -15,6 +15,7 @@ mod facts;
 mod machine;
 mod media;
 mod observation;
+mod sensitive;
 mod service;
 mod timeline;
 

@@ -75,6 +75,8 @@ pub(super) struct Observation {
     pub(super) bad: u64,
     /// By number and sentence without its figures, which move from second to second.
     pub(super) warnings: BTreeMap<(u32, String), String>,
+    /// Code and sentence of the recent sensitive changes, by their number. Each is one event, and none has an end.
+    pub(super) sensitive: BTreeMap<u64, (u32, &'static str)>,
 }
 
 impl Observation {
@@ -139,6 +141,9 @@ pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
     }
     for (key, message) in before.warnings.iter().filter(|(key, _)| !now.warnings.contains_key(key)) {
         events.push(warning(Kind::WarningCleared, key.0, message));
+    }
+    for (_, (code, message)) in now.sensitive.iter().filter(|(number, _)| !before.sensitive.contains_key(number)) {
+        events.push(warning(Kind::WarningRaised, *code, message));
     }
     events
 }

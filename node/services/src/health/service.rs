@@ -159,6 +159,8 @@ impl HealthServices {
             dumps_possible: machine::dumps_possible(),
             suspension: requests.consensus().recognition().suspension(),
             encryption: encryption::of_directories(&setup.data_dir, &setup.chunk_dir),
+            pages: about.pages.states().len(),
+            silent_pages: about.pages.silent(),
         })
     }
 

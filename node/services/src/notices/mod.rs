@@ -1,23 +1,31 @@
 //! E-mail about trouble, and the monthly report.
 //!
 //! ```text
-//! with a majority   troubles ─► Incident::next ─► outbox (rows) ─► the leader sends ─► NoteSent
+//! with a majority   troubles ─► Incident::next ─► outbox (rows) ─► the leader sends ─► NoteServed, NoteSent
 //! without           the off-site node sends by itself; what it could not send enters the outbox later
 //! ```
-//! A crash between sending and `NoteSent` repeats one message, with the same Message-ID.
+//! A crash between sending and recording that repeats one message, with the same Message-ID.
 
+mod attempts;
+mod courier;
+mod outbox;
 mod settings;
 pub(crate) mod smtp;
 mod troubles;
 mod without_majority;
+pub(crate) mod wording;
 
+pub(crate) use outbox::overdue;
 pub use settings::NoticeSettings;
 pub(crate) use troubles::Warnings;
 
 use crate::outages::{Outages, earlier};
+use crate::pages::Pages;
 use crate::protection::Protection;
+use anyhow::{anyhow, ensure};
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use plantao_client_core::identity::Identity;
-use plantao_domain::notices::{Incident, NoteSent, Notice, QueueNotice, Turn};
+use plantao_domain::notices::{Incident, Notice, QueueNotice, Turn};
 use plantao_domain::{ClusterTime, Command, Interval, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use plantao_node_store::chunks::zone::Zone;
@@ -25,12 +33,14 @@ use plantao_text::notices::{self as say, Trouble};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
-use tracing::{debug, warn};
+use tokio::time::{Instant, sleep, timeout};
+use tracing::debug;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const RETRY_EVERY_MAX: Duration = Duration::from_secs(30);
-const OVERDUE_AFTER: Duration = Duration::from_secs(300);
+/// An operator waits for the answer.
+const TEST_TIME_MAX: Duration = Duration::from_secs(100);
+const TESTS_AT_ONCE: usize = 3;
 /// Its row holds the start of the month that the next report covers.
 const REPORT: &str = "report";
 
@@ -39,6 +49,7 @@ pub struct Notices {
     pub requests: Requests,
     pub identity: Identity,
     pub outages: Outages,
+    pub pages: Pages,
     pub protection: Protection,
     pub warnings: Warnings,
     pub zone: Zone,
@@ -61,16 +72,10 @@ impl Notices {
                 }
             }
         };
-        let deliver = async {
-            loop {
-                let is_done = self.deliver().await.unwrap_or(false);
-                sleep(if is_done { LOOK_EVERY } else { self.retry_pause() }).await;
-            }
-        };
-        tokio::join!(watch, deliver);
+        tokio::join!(watch, self.deliver(), self.pages.run());
     }
 
-    /// Sends a test message, or this month's report so far, past the outbox.
+    /// Sends a test message, or this month's report so far, past the outbox. Every recipient is tried.
     pub(crate) async fn send_test(&self, is_report: bool) -> anyhow::Result<()> {
         let now = self.now();
         let (subject, body) = match is_report {
@@ -78,9 +83,25 @@ impl Notices {
             false => (say::TEST.0.to_owned(), say::TEST.1.to_owned()),
         };
         let mail = rows::mail(&**self.requests.state())?;
-        anyhow::ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
-        let notice = Notice { id: format!("test-{}.{}", self.requests.node(), now.millis()), at: now, subject, body };
-        smtp::send(&mail, self.identity.cluster().as_str(), &notice).await
+        ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
+        let id = format!("test-{}.{}", self.requests.node(), now.millis());
+        let (notice, network) = (Notice { id, at: now, subject, body, ..Notice::default() }, self.identity.cluster());
+        let mut attempts = Vec::new();
+        for to in &mail.to {
+            attempts.push(smtp::send(&mail, network.as_str(), &notice, to).boxed());
+        }
+        let sending = stream::iter(attempts).buffered(TESTS_AT_ONCE).collect::<Vec<_>>().boxed();
+        let results = timeout(TEST_TIME_MAX, sending).await.map_err(|_| anyhow!("no answer in time"))?;
+        let mut faults = Vec::new();
+        for (to, result) in mail.to.iter().zip(results) {
+            match result {
+                Ok(()) => {}
+                Err(unsent) if unsent.refusal.is_of_server => return Err(unsent.error),
+                Err(unsent) => faults.push(format!("{to}: {}", unsent.error)),
+            }
+        }
+        ensure!(faults.is_empty(), faults.join("; "));
+        Ok(())
     }
 
     async fn look(&self, seen: &mut TopicStates, alone: &mut without_majority::MinorityNotifier) -> Result<(), Error> {
@@ -94,7 +115,7 @@ impl Notices {
             seen.retain(|_, _| condition.lasting < self.after);
             return Ok(());
         }
-        let sight = troubles::look(&self.requests, &self.warnings)?;
+        let sight = troubles::look(&self.requests, &self.warnings, &self.pages)?;
         let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && sight.covers(&one.topic));
         let topics: BTreeSet<String> = open.map(|one| one.topic).chain(sight.troubles.keys().cloned()).collect();
         seen.retain(|topic, (is_trouble, _)| {
@@ -126,7 +147,7 @@ impl Notices {
     ) -> Option<(Incident, Notice)> {
         let turn = trouble.map_or(Turn::Calm { since }, |trouble| Turn::Trouble { title: &trouble.title, since });
         let incident = Incident::next(topic, last, turn, self.now(), i64::try_from(self.after.as_millis()).ok()?)?;
-        let moment = self.zone.local(since).strftime("%d/%m/%Y às %H:%M").to_string();
+        let moment = wording::moment(&self.zone, since);
         let (subject, body) = match trouble {
             Some(trouble) => {
                 (trouble.title.clone(), trouble.began(&moment) + if incident.is_relapse { say::UNSTABLE } else { "" })
@@ -134,7 +155,7 @@ impl Notices {
             None => say::ended(&incident.title, &moment, since.millis() - incident.since.millis()),
         };
         let id = format!("{topic}.{}.{}", incident.since.millis(), if trouble.is_some() { "began" } else { "ended" });
-        Some((incident, Notice { id, at: self.now(), subject, body }))
+        Some((incident, Notice { id, at: self.now(), subject, body, ..Notice::default() }))
     }
 
     async fn queue_report(&self) -> Result<(), Error> {
@@ -145,7 +166,8 @@ impl Notices {
             Some(_) => {
                 let start = self.month_start(earlier(month, Duration::from_secs(1)));
                 let (subject, body) = self.report(Interval { start, end: month }).await?;
-                Some(Notice { id: format!("{REPORT}.{}", month.millis()), at: self.now(), subject, body })
+                let id = format!("{REPORT}.{}", month.millis());
+                Some(Notice { id, at: self.now(), subject, body, ..Notice::default() })
             }
             None => None,
         };
@@ -169,46 +191,6 @@ impl Notices {
         propose_as_node(&self.requests, &self.identity, command).await?.confirmed().map(drop)
     }
 
-    /// Whether nothing is left to send.
-    async fn deliver(&self) -> Result<bool, Error> {
-        let view = &**self.requests.state();
-        if !self.is_sender() || rows::mail(view)?.server.is_empty() || rows::outbox(view)?.is_empty() {
-            return Ok(true);
-        }
-        // A deposed leader must not send what the new one sends.
-        self.requests.up_to_date().await?;
-        for notice in rows::outbox(view)? {
-            match self.send(&notice).await {
-                Ok(()) => {
-                    propose_as_node(&self.requests, &self.identity, Command::NoteSent(NoteSent(notice.at, notice.id)))
-                        .await?;
-                }
-                Err(error) if smtp::is_refusal(&error) => {}
-                Err(_) => break,
-            }
-            if !self.is_sender() {
-                break;
-            }
-        }
-        Ok(rows::outbox(view)?.is_empty())
-    }
-
-    fn is_sender(&self) -> bool {
-        let status = self.requests.consensus().status();
-        let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
-        match overdue(&self.requests).and_then(|_| fallback_sender(&members, self.now())) {
-            Some(node) => node == status.node,
-            None => self.requests.consensus().leads(),
-        }
-    }
-
-    async fn send(&self, notice: &Notice) -> anyhow::Result<()> {
-        let mail = rows::mail(&**self.requests.state())?;
-        let sent = smtp::send_to_any(&mail, self.identity.cluster().as_str(), notice).await;
-        // The server's words may quote an address, so only `plantao notice test` shows them.
-        sent.inspect_err(|_| warn!(notice = notice.id, "the mail server did not accept a notice"))
-    }
-
     fn retry_pause(&self) -> Duration {
         self.after.min(RETRY_EVERY_MAX)
     }
@@ -220,30 +202,5 @@ impl Notices {
 
     fn now(&self) -> ClusterTime {
         self.requests.consensus().time()
-    }
-}
-
-/// How many notices wait, if the oldest has waited too long.
-pub(crate) fn overdue(requests: &Requests) -> Option<usize> {
-    let view = &**requests.state();
-    let outbox = rows::mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::outbox(view).ok())?;
-    (outbox.first()?.at < earlier(requests.consensus().time(), OVERDUE_AFTER)).then_some(outbox.len())
-}
-
-/// The leader's line may block SMTP, so every second minute belongs to another member while notices are overdue.
-fn fallback_sender(members: &[u64], now: ClusterTime) -> Option<u64> {
-    let minute = usize::try_from(now.millis() / 60_000).ok().filter(|minute| minute % 2 == 1)?;
-    members.get((minute / 2).checked_rem(members.len())?).copied()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_member_gets_a_minute_and_the_leader_those_between() {
-        let senders = [0, 1, 2, 3, 5, 7]
-            .map(|minute| fallback_sender(&[1, 3, 8], ClusterTime::saturating_from_millis(minute * 60_000)));
-        assert_eq!(senders, [None, Some(1), None, Some(3), Some(8), Some(1)]);
     }
 }

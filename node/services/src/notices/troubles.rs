@@ -1,5 +1,6 @@
 //! Finds the problems that deserve an e-mail. The leader watches the network, and each node watches itself.
 
+use crate::pages::{PageState, Pages};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1::Warning;
 use plantao_text::notices::Trouble;
@@ -28,11 +29,24 @@ impl TroubleScan {
     }
 }
 
-pub(super) fn look(requests: &Requests, warnings: &Warnings) -> Result<TroubleScan, Error> {
+pub(super) fn look(requests: &Requests, warnings: &Warnings, pages: &Pages) -> Result<TroubleScan, Error> {
     let (consensus, status) = (requests.consensus(), requests.consensus().status());
     let own = format!("node-{}-", status.node);
     let mut sight = TroubleScan { troubles: BTreeMap::new(), watched: vec![own.clone()] };
-    let watches_network = status.leads() && !requests.lead_policy()?.is_maintained(consensus.time());
+    let is_maintained = requests.lead_policy()?.is_maintained(consensus.time());
+    let watches_network = status.leads() && !is_maintained;
+    let pages = pages.states();
+    // After a start, a page that has not called yet is neither down nor back.
+    if !is_maintained && pages.iter().all(|(_, state)| *state != PageState::Awaited) {
+        let (topics, name) = (format!("page-{}-", status.node), status.member(status.node).map(|own| &own.member.name));
+        for (address, state) in pages {
+            if let (PageState::Silent(lasting), Some(name)) = (state, name) {
+                let topic = format!("{topics}{:08x}", crc32fast::hash(address.as_bytes()));
+                sight.troubles.insert(topic, (Trouble::silent_page(name, &address), lasting));
+            }
+        }
+        sight.watched.push(topics);
+    }
     for Warning { code, message, help } in warnings() {
         let (topic, node) = match code {
             _ if OF_NODE.contains(&code) => {

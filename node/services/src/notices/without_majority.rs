@@ -4,8 +4,10 @@
 //! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
 
 use super::Notices;
+use super::courier::Courier;
 use crate::outages::earlier;
 use plantao_domain::notices::{Incident, Notice};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{codec, rows};
 use plantao_node_data::requests::Error;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
@@ -20,13 +22,13 @@ const FILE_BYTES_MAX: u64 = 64 << 10;
 pub(super) struct MinorityNotifier {
     /// An incident that the rows lack, with its message until that is sent.
     unlogged: Option<(Incident, Option<Notice>)>,
-    tried: Option<Instant>,
+    courier: Courier,
 }
 
 impl MinorityNotifier {
     pub(super) fn load(file: &Path) -> Self {
         let saved = read_bounded(file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
-        Self { unlogged: saved.flatten(), tried: None }
+        Self { unlogged: saved.flatten(), courier: Courier::default() }
     }
 
     pub(super) async fn look(&mut self, notices: &Notices) -> Result<(), Error> {
@@ -46,11 +48,19 @@ impl MinorityNotifier {
         self.unlogged.take_if(|(incident, _)| {
             incident.topic != topic || logged.as_ref().is_some_and(|row| row.since >= incident.since)
         });
+        self.note_progress(notices).await?;
         if condition.is_confirmed {
+            // The leader would send a second copy of a message that is under way.
+            if self.courier.is_busy() {
+                return Ok(());
+            }
             let ended =
                 || notices.next_incident(&topic, logged.as_ref(), None, earlier(notices.now(), condition.lasting));
             let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
-            if let Some((incident, notice)) = next {
+            if let Some((incident, mut notice)) = next {
+                if notices.requests.level()? < LEVEL_HISTORIES {
+                    notice = notice.map(|notice| Notice { served: None, ..notice });
+                }
                 notices.queue(logged, incident, notice).await?;
             }
             return Ok(());
@@ -64,14 +74,23 @@ impl MinorityNotifier {
                 .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
                 .map(|(incident, notice)| (incident, Some(notice)));
         }
-        if let Some((_, unsent)) = self.unlogged.as_mut()
-            && let Some(notice) = unsent
-            && self.tried.is_none_or(|at| at.elapsed() >= notices.retry_pause())
-        {
-            self.tried = Some(Instant::now());
-            if notices.send(notice).await.is_ok() {
-                *unsent = None;
-            }
+        if let Some((_, Some(notice))) = &self.unlogged {
+            self.courier.start(notices, &[notice], &rows::mail(view)?);
+        }
+        Ok(())
+    }
+
+    /// Notes in the unsent message who has received it, and drops it when all have.
+    async fn note_progress(&mut self, notices: &Notices) -> Result<(), Error> {
+        self.courier.collect(Duration::ZERO, notices.retry_pause()).await;
+        let Some((_, unsent)) = &mut self.unlogged else { return Ok(()) };
+        self.courier.attempts.follow(unsent.as_slice(), Instant::now());
+        let Some(notice) = unsent else { return Ok(()) };
+        let progress = self.courier.attempts.progress(notice, &rows::mail(&**notices.requests.state())?, notices.now());
+        if progress.is_done {
+            *unsent = None;
+        } else if !progress.served.is_empty() {
+            notice.served = Some(progress.served);
         }
         Ok(())
     }

@@ -217,6 +217,11 @@ impl DataDir {
         self.root.join("confirmed")
     }
 
+    /// The web pages that this node expects to call.
+    pub fn pages(&self) -> PathBuf {
+        self.root.join("pages")
+    }
+
     /// An incident that the log does not have yet.
     pub fn incident(&self) -> PathBuf {
         self.root.join("incident")

@@ -1,11 +1,26 @@
 //! Converts e-mail settings between protobuf messages and domain types.
 
+use crate::notices::wording::written;
 use plantao_domain::notices::{Mail, Password, Security};
 use plantao_domain::{Command, View, rows};
 use plantao_node_data::requests::Error;
+use plantao_node_store::chunks::zone::Zone;
 use plantao_proto::admin::v1::{self, MailSecurity};
 
-pub(super) fn mail(wire: v1::Mail) -> Mail {
+/// The settings that a request leads to.
+pub(super) fn changed(view: &dyn View, request: &v1::SetMailRequest) -> Result<Mail, Error> {
+    let (old, new) = (rows::mail(view)?, mail(request.mail.clone().unwrap_or_default()));
+    let pick = |keep| if keep { &old } else { &new };
+    Ok(Mail {
+        from: pick(request.keep_from).from.clone(),
+        to: pick(request.keep_to).to.clone(),
+        contact: pick(request.keep_contact).contact.clone(),
+        // A stored password never goes to another server.
+        ..pick(request.keep_server).clone()
+    })
+}
+
+fn mail(wire: v1::Mail) -> Mail {
     let security = match wire.security() {
         MailSecurity::Unspecified if wire.server.ends_with(":465") => Security::Tls,
         MailSecurity::Unspecified | MailSecurity::Starttls => Security::StartTls,
@@ -20,7 +35,7 @@ pub(super) fn set(mail: Mail) -> Command {
     Command::SetMail(mail)
 }
 
-pub(super) fn settings(view: &dyn View) -> Result<v1::GetMailResponse, Error> {
+pub(super) fn settings(view: &dyn View, zone: &Zone) -> Result<v1::GetMailResponse, Error> {
     let Mail { server, security, roots: roots_pem, user, from, to, contact, .. } = rows::mail(view)?;
     let security = match security {
         Security::StartTls => MailSecurity::Starttls,
@@ -31,6 +46,6 @@ pub(super) fn settings(view: &dyn View) -> Result<v1::GetMailResponse, Error> {
         v1::Mail { server, security: security.into(), roots_pem, user, password: String::new(), from, to, contact };
     Ok(v1::GetMailResponse {
         mail: Some(mail),
-        waiting: rows::outbox(view)?.into_iter().map(|notice| notice.subject).collect(),
+        waiting: rows::outbox(view)?.into_iter().map(|notice| written(notice, zone).subject).collect(),
     })
 }

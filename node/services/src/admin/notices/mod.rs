@@ -1,4 +1,4 @@
-//! The operator's calls about e-mail.
+//! The operator's calls about e-mail and about the pages that a node watches.
 
 mod convert;
 
@@ -11,13 +11,20 @@ use plantao_proto::admin::v1;
 use tonic::{Code, Request, Response, Status};
 
 const NOT_SENT: u16 = 2681;
+const NO_STOPPED_PAGE: u16 = 2346;
 
 #[tonic::async_trait]
 impl v1::notice_service_server::NoticeService for Notices {
     async fn set_mail(&self, request: Request<v1::SetMailRequest>) -> Result<Response<v1::SetMailResponse>, Status> {
-        let mail = convert::mail(request.get_ref().mail.clone().unwrap_or_default());
+        let wanted = request.get_ref();
+        if wanted.keep_server || wanted.keep_from || wanted.keep_to || wanted.keep_contact {
+            self.requests.up_to_date().await.map_err(|error| status(&error))?;
+        }
+        let mail = convert::changed(&**self.requests.state(), wanted).map_err(|error| status(&error))?;
         if !mail.server.is_empty() {
             smtp::check(&mail).map_err(|error| Status::invalid_argument(error.to_string()))?;
+        } else if wanted.keep_server && !(wanted.keep_from && wanted.keep_to) {
+            return Err(Status::invalid_argument("no mail server is set; give it with --smtp"));
         }
         order(&self.requests, &request, |_| Ok(convert::set(mail))).await?;
         // The caller sends a test message next.
@@ -26,7 +33,7 @@ impl v1::notice_service_server::NoticeService for Notices {
     }
 
     async fn get_mail(&self, _: Request<v1::GetMailRequest>) -> Result<Response<v1::GetMailResponse>, Status> {
-        convert::settings(&**self.requests.state()).map(Response::new).map_err(|error| status(&error))
+        convert::settings(&**self.requests.state(), &self.zone).map(Response::new).map_err(|error| status(&error))
     }
 
     async fn send_test(&self, request: Request<v1::SendTestRequest>) -> Result<Response<v1::SendTestResponse>, Status> {
@@ -42,5 +49,19 @@ impl v1::notice_service_server::NoticeService for Notices {
         };
         self.send_test(request.get_ref().report).await.map_err(refused)?;
         Ok(Response::new(v1::SendTestResponse {}))
+    }
+
+    async fn retire_pages(
+        &self,
+        request: Request<v1::RetirePagesRequest>,
+    ) -> Result<Response<v1::RetirePagesResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        let addresses = self.pages.retire().await.map_err(|error| Status::internal(format!("{error:#}")))?;
+        if addresses.is_empty() {
+            let help = "stop the page first: systemctl disable --now plantao-web";
+            let text = "this node has no stopped page".to_owned();
+            return Err(error_status(Code::FailedPrecondition, text, NO_STOPPED_PAGE, help, true));
+        }
+        Ok(Response::new(v1::RetirePagesResponse { addresses }))
     }
 }

@@ -1,0 +1,17 @@
+//! Adds notices to the outbox, and keeps it within its limit.
+
+use super::rows::{self, Notice, OUTBOX_MAX};
+use crate::row::{delete, put};
+use crate::view::{Changes, View, ViewFault};
+
+/// The oldest notices make room for the new ones.
+pub(super) fn enqueue(view: &dyn View, changes: &mut Changes, notices: &[Notice]) -> Result<(), ViewFault> {
+    let waiting = rows::outbox(view)?;
+    for oldest in waiting.iter().take((waiting.len() + notices.len()).saturating_sub(OUTBOX_MAX)) {
+        delete(changes, rows::notice_key(oldest.at, &oldest.id));
+    }
+    for notice in notices {
+        put(changes, rows::notice_key(notice.at, &notice.id), notice);
+    }
+    Ok(())
+}

@@ -1,0 +1,83 @@
+//! Changes with which an operator could take over a manager's login, or hide that.
+//!
+//! The entry that makes such a change also queues its announcement, so no later command can get in between.
+
+use super::outbox::enqueue;
+use super::rows::{self, Notice};
+use crate::level::{LEVEL_HISTORIES, level};
+use crate::row::{delete, put};
+use crate::rule::Case;
+use crate::terms::Role;
+use crate::time::ClusterTime;
+use crate::view::{Changes, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The rows only feed `plantao events`. The audit trail is the lasting record.
+const KEPT: u64 = 100;
+/// Bounds the rows that one change of the mail settings writes.
+const COPIES_MAX: usize = 20;
+
+/// One change that the clinic must hear of. It names no person.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SensitiveChange {
+    /// From 1 on, without gaps.
+    #[n(0)]
+    pub number: u64,
+    /// The time of its entry in the audit trail.
+    #[n(1)]
+    pub at: ClusterTime,
+    /// What changed.
+    #[n(2)]
+    pub kind: Sensitive,
+    /// The role of the actor.
+    #[n(3)]
+    pub by: Role,
+}
+
+/// The kinds of sensitive changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Sensitive {
+    /// A manager's access was ended.
+    #[n(0)]
+    ManagerEnded,
+    /// A manager's password and app were reset.
+    #[n(1)]
+    ManagerReset,
+    /// The server, its login, the sender or the recipients changed.
+    #[n(2)]
+    MailChanged,
+    /// E-mail was turned off.
+    #[n(3)]
+    MailEnded,
+}
+
+/// Records the change, and queues its e-mail for the recipients that the rows have before this entry.
+pub(crate) fn announce(case: &Case<'_>, changes: &mut Changes, kind: Sensitive) -> Result<(), ViewFault> {
+    if level(case.view)? < LEVEL_HISTORIES {
+        return Ok(());
+    }
+    let number = rows::sensitive_changes(case.view, 1)?.first().map_or(1, |last| last.number.saturating_add(1));
+    let change = SensitiveChange { number, at: case.at, kind, by: case.actor.role };
+    put(changes, rows::sensitive_change_key(number), &change);
+    if number > KEPT {
+        delete(changes, rows::sensitive_change_key(number - KEPT));
+    }
+    let mail = rows::mail(case.view)?;
+    if mail.server.is_empty() {
+        return Ok(());
+    }
+    let id = format!("change-{number}.{}", case.at.millis());
+    let mut notices = vec![Notice { id, at: case.at, change: Some(change), ..Notice::default() }];
+    if matches!(kind, Sensitive::MailChanged | Sensitive::MailEnded) {
+        // Otherwise a quick change of the settings would divert an announcement that still waits.
+        let waiting = rows::outbox(case.view)?.into_iter();
+        let diverted = waiting.filter(|notice| notice.change.is_some() && notice.former_mail.is_none());
+        notices
+            .extend(diverted.take(COPIES_MAX).map(|notice| Notice { id: format!("{}.{number}", notice.id), ..notice }));
+        for notice in &mut notices {
+            notice.former_mail = Some(Box::new(mail.clone()));
+        }
+    }
+    enqueue(case.view, changes, &notices)
+}

@@ -1,0 +1,28 @@
+//! The events about managers and mail settings. They are no warnings of `status`, because the network is in order.
+
+use crate::outages::earlier;
+use plantao_domain::notices::Sensitive;
+use plantao_domain::rows;
+use plantao_node_data::requests::Requests;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+const MANAGER_ENDED: u32 = 2343;
+const MANAGER_RESET: u32 = 2344;
+const MAIL_CHANGED: u32 = 2345;
+/// A node that joins or catches up must not report old changes as news.
+const RECENT: Duration = Duration::from_secs(3_600);
+const READ_MAX: usize = 100;
+
+/// Code and sentence of each recent change, by its number.
+pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> {
+    let since = earlier(requests.consensus().time(), RECENT);
+    let changes = rows::sensitive_changes(&**requests.state(), READ_MAX).unwrap_or_default();
+    let told = |kind| match kind {
+        Sensitive::ManagerEnded => (MANAGER_ENDED, "the access of a manager was ended"),
+        Sensitive::ManagerReset => (MANAGER_RESET, "the password and app of a manager were reset"),
+        Sensitive::MailChanged => (MAIL_CHANGED, "the mail settings were changed"),
+        Sensitive::MailEnded => (MAIL_CHANGED, "e-mail was turned off"),
+    };
+    changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
+}

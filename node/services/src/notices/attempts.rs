@@ -1,0 +1,269 @@
+//! Decides which notice goes to which recipient next. This module has no clock and no socket.
+//!
+//! Each recipient gets its notices oldest first. A notice that the server refuses, or is slow to confirm, steps aside for the
+//! later ones. No recipient waits for another.
+
+use super::smtp::Refusal;
+use plantao_domain::ClusterTime;
+use plantao_domain::notices::{Mail, Notice};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// An attempt that takes longer stops holding back others.
+const SLOW_AFTER: Duration = Duration::from_secs(10);
+/// Providers limit the connections of one account; Microsoft 365 allows three.
+const FRESH_MAX: usize = 3;
+/// With the slow ones.
+const RUNNING_MAX: usize = 32;
+/// A notice that keeps failing is retried ten times less often after this many attempts.
+const QUICK_TRIES: u32 = 20;
+/// As long as a mail server keeps trying (RFC 5321, 4.5.4.1).
+const GIVE_UP_AFTER_MS: i64 = 5 * 86_400_000;
+
+/// One notice for one recipient.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Delivery {
+    at: ClusterTime,
+    id: String,
+    pub(super) to: String,
+    /// Former settings have limits of their own, because their server is often gone.
+    is_former: bool,
+}
+
+impl Delivery {
+    fn of(notice: &Notice, to: &str) -> Self {
+        Self { at: notice.at, id: notice.id.clone(), to: to.to_owned(), is_former: notice.former_mail.is_some() }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Attempt {
+    Running { since: Instant, tries: u32 },
+    Accepted,
+    Failed { refusal: Refusal, tries: u32, retry_at: Instant },
+}
+
+/// How far a notice has come.
+#[derive(PartialEq, Eq, Debug)]
+pub(super) struct Progress {
+    /// The recipients who need no further attempt.
+    pub(super) served: Vec<String>,
+    /// The notice can leave the outbox.
+    pub(super) is_done: bool,
+}
+
+/// What this node has tried.
+#[derive(Default)]
+pub(super) struct Attempts {
+    attempts: BTreeMap<Delivery, Attempt>,
+    known: BTreeSet<(ClusterTime, String)>,
+}
+
+impl Attempts {
+    /// Forgets the notices that left. A new notice ends all pauses, so that an alert gets its chance before its all-clear.
+    pub(super) fn follow(&mut self, outbox: &[Notice], now: Instant) {
+        let known: BTreeSet<_> = outbox.iter().map(|notice| (notice.at, notice.id.clone())).collect();
+        let has_new = !known.is_subset(&self.known);
+        self.attempts.retain(|delivery, attempt| {
+            if let (true, Attempt::Failed { retry_at, .. }) = (has_new, &mut *attempt) {
+                *retry_at = now;
+            }
+            matches!(attempt, Attempt::Running { .. }) || known.contains(&(delivery.at, delivery.id.clone()))
+        });
+        self.known = known;
+    }
+
+    /// The attempts that may start, each with its notice. `notices` are oldest first.
+    pub(super) fn due<'a>(&self, notices: &[&'a Notice], current: &Mail, now: Instant) -> Vec<(Delivery, &'a Notice)> {
+        // Indexed by `is_former`.
+        let (mut fresh, mut running) = ([0, 0], [0, 0]);
+        // Each notice with former settings may have another server, so it is a queue of its own.
+        let queue = |delivery: &Delivery| (delivery.is_former.then(|| delivery.id.clone()), delivery.to.clone());
+        let mut held = BTreeSet::new();
+        for (delivery, attempt) in &self.attempts {
+            if let Attempt::Running { since, .. } = attempt {
+                running[usize::from(delivery.is_former)] += 1;
+                if now < *since + SLOW_AFTER {
+                    fresh[usize::from(delivery.is_former)] += 1;
+                    held.insert(queue(delivery));
+                }
+            }
+        }
+        let mut next = Vec::new();
+        for notice in notices {
+            let (mail, served) = (notice.mail(current), self.served(notice, current));
+            for to in mail.to.iter().filter(|to| !mail.server.is_empty() && !served.contains(to)) {
+                let delivery = Delivery::of(notice, to);
+                let tries = match self.attempts.get(&delivery) {
+                    Some(Attempt::Running { .. } | Attempt::Accepted) => continue,
+                    Some(Attempt::Failed { refusal, retry_at, .. }) if now < *retry_at => {
+                        held.extend(refusal.is_of_server.then(|| queue(&delivery)));
+                        continue;
+                    }
+                    Some(Attempt::Failed { tries, .. }) => *tries,
+                    None => 0,
+                };
+                if held.insert(queue(&delivery)) {
+                    next.push((tries, delivery, *notice));
+                }
+            }
+        }
+        // Full mailboxes must not use up the connections.
+        next.sort_by_key(|(tries, ..)| *tries);
+        next.retain(|(_, delivery, _)| {
+            let class = usize::from(delivery.is_former);
+            fresh[class] += 1;
+            running[class] += 1;
+            fresh[class] <= FRESH_MAX && running[class] <= RUNNING_MAX
+        });
+        next.into_iter().map(|(_, delivery, notice)| (delivery, notice)).collect()
+    }
+
+    pub(super) fn begin(&mut self, delivery: Delivery, now: Instant) {
+        let tries = match self.attempts.get(&delivery) {
+            Some(Attempt::Failed { tries, .. }) => tries.saturating_add(1),
+            _ => 1,
+        };
+        self.attempts.insert(delivery, Attempt::Running { since: now, tries });
+    }
+
+    pub(super) fn end(&mut self, delivery: &Delivery, result: Result<(), Refusal>, pause: Duration, now: Instant) {
+        let Some(attempt) = self.attempts.get_mut(delivery) else { return };
+        let Attempt::Running { tries, .. } = *attempt else { return };
+        *attempt = result.map_or_else(
+            |refusal| {
+                // The current server is needed as soon as it is back.
+                let is_urgent = tries < QUICK_TRIES || (refusal.is_of_server && !delivery.is_former);
+                Attempt::Failed { refusal, tries, retry_at: now + if is_urgent { pause } else { pause * 10 } }
+            },
+            |()| Attempt::Accepted,
+        );
+    }
+
+    /// A notice that nobody has received waits for better settings, unless it is bound to former ones.
+    pub(super) fn progress(&self, notice: &Notice, current: &Mail, now: ClusterTime) -> Progress {
+        let (mail, served) = (notice.mail(current), self.served(notice, current));
+        let is_old = now.millis().saturating_sub(notice.at.millis()) > GIVE_UP_AFTER_MS;
+        let may_give_up = is_old && (!served.is_empty() || notice.former_mail.is_some());
+        let has_failed =
+            |to: &str| matches!(self.attempts.get(&Delivery::of(notice, to)), Some(Attempt::Failed { .. }));
+        let is_done =
+            !mail.server.is_empty() && mail.to.iter().all(|to| served.contains(to) || (may_give_up && has_failed(to)));
+        Progress { served, is_done }
+    }
+
+    /// A permanent refusal of everybody points to wrong settings, so it counts only once somebody has the notice.
+    /// Former settings cannot be corrected, and repeating an old password could lock the account.
+    pub(super) fn served(&self, notice: &Notice, current: &Mail) -> Vec<String> {
+        let attempt = |to: &str| self.attempts.get(&Delivery::of(notice, to));
+        let has_it = |to: &str| notice.has_served(to) || matches!(attempt(to), Some(Attempt::Accepted));
+        let recipients = &notice.mail(current).to;
+        let works = recipients.iter().any(|to| has_it(to));
+        let is_closed = |to: &str| match attempt(to) {
+            Some(Attempt::Failed { refusal: Refusal { is_permanent: true, is_of_server }, .. }) => {
+                notice.former_mail.is_some() || (works && !is_of_server)
+            }
+            _ => false,
+        };
+        recipients.iter().filter(|to| has_it(to) || is_closed(to)).cloned().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAUSE: Duration = Duration::from_secs(30);
+    const FULL: Refusal = Refusal { is_of_server: false, is_permanent: false };
+    const CLOSED: Refusal = Refusal { is_of_server: false, is_permanent: true };
+    const AWAY: Refusal = Refusal { is_of_server: true, is_permanent: false };
+    const BAD_LOGIN: Refusal = Refusal { is_of_server: true, is_permanent: true };
+
+    fn mail() -> Mail {
+        Mail { server: "smtp:587".into(), to: vec!["ti".into(), "dona".into()], ..Mail::default() }
+    }
+
+    fn notice(id: &str) -> Notice {
+        Notice { id: id.into(), ..Notice::default() }
+    }
+
+    /// Makes every attempt that is due, and returns them. `answer` gives `None` for one that hangs.
+    fn round(
+        attempts: &mut Attempts,
+        outbox: &[Notice],
+        now: Instant,
+        answer: impl Fn(&str) -> Option<Result<(), Refusal>>,
+    ) -> Vec<String> {
+        let mut made = Vec::new();
+        attempts.follow(outbox, now);
+        loop {
+            let due = attempts.due(&outbox.iter().collect::<Vec<_>>(), &mail(), now);
+            if due.is_empty() {
+                return made;
+            }
+            for (delivery, _) in due {
+                let name = format!("{} {}", delivery.id, delivery.to);
+                attempts.begin(delivery.clone(), now);
+                if let Some(result) = answer(&name) {
+                    attempts.end(&delivery, result, PAUSE, now);
+                }
+                made.push(name);
+            }
+        }
+    }
+
+    fn only_ti(refusal: Refusal) -> impl Fn(&str) -> Option<Result<(), Refusal>> {
+        move |name| Some(if name.ends_with("ti") { Err(refusal) } else { Ok(()) })
+    }
+
+    fn is_done(attempts: &Attempts, notice: &Notice, after_ms: i64) -> bool {
+        attempts.progress(notice, &mail(), ClusterTime::saturating_from_millis(notice.at.millis() + after_ms)).is_done
+    }
+
+    #[test]
+    fn a_full_mailbox_delays_only_its_own_copies_and_for_five_days_at_most() {
+        let (mut attempts, now, outbox) = (Attempts::default(), Instant::now(), [notice("a"), notice("b")]);
+        assert_eq!(round(&mut attempts, &outbox, now, only_ti(FULL)), ["a ti", "a dona", "b ti", "b dona"]);
+        assert_eq!(round(&mut attempts, &outbox, now + PAUSE / 2, only_ti(FULL)), [""; 0]);
+        assert!(!is_done(&attempts, &outbox[0], 0) && is_done(&attempts, &outbox[0], GIVE_UP_AFTER_MS + 1));
+        assert_eq!(round(&mut attempts, &outbox, now + PAUSE, |_| Some(Ok(()))), ["a ti", "b ti"]);
+        assert!(outbox.iter().all(|notice| is_done(&attempts, notice, 0)));
+    }
+
+    #[test]
+    fn a_closed_mailbox_is_dropped_only_if_another_one_works() {
+        let (mut attempts, now, outbox) = (Attempts::default(), Instant::now(), [notice("a")]);
+        round(&mut attempts, &outbox, now, |_| Some(Err(CLOSED)));
+        assert!(!is_done(&attempts, &outbox[0], GIVE_UP_AFTER_MS + 1));
+        round(&mut attempts, &outbox, now + PAUSE, only_ti(CLOSED));
+        assert!(is_done(&attempts, &outbox[0], 0));
+    }
+
+    #[test]
+    fn a_slow_answer_is_awaited_while_later_notices_go() {
+        let (mut attempts, now, outbox) = (Attempts::default(), Instant::now(), [notice("a"), notice("b")]);
+        let answer = |name: &str| (name != "a ti").then_some(Ok(()));
+        assert_eq!(round(&mut attempts, &outbox, now, answer), ["a ti", "a dona", "b dona"]);
+        assert_eq!(round(&mut attempts, &outbox, now + 10 * PAUSE, answer), ["b ti"]);
+    }
+
+    #[test]
+    fn a_server_that_is_away_is_asked_with_the_oldest_notice_and_the_order_stays() {
+        let (mut attempts, now, outbox) = (Attempts::default(), Instant::now(), [notice("a"), notice("b")]);
+        assert_eq!(round(&mut attempts, &outbox[..1], now, |_| Some(Err(AWAY))), ["a ti", "a dona"]);
+        assert_eq!(round(&mut attempts, &outbox, now, |_| Some(Err(AWAY))), ["a ti", "a dona"]);
+        assert_eq!(round(&mut attempts, &outbox, now + PAUSE, |_| Some(Ok(()))), ["a ti", "a dona", "b ti", "b dona"]);
+    }
+
+    #[test]
+    fn a_former_server_holds_nothing_back_and_a_refused_password_is_not_repeated() {
+        let outbox = [Notice { former_mail: Some(Box::new(mail())), ..notice("a") }, notice("b")];
+        for (refusal, is_dropped) in [(AWAY, false), (BAD_LOGIN, true)] {
+            let mut attempts = Attempts::default();
+            let answer = |name: &str| Some(if name.starts_with('a') { Err(refusal) } else { Ok(()) });
+            round(&mut attempts, &outbox, Instant::now(), answer);
+            assert_eq!([is_done(&attempts, &outbox[0], 0), is_done(&attempts, &outbox[1], 0)], [is_dropped, true]);
+        }
+    }
+}
