@@ -4,6 +4,7 @@ use crate::failure::Failure;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
+use plantao_client::time::find_zone;
 use plantao_proto::public::v1::UnitZone;
 use plantao_text::{Lang, Slot};
 use std::collections::BTreeMap;
@@ -20,13 +21,13 @@ pub(crate) struct Zone {
 impl Zone {
     /// An IANA name, such as `America/Manaus`.
     pub(crate) fn named(name: &str) -> Result<Self, Failure> {
-        TimeZone::get(name)
+        find_zone(name)
             .map(|own| Self { own, units: BTreeMap::new() })
             .map_err(|_| Failure::BadZone { text: name.to_owned() })
     }
 
     pub(crate) fn with_units(&self, zones: &[UnitZone]) -> Self {
-        let units = zones.iter().filter_map(|zone| Some((zone.unit_id.to_vec(), TimeZone::get(&zone.name).ok()?)));
+        let units = zones.iter().filter_map(|zone| Some((zone.unit_id.to_vec(), find_zone(&zone.name).ok()?)));
         Self { own: self.own.clone(), units: units.collect() }
     }
 

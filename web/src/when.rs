@@ -5,7 +5,7 @@ use crate::problem::Problem;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
-use plantao_client::time::ZONE_DEFAULT;
+use plantao_client::time::{ZONE_DEFAULT, find_zone};
 
 const WEEKDAYS: [&str; 7] = ["segunda", "terça", "quarta", "quinta", "sexta", "sábado", "domingo"];
 const MONTHS: [&str; 12] = [
@@ -28,7 +28,7 @@ pub(crate) struct Zone(TimeZone);
 
 impl Zone {
     pub(crate) fn named(name: &str) -> Self {
-        Self(TimeZone::get(name).or_else(|_| TimeZone::get(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC))
+        Self(find_zone(name).or_else(|_| find_zone(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC))
     }
 
     fn civil(&self, ms: i64) -> DateTime {

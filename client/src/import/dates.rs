@@ -1,7 +1,7 @@
 //! Dates of FHIR on a clinic's clock. `2024-03-01` is that day where the patient was seen, not in UTC, where it begins three
 //! hours earlier: shown at the clinic it would be the day before.
 
-use crate::time::{ParseTimeError, TIME_MS_MAX, TIME_MS_MIN, parse_rfc3339};
+use crate::time::{ParseTimeError, TIME_MS_MAX, TIME_MS_MIN, find_zone, parse_rfc3339};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Span, ToSpan};
@@ -16,7 +16,7 @@ pub struct Zone(TimeZone);
 impl Zone {
     /// An IANA name, such as `America/Manaus`; `None`: there is no such zone.
     pub fn named(name: &str) -> Option<Self> {
-        TimeZone::get(name).ok().map(Self)
+        find_zone(name).ok().map(Self)
     }
 
     /// The first instant of a `date`, `dateTime` or `instant`: of the year, the month or the day where it says no more.

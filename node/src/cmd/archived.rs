@@ -37,7 +37,7 @@ impl ArchiveArguments {
 
 /// The zone in which people read and write times, as for `plantao`.
 pub(super) fn zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
-    jiff::tz::TimeZone::get(std::env::var("PLANTAO_ZONE").as_deref().unwrap_or(ZONE_DEFAULT))
+    plantao_client::time::find_zone(std::env::var("PLANTAO_ZONE").as_deref().unwrap_or(ZONE_DEFAULT))
 }
 
 pub(super) fn past_time(text: &str) -> Result<i64, String> {

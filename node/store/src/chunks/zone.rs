@@ -3,10 +3,11 @@
 use super::calendar::DayMinute;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use plantao_client_core::time::find_zone;
 use plantao_domain::ClusterTime;
 use std::fmt;
 
-/// A time zone of the IANA database, which is part of the program.
+/// A time zone of the IANA database.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Zone(TimeZone);
 
@@ -21,7 +22,7 @@ impl Zone {
     /// # Errors
     /// There is none of that name.
     pub fn parse(name: &str) -> Result<Self, UnknownZone> {
-        TimeZone::get(name).map(Self).map_err(|_| UnknownZone)
+        find_zone(name).map(Self).map_err(|_| UnknownZone)
     }
 
     /// The local date and time.
