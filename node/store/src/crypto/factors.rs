@@ -2,10 +2,10 @@
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use minicbor::{Decode, Encode};
-use plantao_client_core::words::fold;
+use plantao_client_core::words::{compose, fold};
 use ring::hmac;
 use subtle::ConstantTimeEq as _;
-use zeroize::ZeroizeOnDrop;
+use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 /// OWASP's minimum. Two checks at once fit a small computer, and the hashes are sealed besides.
 const MEMORY_KIB: u32 = 19 << 10;
@@ -31,11 +31,15 @@ pub struct Secrets {
 impl Secrets {
     /// Blocks for tens of milliseconds, like [`Self::fits`].
     pub fn new(password: &str, salt: [u8; 16], authenticator: Vec<u8>) -> Self {
-        Self { salt, hash: hash(password, &salt), authenticator }
+        Self { salt, hash: hash(&Zeroizing::new(compose(password)), &salt), authenticator }
     }
 
+    /// Older programs hashed a password as it was typed, so that form fits too.
+    /// The number of hashes depends only on what was typed, and the time reveals nothing about the login.
     pub fn fits(&self, password: &str) -> bool {
-        hash(password, &self.salt).ct_eq(&self.hash).into()
+        let fits = |form: &str| bool::from(hash(form, &self.salt).ct_eq(&self.hash));
+        let composed = Zeroizing::new(compose(password));
+        fits(&composed) | (*composed != password && fits(password))
     }
 
     /// The time step of this code. The phone's clock may be one step off.
@@ -84,6 +88,17 @@ mod tests {
         let at = |seconds: i64| code(b"12345678901234567890", seconds * 1_000);
         assert_eq!([59, 1_111_111_109, 20_000_000_000].map(at), ["287082", "081804", "353130"]);
         assert_eq!(Secrets::default().step_of(&code(b"", 60_000), 60_000), None);
+    }
+
+    #[test]
+    fn a_password_fits_however_its_accents_arrive_and_an_older_hash_still_does() {
+        let forms = ["maçã verde na janela", "mac\u{327}a\u{303} verde na janela"];
+        for chosen in forms {
+            let secrets = Secrets::new(chosen, [1; 16], Vec::new());
+            assert!(forms.iter().all(|typed| secrets.fits(typed)) && !secrets.fits("maca verde na janela"));
+            let older = Secrets { salt: [1; 16], hash: hash(chosen, &[1; 16]), authenticator: Vec::new() };
+            assert!(older.fits(chosen));
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@ use crate::api::check::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
 pub(super) use crate::api::convert::is_unchanged;
 use crate::api::convert::{actor_id, invalid, patient_id, role, time, unit_id, wire};
 pub(super) use crate::api::convert::{consistency, header, outcome, outcome_comparing};
+use plantao_client_core::words::compose;
 use plantao_domain::command::Tag;
 use plantao_domain::people::{Change, Invite, Manage, ReviewEmergency, is_staff};
 use plantao_domain::rows::{self, PersonRow};
@@ -115,7 +116,7 @@ pub(super) fn review_draft(request: &v1::ReviewEmergencyRequest) -> Result<Draft
 }
 
 pub(super) fn enrolment(request: &v1::EnrolRequest) -> Result<Enrolment, Error> {
-    if !PASSWORD_CHARS.contains(&request.password.chars().count()) {
+    if !PASSWORD_CHARS.contains(&compose(&request.password).chars().count()) {
         return invalid("password", "needs 8 to 256 characters");
     }
     if ![0, 20].contains(&request.authenticator_key.len()) {
