@@ -208,6 +208,46 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
     assert!(denied > 100, "only {denied} of {n} were denied");
 }
 
+pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(world: &World) {
+    let (software, start) = (world.through("centro"), NOON + 60 * DAY);
+    let (slot, document) = (world.centro.slot(0, start, 30), br#"{"description":"Botox"}"#.to_vec().into());
+    let booked = wire::BookRequest { document, ..booking(world.patients[0], slot.clone()) };
+    let appointment_id = booked.appointment_id.clone();
+    software.book(booked).await.unwrap();
+    let cancel = wire::ChangeAppointmentStateRequest {
+        header: None,
+        appointment_id: appointment_id.clone(),
+        seen_version: 1,
+        state: wire::AppointmentState::Cancelled.into(),
+        reason: "alergia a Botox".to_owned(),
+    };
+    software.change_appointment_state(cancel).await.unwrap();
+    let block = wire::Block {
+        id: id().to_wire(),
+        resource: Some(wire::Resource { kind: wire::ResourceKind::Room.into(), id: slot.room_id }),
+        start_ms: slot.start_ms,
+        end_ms: slot.end_ms,
+        reason: "reservada para Botox".to_owned(),
+    };
+    software.block_time(wire::BlockTimeRequest { header: None, block: Some(block), remove: false }).await.unwrap();
+
+    for (role, may) in [("reception", true), ("finance", false)] {
+        let who = world.network.client(&format!("centro/{role}/tabela"), &["centro"]);
+        let get = |content| wire::GetAppointmentRequest { read: None, appointment_id: appointment_id.clone(), content };
+        who.get_appointment(get(false)).await.unwrap();
+        let refusal = who.get_appointment(get(true)).await.err().and_then(|error| error.code());
+        assert_eq!(refusal, (!may).then_some(1001), "{role}");
+        let versions = wire::ListAppointmentVersionsRequest { read: None, appointment_id: appointment_id.clone() };
+        let versions = who.list_appointment_versions(versions).await.unwrap().versions;
+        let day =
+            wire::OpenAgendaRequest { read: None, unit_id: slot.unit_id.clone(), from_ms: start, to_ms: start + DAY };
+        let day = who.open_agenda(day).await.unwrap();
+        for text in [&versions[0].reason, &day.items[0].service, &day.blocks[0].reason] {
+            assert_eq!(text.contains("Botox"), may, "{role}: {text}");
+        }
+    }
+}
+
 fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
     let now = i64::try_from(now).unwrap();

@@ -1,9 +1,8 @@
 //! Days of a unit's agenda as a reception desk shows them, and which of them changed.
 
 use super::people::or_erased;
-use super::read::Booking;
+use super::read::{Booking, sees_agenda_texts};
 use super::{Error, Requests};
-use plantao_domain::access::{Decision, decide};
 use plantao_domain::agenda::{Block, blocks};
 use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
 use plantao_domain::outcome::Resource;
@@ -36,12 +35,15 @@ impl Requests {
         let mut read = Ok(Default::default());
         self.state().read(&mut |view, _| read = bookings(view, unit, days));
         let (bookings, as_of) = read?;
-        let shows_names = decide(actor, Module::Patients, Action::Read, Some(unit)) == Decision::Allowed;
+        let shows_names = sees_agenda_texts(actor, unit);
         if shows_names && !bookings.is_empty() {
             self.note(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
         }
         let mut open =
             Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks: self.blocks(unit, days)?, ..Days::default() };
+        if !shows_names {
+            open.blocks.iter_mut().for_each(|(.., reason)| reason.clear());
+        }
         for (id, row) in bookings {
             let mut document = Vec::new();
             if shows_names {

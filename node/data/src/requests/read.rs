@@ -225,7 +225,7 @@ impl Requests {
         Ok(rows::patients(&**self.state(), after, limit)?)
     }
 
-    /// A booking, with its document when `content`.
+    /// A booking, with its document when `content`. The document needs the right to read patients.
     ///
     /// # Errors
     /// See [`Error`].
@@ -242,6 +242,8 @@ impl Requests {
         if !content {
             return Ok((row, Vec::new()));
         }
+        // The document names the treatment, and often the patient.
+        self.may_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
         self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
         Ok((row, document))
@@ -446,6 +448,11 @@ impl Requests {
         let list = |id| rows::consents_of_patient(&**self.state(), id, after, limit);
         Ok(of_person(&**self.state(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
     }
+}
+
+/// Whether the caller sees the texts of an agenda: names, services and reasons. Any of them may reveal a treatment.
+pub(super) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> bool {
+    decide(actor, Module::Patients, Action::Read, Some(unit)) == Decision::Allowed
 }
 
 /// The version that an answer shows: the one that was asked for, or with 0 the current one.

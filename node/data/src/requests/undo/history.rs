@@ -1,5 +1,6 @@
 //! The versions of one booking, with the reasons for its changes.
 
+use crate::requests::read::sees_agenda_texts;
 use crate::requests::seal::Binding;
 use crate::requests::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
@@ -18,7 +19,7 @@ pub struct BookingVersion {
     pub version: u32,
     /// Where, when, by whom.
     pub row: AppointmentVersionRow,
-    /// Of this change; may be empty.
+    /// Of this change. It is empty if none was given, or if the caller may not read patients.
     pub reason: String,
 }
 
@@ -56,7 +57,11 @@ impl Requests {
             if decide(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) == Decision::Denied {
                 continue;
             }
-            let reason = self.reason_of_change(row.patient, id, version, &kept)?;
+            let reason = if sees_agenda_texts(actor, kept.slot.unit) {
+                self.reason_of_change(row.patient, id, version, &kept)?
+            } else {
+                String::new()
+            };
             versions.push(BookingVersion { version, row: kept, reason });
         }
         Ok(BookingHistory { patient: row.patient, versions, older_missing: oldest > 1 })
