@@ -140,6 +140,12 @@ pub(crate) enum Failure {
         #[source]
         source: io::Error,
     },
+    /// The file was copied only in part.
+    #[error("the image is incomplete: its end is missing")]
+    ImageCutShort {
+        /// The file.
+        path: PathBuf,
+    },
     /// Sent whole, and not durable on two sites within the time.
     #[error("the image is not safe on two sites yet")]
     NotSafeYet {
@@ -375,6 +381,7 @@ impl Failure {
             Self::WriteFile { .. } => 9034,
             Self::NotSafeYet { .. } => 9035,
             Self::ImageDamaged { .. } => 9036,
+            Self::ImageCutShort { .. } => 9120,
             Self::MembersUnderWay { .. } => 9050,
             Self::OtherName { .. } => 9051,
             Self::OtherNetwork { .. } => 9052,

@@ -92,7 +92,7 @@ pub(crate) async fn a_screen_gets_a_small_picture(world: &World) {
     assert!(small.starts_with(b"\xff\xd8\xff") && small.len() < bytes.len() / 10, "{} bytes", small.len());
     // What cannot be made small is as good without.
     let new = image(world, world.patients[1], agreed, MediaType::Png);
-    let broken: Bytes = [&png(40)[..60], &[7; 900]].concat().into();
+    let broken: Bytes = [&png(40)[..60], &[7; 900], &png(40)[960..]].concat().into();
     let committed = put(&world.through("centro"), &new, &broken).await.unwrap();
     assert!(!committed.image.unwrap().thumbnail);
     reads_back(world, new.image_id, &broken, &["jardins"]).await;
@@ -101,7 +101,7 @@ pub(crate) async fn a_screen_gets_a_small_picture(world: &World) {
     let refused = get(&world.through("jardins"), request).await;
     assert!(matches!(refused, Err(ReadError::Call(error)) if error.code() == Some(1628)));
 }
-/// The first bytes of each kind, as files have them; nothing looks further.
+/// The first bytes of each kind, as files have them. The node looks no further.
 fn heads() -> [(MediaType, &'static [u8]); 5] {
     [
         (MediaType::Jpeg, b"\xff\xd8\xff\xe0\0\x10JFIF\0"),
@@ -122,6 +122,8 @@ pub(crate) async fn each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_els
             bytes[128..132].fill(0);
         }
         bytes[..head.len()].copy_from_slice(head);
+        // The client library looks for the end of a JPEG or PNG.
+        bytes.extend(b"\xff\xd9IEND\xaeB`\x82");
         let bytes = Bytes::from(bytes);
         let other = image(world, patient, agreed, heads[(at + 1) % heads.len()].0);
         let refused = put(&centro, &other, &bytes).await;

@@ -24,6 +24,8 @@ const CONTENTS: u64 = 12;
 const LENGTHS: [usize; 6] = [900, 12_345, 140_000, 400_000, 1_048_577, 2_300_000];
 /// As a JPEG begins; what comes then is none, so it has no thumbnail.
 const HEAD: &[u8] = b"\xff\xd8\xff\xe0\0\x10JFIF\0";
+/// Where the segment that `HEAD` begins is over.
+const HEAD_SEGMENT_END: usize = 20;
 /// Between two calls.
 const PAUSE: [Duration; 2] = [Duration::from_millis(150), Duration::from_millis(1_200)];
 /// A program that waits longer does something else.
@@ -137,6 +139,9 @@ fn content(seed: u64, number: u64) -> Bytes {
     for eight in bytes[HEAD.len()..].chunks_mut(8) {
         eight.copy_from_slice(&chance.word().to_be_bytes()[..eight.len()]);
     }
+    // The client library refuses a JPEG without an end. The zero keeps it from taking chance for a segment's length.
+    bytes[HEAD_SEGMENT_END] = 0;
+    bytes[length - 2..].copy_from_slice(b"\xff\xd9");
     bytes.into()
 }
 

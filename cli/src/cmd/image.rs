@@ -332,6 +332,7 @@ impl Common {
 fn put_failure(path: &Path, error: PutError) -> Failure {
     match error {
         PutError::Call(error) => Failure::from(error),
+        PutError::CutShort => Failure::ImageCutShort { path: path.to_owned() },
         PutError::Waiting { message } => Failure::NotSafeYet { why: message },
         PutError::Source(images::SourceError::Read(source)) => Failure::ReadFile { path: path.to_owned(), source },
         error => Failure::ReadFile { path: path.to_owned(), source: std::io::Error::other(error.to_string()) },

@@ -19,6 +19,7 @@ const MIB: usize = 1 << 20;
 fn content(bytes: usize) -> Bytes {
     let mut content: Vec<u8> = (0..bytes).map(|at| (at / 7 % 251) as u8).collect();
     content[..3].copy_from_slice(b"\xff\xd8\xff");
+    content[bytes - 2..].copy_from_slice(b"\xff\xd9");
     content.into()
 }
 

@@ -206,6 +206,7 @@ async fn an_import_into_a_cluster_that_does_not_answer_stops_and_says_so() {
 fn photograph(directory: &Path, path: &str, bytes: usize, tint: u8) -> String {
     let mut content = vec![tint; bytes];
     content[..3].copy_from_slice(b"\xff\xd8\xff");
+    content[bytes - 2..].copy_from_slice(b"\xff\xd9");
     fs::create_dir_all(directory.join("images")).unwrap();
     fs::write(directory.join(path), &content).unwrap();
     let digest: String = Sha256::digest(&content).iter().map(|byte| format!("{byte:02x}")).collect();
@@ -256,7 +257,13 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     fs::write(path.join("images/4.jpg"), vec![9; 500]).unwrap();
     let short = of(photograph(path, "images/5.jpg", 500, 5), "p-1");
     fs::write(path.join("images/5.jpg"), b"cut").unwrap();
+    // The export itself listed a file that was half copied.
+    let half = b"\xff\xd8\xff\xda\0\x02 half";
+    fs::write(path.join("images/8.jpg"), half).unwrap();
+    let digest: String = Sha256::digest(half).iter().map(|byte| format!("{byte:02x}")).collect();
+    let half = format!("images/8.jpg,p-1,before,image/jpeg,{},{digest},2026-04-12T08:00:00-03:00\n", half.len());
     let bad: Vec<(String, &str)> = vec![
+        (half, "its end is missing"),
         (of(photograph(path, "images/3.jpg", 500, 3), "p-2"), "no consent"),
         (spoiled, "does not have the SHA-256"),
         (short, "has 3 bytes"),
@@ -276,7 +283,7 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     };
     write(path, "images.csv", &[rows(&bad).as_bytes()]);
     let report = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
-    assert_eq!((report.images.read, report.images.new), (14, 3), "{report:?}");
+    assert_eq!((report.images.read, report.images.new), (15, 3), "{report:?}");
     assert_eq!(report.issues.len(), bad.len(), "{:?}", report.issues);
     let mut told: Vec<(u64, &str)> = report.issues.iter().map(|issue| (issue.line, issue.why.as_str())).collect();
     told.sort_unstable();

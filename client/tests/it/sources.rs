@@ -178,7 +178,7 @@ async fn what_is_no_consent_grants_nothing_and_no_photograph_goes_in_under_anoth
         consent.as_object_mut().unwrap().extend(rest.as_object().unwrap().clone());
         consent
     };
-    let image = b"\xff\xd8\xff photograph".to_vec();
+    let image = b"\xff\xd8\xff photograph \xff\xd9".to_vec();
     let digest: String = {
         use sha2::{Digest, Sha256};
         Sha256::digest(&image).iter().map(|byte| format!("{byte:02x}")).collect()

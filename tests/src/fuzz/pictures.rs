@@ -42,6 +42,26 @@ pub(super) mod kind_of_image {
     }
 }
 
+/// Whether a file was copied to its end.
+pub(super) mod end_of_image {
+    use super::*;
+
+    pub(crate) fn seeds() -> Vec<Vec<u8>> {
+        [thumbnail::seeds(), kind_of_image::seeds()].concat()
+    }
+
+    pub(crate) fn run(data: &[u8]) {
+        let is_cut =
+            |bytes: &[u8]| plantao_client::images::is_cut_short(&bytes::Bytes::copy_from_slice(bytes)).unwrap();
+        let (is_cut_short, kind) = (is_cut(data), ContentType::sniff(data));
+        assert!(!is_cut_short || kind.is_some_and(|kind| kind != ContentType::Dicom), "what has no end lacks it");
+        // A Samsung panorama is recognised by its last bytes.
+        if matches!(kind, Some(ContentType::Jpeg | ContentType::Png)) && !is_cut_short && !data.ends_with(b"SEFT") {
+            assert!(!is_cut(&[data, b"trailer"].concat()), "bytes after the end spoil a whole image");
+        }
+    }
+}
+
 /// A small picture of whatever claims to be one.
 pub(super) mod thumbnail {
     use super::*;

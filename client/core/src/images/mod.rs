@@ -16,11 +16,13 @@ mod media_type;
 mod put;
 mod read;
 mod source;
+mod whole;
 
 pub use media_type::{HEAD_BYTES, MEDIA_TYPES, ending, guess, name, named};
 pub use put::{NewImage, Progress, PutError, PutOptions};
 pub use read::{ReadError, Replace};
 pub use source::{FileSource, ImageSource, SourceError, digest, sha256_of};
+pub use whole::is_cut_short;
 
 use crate::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1;

@@ -53,6 +53,8 @@ const CODE_UPLOAD_CLOSED: u32 = 1601;
 const CODE_LEASE_OVER: u32 = 1602;
 /// The id is taken.
 const CODE_EXISTS: u32 = 1202;
+/// Of [`PutError::CutShort`]. No node gives it.
+const CODE_CUT_SHORT: u32 = 9120;
 /// Codes that mean: ask where it stands and go on.
 const CODES_RESUME: [u32; 5] = [CODE_UPLOAD_CLOSED, CODE_LEASE_OVER, 1620, 1626, 1627];
 
@@ -136,6 +138,9 @@ pub enum PutError {
     /// No type was given, and the first bytes are of none that is taken.
     #[error("the first bytes are not those of a JPEG, PNG, WebP, HEIC or DICOM file")]
     UnknownType,
+    /// The file was copied only in part; nothing was sent.
+    #[error("the image is incomplete: its end is missing")]
+    CutShort,
     /// The source.
     #[error(transparent)]
     Source(#[from] SourceError),
@@ -158,6 +163,7 @@ impl PutError {
     pub fn code(&self) -> Option<u32> {
         match self {
             Self::Call(error) => error.code(),
+            Self::CutShort => Some(CODE_CUT_SHORT),
             _ => None,
         }
     }
@@ -171,6 +177,7 @@ impl PutError {
     pub fn help(&self) -> &str {
         match self {
             Self::Empty => "copy or export the file again",
+            Self::CutShort => "copy or export the file again, and wait until the copy is finished",
             Self::TooLarge { .. } => "split the study, or export it with another encoding",
             Self::UnknownType => "export the image as JPEG, PNG, WebP, HEIC or DICOM",
             Self::Source(SourceError::Read(_)) => "look at the file and its rights",
@@ -223,6 +230,9 @@ impl Cluster {
             v1::MediaType::Unspecified => guess(&source.head().await?).ok_or(PutError::UnknownType)?,
             media_type => media_type,
         };
+        if !options.is_there && source.is_cut_short().await? {
+            return Err(PutError::CutShort);
+        }
         let mut policy = self.policy().clone();
         policy.attempt_timeout = policy.attempt_timeout.max(ANSWER_MAX);
         policy.read_deadline = policy.read_deadline.max(options.patience);

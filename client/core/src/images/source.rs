@@ -112,6 +112,11 @@ impl Reading {
         worker(move || Ok(source.read(0, length)?)).await
     }
 
+    pub(super) async fn is_cut_short(&self) -> Result<bool, SourceError> {
+        let source = Arc::clone(&self.source);
+        worker(move || Ok(super::is_cut_short(&*source)?)).await
+    }
+
     /// Chunk `sequence`, which must be below the count. Cancel safe: what was not given is hashed again.
     pub(super) async fn chunk(&mut self, sequence: u32) -> Result<Bytes, SourceError> {
         let from = u64::from(sequence) * CHUNK_BYTES;
