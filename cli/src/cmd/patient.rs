@@ -242,8 +242,9 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
         (_, Some(phone), _) => Find::Phone(input::value(phone)?),
         (.., Some(name)) => Find::Name(input::value(name)?),
         _ => match input::value(args.text.unwrap_or_default())? {
-            text if text.contains(char::is_alphabetic) => Find::Name(text),
-            digits => Find::Text(digits),
+            // A telephone number may have letters too: "0xx11".
+            text if text.contains(char::is_alphabetic) && !text.contains('0') => Find::Name(text),
+            number => Find::Text(number),
         },
     };
     let found = session.cluster()?.find_patients(by).await?;

@@ -15,8 +15,15 @@ fn reception_finds_merges_and_books_in_the_units_time() {
         "patient register --id maria --unit centro --name 'Maria Aparecida da Silva' --birth-date 01/01/1980 --cpf 529.982.247-25",
     );
     run("patient amend maria --seen-version 1 --phone '11 98888-7777'");
-    for text in ["maria silva", "7777", "+55 11 98888-7777", "529.982.247-25"] {
+    for text in
+        ["maria silva", "7777", "+55 11 98888-7777", "0 21 11 98888-7777", "(0xx11) 98888-7777", "529.982.247-25"]
+    {
         assert_eq!(count(&format!("patient find '{text}'"), "patients"), 1, "{text}");
+    }
+    run("patient register --unit centro --name 'Rui Dias' --phone '+55 (19) 3333-4444'");
+    for (text, found) in [("019 3333-4444", 1), ("0 15 19 3333 4444", 1), ("0055 19 33334444", 1), ("011 3333-4444", 0)]
+    {
+        assert_eq!(count(&format!("patient find --phone '{text}'"), "patients"), found, "{text}");
     }
     assert_eq!(count("patient find 8888", "patients"), 0);
 
@@ -50,6 +57,10 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     for files in ["1", "2", "3", "4", "5", "3", "*"] {
         run(&format!("image put --patient maria --consent c --visit a --kind ct {files}.dcm"));
     }
+    let photo = crate::gallery::png(100);
+    std::fs::write(site.path(OFFICE).join("half.png"), &photo[..photo.len() / 2]).unwrap();
+    let (exit, said) = site.spawn(OFFICE, &format!("{tool} image put --patient maria --consent c half.png")).end();
+    assert!(exit == 1 && said.contains("PLT-9120") && said.contains("half.png"), "{exit}: {said}");
     assert_eq!(count("image list --patient outra", "images"), 5);
 }
 

@@ -20,7 +20,7 @@ pub(super) const fn state(state: AppointmentState) -> (&'static str, &'static st
 }
 
 pub(super) fn phones(numbers: &[String]) -> String {
-    let written = |digits: &String| match (digits.len(), digits.is_ascii()) {
+    let written = |digits: &String| match (digits.len(), digits.is_ascii() && !digits.starts_with('0')) {
         (length @ (10 | 11), true) => {
             format!("({}) {}-{}", &digits[..2], &digits[2..length - 4], &digits[length - 4..])
         }

@@ -20,6 +20,7 @@ mod keys;
 mod late;
 mod patient_labels;
 pub mod people;
+mod phones;
 mod plaintext;
 mod read;
 mod same_content;

@@ -1,5 +1,6 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only and fills on use.
 
+use super::phones::{self, LINE_DIGITS};
 use super::{DemographicsContent, Error, OpenPatient, Requests};
 use plantao_client_core::words::fold;
 use plantao_domain::audit::{Module, Object};
@@ -12,14 +13,12 @@ use zeroize::{Zeroize, Zeroizing};
 const FOUND_MAX: usize = 50;
 /// About 50 MiB. Further patients are opened at each search.
 const INDEXED_MAX: usize = 200_000;
-/// A number without its area code.
-const LOCAL_DIGITS: usize = 8;
 
 /// The criterion of a patient search.
 pub enum Search {
     /// All eleven digits.
     Cpf(String),
-    /// The last digits, or the number with more before it.
+    /// The last digits, or the number in any way of dialling it.
     Phone(String),
     /// Eleven digits that may be either.
     CpfOrPhone(String),
@@ -51,7 +50,7 @@ impl Traits {
     }
 
     fn has_phone(&self, digits: &str) -> bool {
-        self.phones.iter().any(|phone| phone.ends_with(digits) || digits.ends_with(phone))
+        self.phones.iter().any(|phone| phones::finds(digits, phone))
     }
 
     /// Families share surnames and phones, and twins a birthday, so the first name must always agree.
@@ -61,7 +60,7 @@ impl Traits {
             return false;
         }
         let same_phone =
-            other.phones.iter().any(|phone| self.has_phone(&phone[phone.len().saturating_sub(LOCAL_DIGITS)..]));
+            other.phones.iter().any(|phone| self.has_phone(&phone[phone.len().saturating_sub(LINE_DIGITS)..]));
         if self.birth_date.is_empty() || other.birth_date.is_empty() {
             return same_phone || ours().eq(theirs());
         }
@@ -154,6 +153,7 @@ mod tests {
         for (name, born, phone, expected) in [
             ("MARIA SILVA", "1980-01-01", "30001000", true),
             ("Maria Souza", "1980-01-01", "1188887777", true),
+            ("Maria Souza", "1980-01-01", "02111988887777", true),
             ("Maria  Aparecida da Silva", "", "30001000", true),
             ("Marta Aparecida da Silva", "1980-01-01", "988887777", false),
             ("Maria Aparecida da Silva", "2005-03-03", "988887777", false),

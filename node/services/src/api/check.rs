@@ -65,8 +65,16 @@ pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
     Ok(digits.iter().filter_map(|d| char::from_digit(*d, 10)).collect())
 }
 
+/// Brazilians write "(0xx11)", where the letters stand for the code of any carrier.
+pub(super) fn without_carrier_mark(text: &str) -> String {
+    ["0xx", "0XX", "0 xx", "0 XX", "0(xx)", "0(XX)"]
+        .iter()
+        .fold(text.to_owned(), |text, mark| text.replacen(mark, "0", 1))
+}
+
 /// 8 to 15 digits, punctuation allowed.
 pub(super) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
+    let text = without_carrier_mark(text);
     let fits =
         text.len() <= 32 && text.chars().all(|c| c.is_ascii_digit() || matches!(c, '+' | '-' | '(' | ')' | ' ' | '.'));
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
@@ -139,6 +147,7 @@ mod tests {
     #[test]
     fn telephone_numbers_are_digits_with_punctuation() {
         assert_eq!(phone("p", "+55 (48) 98753-9766").unwrap(), "5548987539766");
+        assert_eq!(phone("p", "(0xx48) 98753-9766").unwrap(), "048987539766");
         for bad in ["", "1234", "12345678901234567", "98753x9766"] {
             assert!(phone("p", bad).is_err(), "{bad}");
         }

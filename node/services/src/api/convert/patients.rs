@@ -79,7 +79,7 @@ pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Sear
         Some(By::Cpf(text)) if text.is_empty() => invalid("by.cpf", "must not be empty"),
         Some(By::Cpf(text)) => Ok(Search::Cpf(cpf("by.cpf", text)?)),
         Some(By::Phone(text)) => last_digits(text).map(Search::Phone),
-        Some(By::Text(text)) if !text.contains(char::is_alphabetic) => {
+        Some(By::Text(text)) if !without_carrier_mark(text).contains(char::is_alphabetic) => {
             cpf("by.cpf", &last_digits(text)?).map(Search::CpfOrPhone).or_else(|_| last_digits(text).map(Search::Phone))
         }
         Some(By::Name(text) | By::Text(text)) if text.chars().count() < 3 => {
@@ -90,9 +90,13 @@ pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Sear
     }
 }
 
+/// A number has at most 15 digits. Before it may come `00` and the code of a carrier.
+const DIALLED_DIGITS_MAX: usize = 19;
+
 fn last_digits(text: &str) -> Checked<String> {
-    let digits: String = text.chars().filter(char::is_ascii_digit).take(16).collect();
-    if (4..=15).contains(&digits.len()) && !text.contains(char::is_alphabetic) {
+    let text = without_carrier_mark(text);
+    let digits: String = text.chars().filter(char::is_ascii_digit).take(DIALLED_DIGITS_MAX + 1).collect();
+    if (4..=DIALLED_DIGITS_MAX).contains(&digits.len()) && !text.contains(char::is_alphabetic) {
         Ok(digits)
     } else {
         invalid("by.phone", "needs the last 4 to 15 digits")
