@@ -535,7 +535,9 @@ impl Rejection {
             Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
             Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
             Self::NotOnePerson => "check who they are, and first correct a wrong CPF or undo the other merge",
-            Self::SignInRefused => "check what you typed; after ten failures, wait 15 minutes or ask a manager",
+            Self::SignInRefused => {
+                "check what you typed and, with a code, the phone's clock; after ten failures, wait 15 minutes or ask a manager"
+            }
             Self::NeedsSecondPerson => "ask another manager, the data protection officer or an operator",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",

@@ -4,12 +4,33 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, readlinkSync } from "node:fs";
+import { connect } from "node:net";
+import tls from "node:tls";
 import { Client, DAY, HOSTILE, PASSWORD, chart, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
 
+// One computer takes more connections than there are, and says nothing. All that follows works meanwhile.
+const silent = [];
+for (const port of [7480, 7443])
+  for (let n = 0; n < 420; n++) {
+    const options = { host: world.hosts.centro, port, localAddress: "127.0.2.1", ca: readFileSync("../centro/web/raiz.crt") };
+    const shakesHands = port === 7443 && n >= 400;
+    const socket = shakesHands ? tls.connect({ ...options, ALPNProtocols: ["h2"] }) : connect(options);
+    await once(socket, shakesHands ? "secureConnect" : "connect");
+    silent.push(socket.on("error", () => {}).resume());
+  }
+assert.equal((await new Client("centro").get(`http://${world.hosts.centro}:7480`)).status, 200);
+
 const renata = new Client("centro");
+const shownKey = async (client) => (await client.get(new URL(managersLink).pathname)).text.match(/<code>(\w+)/)[1];
+const firstKey = await shownKey(renata);
+assert.equal(await shownKey(renata), firstKey, "a reload keeps the key");
+assert.notEqual(await shownKey(new Client("centro")), firstKey);
+const late = { senha: PASSWORD, repetida: PASSWORD, chave: firstKey, codigo: code(firstKey, 4) };
+assert.match((await renata.post(new URL(managersLink).pathname, late, 422)).text, /relógio do celular/);
 const weak = await renata.post(new URL(managersLink).pathname, { senha: "Senha@2026", repetida: "Senha@2026" }, 422);
 assert.match(weak.text, /fácil demais/);
 await renata.accept(managersLink, "renata", true);
+assert(renata.key === firstKey && !JSON.stringify(renata.cookies).includes(firstKey), "the browser forgets the key");
 assert.equal((await renata.get(new URL(managersLink).pathname)).status, 422, "an invitation works once");
 
 const people = {};
@@ -107,12 +128,22 @@ await new Client("jardins").accept(reset.text.match(/<code>(.*?)</)[1], staff.us
 // A page that only refreshes itself locks. This one has a certificate of the clinic's own.
 const flags = ["--dir=../centro/web", "--idle-seconds=3", "--certificate=../centro/tls/node.crt", "--key=../centro/tls/node.key"];
 const ports = Object.entries({ node: 7400, http: 7481, https: 7444 }).map(([flag, port]) => `--${flag}=${world.hosts.centro}:${port}`);
-const hasty = spawn(readlinkSync(`/proc/${world.pages.centro}/exe`), [...flags, ...ports]);
+const networks = ["--inside=127.0.1.0/24", "--proxy=127.0.1.250"];
+const hasty = spawn(readlinkSync(`/proc/${world.pages.centro}/exe`), [...flags, ...ports, ...networks]);
 try {
   await once(hasty.stderr, "data");
   const idle = new Client("centro", `https://${world.hosts.centro}:7444`, "tls/ca.crt");
   await idle.post("/entrar", { usuario: "reception.centro", senha: PASSWORD });
   assert((await until(async () => (await idle.get("/agenda", { "plantao-background": "1" })).status === 303)) > 1_000);
+
+  // A named proxy is outside without any header, and so is a private address that is not the clinic's.
+  for (const [localAddress, why] of [["127.0.1.250", /proxy/], ["127.0.2.2", /127.0.2.2.*PLANTAO_WEB_INSIDE/]]) {
+    const visitor = Object.assign(new Client("centro", idle.base, "tls/ca.crt"), { localAddress });
+    await visitor.post("/entrar", { usuario: "reception.centro", senha: PASSWORD }, 422);
+    const { status, text } = await visitor.get(`http://${world.hosts.centro}:7481`);
+    assert(status === 403 && why.test(text), text);
+  }
 } finally {
   hasty.kill();
 }
+await until(() => silent.every((socket) => socket.closed));

@@ -2,8 +2,9 @@
 
 use crate::App;
 use crate::fields::Fields;
-use crate::guard::{Peer, authority};
+use crate::guard::{authority, is_outside};
 use crate::monitor::Sight;
+use crate::networks::Peer;
 use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
@@ -28,6 +29,8 @@ pub(crate) enum Cookie {
     Desk,
     /// The sessions of those who share this browser.
     People,
+    /// The authenticator key that an invitation has shown. It belongs to the address of that invitation.
+    Key,
 }
 
 pub(crate) struct Call {
@@ -80,11 +83,11 @@ impl Call {
     }
 
     pub(crate) fn is_outside(&self) -> bool {
-        self.peer.is_outside(&self.head.headers)
+        is_outside(self.peer, &self.head.headers)
     }
 
     pub(crate) fn count_attempt(&self) -> Result<(), Problem> {
-        self.app.attempts.count(self.peer, Instant::now())
+        self.app.attempts.count(self.peer, &self.head.headers, Instant::now())
     }
 
     pub(crate) async fn session(&self, token: &str) -> Result<GetSessionResponse, Error> {
@@ -116,19 +119,24 @@ impl Call {
     }
 
     pub(crate) fn set_cookie(&self, cookie: Cookie, value: &str) -> (&'static str, String) {
-        let age = match cookie {
-            Cookie::Desk => "",
-            Cookie::People => "; Max-Age=86400",
+        let (path, rest) = match cookie {
+            Cookie::Desk => ("/", "SameSite=Strict"),
+            Cookie::People => ("/", "SameSite=Strict; Max-Age=86400"),
+            Cookie::Key if value.is_empty() => (self.head.uri.path(), "SameSite=Lax; Max-Age=0"),
+            // The link is opened from an e-mail or a messenger, where a browser withholds strict cookies.
+            Cookie::Key => (self.head.uri.path(), "SameSite=Lax; Max-Age=86400"),
         };
-        ("set-cookie", format!("{}{value}; Path=/; Secure; HttpOnly; SameSite=Strict{age}", self.cookie_start(cookie)))
+        ("set-cookie", format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", self.cookie_start(cookie)))
     }
 
     /// Browsers share cookies between the ports of a host.
     fn cookie_start(&self, cookie: Cookie) -> String {
         let name = match cookie {
-            Cookie::Desk => "mesa",
-            Cookie::People => "pessoas",
+            Cookie::Desk => "__Host-mesa",
+            Cookie::People => "__Host-pessoas",
+            // `__Host-` allows no path of its own.
+            Cookie::Key => "__Secure-convite",
         };
-        format!("__Host-{name}-{}=", self.app.options.https.port())
+        format!("{name}-{}=", self.app.options.https.port())
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::App;
 use crate::call::Call;
+use crate::networks::{Peer, Side, subscriber};
 use crate::problem::Problem;
 use axum::Router;
 use axum::extract::Request;
@@ -14,7 +15,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 const ATTEMPTS_PER_MINUTE: u32 = 30;
-const ADDRESSES_MAX: usize = 1_000;
+const PROXY_ATTEMPTS_PER_MINUTE: u32 = 10 * ATTEMPTS_PER_MINUTE;
+const ADDRESSES_MAX: usize = 2_000;
 /// Style attributes place bookings on the grid.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; style-src-attr 'unsafe-inline'; \
     img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
@@ -26,29 +28,17 @@ const HEADERS: [(&str, &str); 5] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
-/// The other end of a connection.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Peer(pub(crate) IpAddr);
-
-impl Peer {
-    pub(crate) const fn is_private(self) -> bool {
-        match self.0 {
-            IpAddr::V4(ip) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
-            IpAddr::V6(ip) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
-        }
-    }
-
-    /// A proxy has a private address, and its clients may be anywhere.
-    pub(crate) fn is_outside(self, headers: &HeaderMap) -> bool {
-        !self.is_private()
-            || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
-    }
+/// A proxy that the operator has not named may still reveal itself by a header.
+pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
+    peer.side != Side::Inside
+        || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
 }
 
 pub(crate) fn plain(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
-    let only_inside = async |request: Request, next: Next| {
-        let is_outside = request.extensions().get::<Peer>().is_none_or(|peer| peer.is_outside(request.headers()));
-        if is_outside { StatusCode::FORBIDDEN.into_response() } else { next.run(request).await }
+    let only_inside = async |request: Request, next: Next| match request.extensions().get::<Peer>().copied() {
+        Some(peer) if !is_outside(peer, request.headers()) => next.run(request).await,
+        Some(peer) => refuse_outside(peer).into_response(),
+        None => Problem::denied().into_response(),
     };
     let to_https = async |call: Call| Redirect::to(&format!("{}/entrar", call.origin()));
     pages.fallback(to_https).layer(from_fn(only_inside)).layer(from_fn(protect)).with_state(Arc::clone(app))
@@ -84,39 +74,93 @@ pub(crate) fn authority<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> &'a str {
         .unwrap_or_default()
 }
 
+fn refuse_outside(peer: Peer) -> Problem {
+    let fix = match peer.side {
+        Side::Outside => format!(
+            "O endereço {} conta como de fora. Se ele é da clínica ou da VPN, peça à TI para incluí-lo em PLANTAO_WEB_INSIDE.",
+            peer.address
+        ),
+        Side::Inside | Side::Proxy => "Quem passa por um proxy conta como de fora. Use o endereço HTTPS.".to_owned(),
+    };
+    Problem::new(StatusCode::FORBIDDEN, "Esta página só abre dentro da clínica.", &fix)
+}
+
 /// Passwords tried from each address: each costs the network a hash and a log entry.
 #[derive(Default)]
-pub(crate) struct Attempts(Mutex<HashMap<Peer, (Instant, u32)>>);
+pub(crate) struct Attempts(Mutex<HashMap<Counted, (Instant, u32)>>);
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Counted {
+    Source(IpAddr),
+    /// Behind a named proxy, by that proxy's word.
+    Visitor(IpAddr),
+}
 
 impl Attempts {
-    pub(crate) fn count(&self, peer: Peer, now: Instant) -> Result<(), Problem> {
+    pub(crate) fn count(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> Result<(), Problem> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (since, _)| now - *since < Duration::from_secs(60));
-        let has_room = all.len() < if peer.is_private() { 2 * ADDRESSES_MAX } else { ADDRESSES_MAX };
-        if has_room && let (_, count @ ..ATTEMPTS_PER_MINUTE) = all.entry(peer).or_insert((now, 0)) {
-            *count += 1;
+        let mut admits = |counted, most| {
+            // A full table forgets its oldest entry. If it refused, a computer with many addresses could lock all out.
+            if all.len() >= ADDRESSES_MAX
+                && !all.contains_key(&counted)
+                && let Some(oldest) = all.iter().min_by_key(|(_, (since, _))| *since).map(|(oldest, _)| *oldest)
+            {
+                all.remove(&oldest);
+            }
+            let (_, count) = all.entry(counted).or_insert((now, 0));
+            *count = count.saturating_add(1);
+            *count <= most
+        };
+        // Through a mere port forwarder a visitor can invent the header, so the proxy has a limit as well.
+        let is_admitted = if peer.side == Side::Proxy {
+            visitor(headers).is_none_or(|visitor| admits(Counted::Visitor(visitor), ATTEMPTS_PER_MINUTE))
+                && admits(Counted::Source(peer.source()), PROXY_ATTEMPTS_PER_MINUTE)
+        } else {
+            admits(Counted::Source(peer.source()), ATTEMPTS_PER_MINUTE)
+        };
+        if is_admitted {
             return Ok(());
         }
         Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "Tentativas demais neste computador.", "Espere um minuto."))
     }
 }
 
+/// The last address of `X-Forwarded-For`. The proxy added it, and the visitor may have sent the earlier ones.
+fn visitor(headers: &HeaderMap) -> Option<IpAddr> {
+    let line = headers.get_all("x-forwarded-for").iter().next_back()?.to_str().ok()?;
+    line.rsplit(',').next()?.trim().parse().ok().map(subscriber)
+}
+
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn only_private_addresses_are_inside() {
-        let is_private = |text: &str| text.parse().is_ok_and(|ip| Peer(ip).is_private());
-        assert!(["10.0.0.7", "192.168.1.2", "fd00::1", "::1"].into_iter().all(is_private));
-        assert!(!["203.0.113.7", "100.64.0.1", "172.32.0.1", "2001:db8::1"].into_iter().any(is_private));
+    fn admitted(attempts: &Attempts, side: Side, address: &str, forwarded: &str, now: Instant) -> bool {
+        let mut headers = HeaderMap::new();
+        headers.insert("x-forwarded-for", forwarded.parse().unwrap());
+        attempts.count(Peer { address: address.parse().unwrap(), side }, &headers, now).is_ok()
     }
 
     #[test]
-    fn one_address_has_thirty_attempts_each_minute() {
-        let (attempts, now, [one, other]) =
-            (Attempts::default(), Instant::now(), [1, 2].map(|last| Peer([10, 0, 0, last].into())));
-        assert_eq!((0..50).filter(|_| attempts.count(one, now).is_ok()).count(), 30);
-        assert!(attempts.count(other, now).is_ok() && attempts.count(one, now + Duration::from_secs(60)).is_ok());
+    fn one_computer_has_thirty_attempts_each_minute() {
+        let (attempts, now) = (Attempts::default(), Instant::now());
+        let inside = |address, now| admitted(&attempts, Side::Inside, address, "", now);
+        assert_eq!((0..50).filter(|_| inside("10.0.0.1", now)).count(), 30);
+        assert!(inside("10.0.0.2", now) && inside("10.0.0.1", now + Duration::from_secs(60)));
+        let outside =
+            |n: &u32| admitted(&attempts, Side::Outside, &format!("2001:db8::{n}"), &format!("10.1.0.{n}"), now);
+        assert_eq!((0..50).filter(outside).count(), 30);
+    }
+
+    #[test]
+    fn one_visitor_of_a_proxy_and_many_addresses_lock_nobody_else_out() {
+        let (attempts, now) = (Attempts::default(), Instant::now());
+        let through = |forwarded: String| admitted(&attempts, Side::Proxy, "10.0.0.5", &forwarded, now);
+        assert_eq!((0..400).filter(|n| through(format!("2001:db8:{n}::1, 203.0.113.7"))).count(), 30);
+        assert_eq!((0..400).filter(|n| through(format!("2001:db8:{n}::1"))).count(), 270);
+        assert!((0..ADDRESSES_MAX + 10).all(|n| admitted(&attempts, Side::Inside, &format!("fd00::{n}"), "", now)));
+        assert_eq!(attempts.0.lock().unwrap().len(), ADDRESSES_MAX);
     }
 }

@@ -11,6 +11,7 @@ mod desks;
 mod fields;
 mod guard;
 mod monitor;
+mod networks;
 mod options;
 mod pages;
 mod problem;
@@ -69,8 +70,8 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     tokio::select! {
         () = monitor.run() => {}
-        () = transport::serve(plain, None, guard::plain(pages::public(), &app)) => {}
-        () = transport::serve(secure, Some(certificate), guard::secure(pages::all(), &app)) => {}
+        () = transport::serve(plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
+        () = transport::serve(secure, Some(certificate), &app.options.networks, guard::secure(pages::all(), &app)) => {}
         _ = terminate.recv() => {}
     }
     Ok(())

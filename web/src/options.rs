@@ -1,5 +1,6 @@
 //! The command line. `plantaod setup` and `join` write the variables to `/etc/plantao/web.env`.
 
+use crate::networks::Networks;
 use plantao_client::pki::SubjectName;
 use plantao_client::transport::CredentialsPaths;
 use std::net::SocketAddr;
@@ -8,7 +9,8 @@ use std::time::Duration;
 
 const EXAMPLES: &str = "Examples:
   plantao-web --host 10.0.0.1
-  plantao-web --host centro.clinica.example --certificate fullchain.pem --key privkey.pem";
+  plantao-web --host centro.clinica.example --certificate fullchain.pem --key privkey.pem
+  plantao-web --host 192.168.0.10 --inside 192.168.0.0/24,100.64.0.0/10 --proxy 192.168.0.5";
 
 /// The pages of one unit: can we work, agenda, charts, people, protection.
 #[derive(clap::Parser)]
@@ -35,12 +37,14 @@ pub(crate) struct Options {
     /// Names and addresses that browsers use
     #[arg(long, env = "PLANTAO_WEB_HOST", value_delimiter = ',', default_value = "localhost,127.0.0.1")]
     pub(crate) host: Vec<SubjectName>,
-    /// Only says whether the unit can work, and only to private addresses
+    /// Only says whether the unit can work, and only inside the clinic
     #[arg(long, env = "PLANTAO_WEB_HTTP", value_name = "IP:PORT", default_value = "0.0.0.0:7480")]
     pub(crate) http: SocketAddr,
     /// Serves all pages
     #[arg(long, env = "PLANTAO_WEB_HTTPS", value_name = "IP:PORT", default_value = "0.0.0.0:7443")]
     pub(crate) https: SocketAddr,
+    #[command(flatten)]
+    pub(crate) networks: Networks,
     /// The clinic's own certificate chain for browsers, read again each minute. Default: one under DIR/raiz.crt
     #[arg(long, env = "PLANTAO_WEB_CERTIFICATE", value_name = "FILE", requires = "key")]
     pub(crate) certificate: Option<PathBuf>,

@@ -1,16 +1,19 @@
 //! An invited person chooses a password and sets up the authenticator app.
 
 use super::words;
-use crate::call::{Answer, Call};
+use crate::call::{Answer, Call, Cookie};
 use crate::problem::Problem;
 use askama::Template;
+use axum::response::IntoResponse as _;
 use data_encoding::BASE32_NOPAD;
 use plantao_client::services::secret;
+use plantao_client::words::compose;
 use plantao_proto::public::v1;
 use qrcode::QrCode;
 use qrcode::render::svg;
 
 const RECOVERY_CODES: usize = 8;
+const KEY_BYTES: usize = 20;
 
 #[derive(Template)]
 #[template(path = "invitation.html")]
@@ -30,18 +33,28 @@ struct Enrolled<'a> {
 pub(super) async fn form(call: Call) -> Answer {
     let invitation = call.sight.cluster().get_invitation(v1::GetInvitationRequest { token: token(&call) }).await?;
     let person = invitation.person.unwrap_or_default();
-    // After a mistake the app keeps its key. A link never chooses one.
-    let key = if call.problem.is_some() { call.fields.get("chave").to_owned() } else { secret()? };
+    // After a mistake or a reload the app keeps its key. A link never chooses one.
+    let sent = if call.problem.is_some() { call.fields.get("chave") } else { "" };
+    let is_key = |text: &&str| BASE32_NOPAD.decode(text.as_bytes()).is_ok_and(|key| key.len() == KEY_BYTES);
+    let key = match [sent, call.cookie(Cookie::Key)].into_iter().find(is_key) {
+        Some(shown) => shown.to_owned(),
+        None => secret()?,
+    };
     let code = QrCode::new(format!("otpauth://totp/Plantao:{}?secret={key}&issuer=Plantao", person.login))
         .map_err(|_| Problem::field("chave"))?;
     let picture = code.render::<svg::Color<'_>>().module_dimensions(4, 4).build();
     let picture = &picture[picture.find("<svg").unwrap_or(0)..];
-    call.page(None, "Convite", &Form { person, needs_code: invitation.needs_second_factor, key: &key, picture })
+    let form = Form { person, needs_code: invitation.needs_second_factor, key: &key, picture };
+    Ok(([call.set_cookie(Cookie::Key, &key)], call.page(None, "Convite", &form)?).into_response())
 }
 
 pub(super) async fn accept(mut call: Call) -> Answer {
     match enrol(&call).await {
-        Ok(codes) => call.page(None, "Convite", &Enrolled { codes: &codes }),
+        Ok(codes) => {
+            let page = call.page(None, "Convite", &Enrolled { codes: &codes })?;
+            // The key is a second factor from here on, and must not stay in the browser.
+            Ok(([call.set_cookie(Cookie::Key, "")], page).into_response())
+        }
         Err(problem) => {
             call.problem = Some(problem);
             form(call).await
@@ -53,7 +66,7 @@ pub(super) async fn accept(mut call: Call) -> Answer {
 async fn enrol(call: &Call) -> Result<Vec<String>, Problem> {
     call.count_attempt()?;
     let fields = &call.fields;
-    if fields.get("senha") != fields.get("repetida") {
+    if compose(fields.get("senha")) != compose(fields.get("repetida")) {
         return Err(Problem::invalid("As duas senhas são diferentes."));
     }
     let mut request = v1::EnrolRequest {

@@ -1,28 +1,33 @@
 //! Connections of browsers. In this crate only this folder names rustls.
 
 mod certificate;
+mod seats;
 
 pub(crate) use certificate::Certificate;
 
-use crate::guard::Peer;
+use crate::networks::{Networks, Peer, Side};
 use anyhow::Context as _;
 use axum::Router;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use hyper_util::service::TowerToHyperService;
+use seats::{Seat, Seats};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
-use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
 use tower::ServiceExt as _;
 
 /// Counted apart, so that the internet cannot shut reception out.
 const INSIDE_MAX: usize = 400;
 const OUTSIDE_MAX: usize = 100;
+const PROXY_MAX: usize = 400;
+/// For the TLS handshake, and again for the head of a request.
 const HEAD_TIME_MAX: Duration = Duration::from_secs(10);
+/// An open page asks every two seconds. A browser that is throttled in the background connects again.
+const IDLE_MAX: Duration = Duration::from_secs(30);
 const HEAD_BYTES_MAX: usize = 32 << 10;
 const STREAMS_MAX: u32 = 32;
 /// Then a connection takes no new requests, and has as long again for a download.
@@ -34,38 +39,51 @@ pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
         .with_context(|| format!("{address} cannot be opened: choose another --http or --https"))
 }
 
-pub(crate) async fn serve(listener: TcpListener, mut certificate: Option<Certificate>, router: Router) {
-    let [inside, outside] = [INSIDE_MAX, OUTSIDE_MAX].map(|most| Arc::new(Semaphore::new(most)));
+pub(crate) async fn serve(
+    listener: TcpListener,
+    mut certificate: Option<Certificate>,
+    networks: &Networks,
+    router: Router,
+) {
+    let [mut inside, mut proxy, mut outside] = [INSIDE_MAX, PROXY_MAX, OUTSIDE_MAX].map(Seats::new);
     loop {
         let Ok((stream, address)) = listener.accept().await else {
             // Out of files, until a connection ends.
             sleep(Duration::from_millis(100)).await;
             continue;
         };
-        let peer = Peer(address.ip().to_canonical());
-        let (Ok(permit), Ok(())) = (
-            Arc::clone(if peer.is_private() { &inside } else { &outside }).try_acquire_owned(),
-            stream.set_nodelay(true),
-        ) else {
-            continue;
-        };
+        let (Ok(own), Ok(())) = (stream.local_addr(), stream.set_nodelay(true)) else { continue };
+        let (peer, (requests, used)) = (networks.peer(address.ip(), own.ip()), watch::channel(Instant::now()));
         let (tls, router) = (certificate.as_mut().map(Certificate::acceptor), router.clone());
-        tokio::spawn(async move {
+        let task = tokio::spawn(async move {
             match tls {
-                None => converse(stream, peer, router).await,
+                None => converse(stream, peer, requests, router).await,
                 Some(tls) => {
                     if let Ok(Ok(stream)) = timeout(HEAD_TIME_MAX, tls.accept(stream)).await {
-                        converse(stream, peer, router).await;
+                        converse(stream, peer, requests, router).await;
                     }
                 }
             }
-            drop(permit);
         });
+        let seats = match peer.side {
+            Side::Inside => &mut inside,
+            Side::Proxy => &mut proxy,
+            Side::Outside => &mut outside,
+        };
+        seats.add(Seat { source: peer.source(), used, task }).await;
     }
 }
 
-async fn converse(stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static, peer: Peer, router: Router) {
+/// `requests` gets the time of each request.
+async fn converse(
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    peer: Peer,
+    requests: watch::Sender<Instant>,
+    router: Router,
+) {
+    let mut used = requests.subscribe();
     let service = router.map_request(move |mut request: axum::http::Request<_>| {
+        requests.send_replace(Instant::now());
         request.extensions_mut().insert(peer);
         request
     });
@@ -73,9 +91,16 @@ async fn converse(stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static, 
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEAD_TIME_MAX).max_buf_size(HEAD_BYTES_MAX);
     builder.http2().timer(TokioTimer::new()).keep_alive_interval(HEAD_TIME_MAX).max_concurrent_streams(STREAMS_MAX);
     let mut connection = Box::pin(builder.serve_connection(TokioIo::new(stream), TowerToHyperService::new(service)));
-    if timeout(LIFETIME, connection.as_mut()).await.is_err() {
-        connection.as_mut().graceful_shutdown();
-        // How a browser leaves is its own business.
-        let _ = timeout(LIFETIME, connection).await;
+    // The builder's own limit begins only once it knows the protocol, and HTTP/2 has none.
+    tokio::select! {
+        _ = connection.as_mut() => return,
+        first = timeout(HEAD_TIME_MAX, used.changed()) => if first.is_err() { return },
     }
+    let until_idle = async { while matches!(timeout(IDLE_MAX, used.changed()).await, Ok(Ok(()))) {} };
+    tokio::select! {
+        _ = connection.as_mut() => return,
+        _ = timeout(LIFETIME, until_idle) => connection.as_mut().graceful_shutdown(),
+    }
+    // How a browser leaves is its own business.
+    let _ = timeout(LIFETIME, connection).await;
 }

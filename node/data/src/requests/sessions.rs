@@ -114,8 +114,10 @@ impl Requests {
         let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
         let secrets = self.run_password_hash(move || Secrets::new(&password, salt, authenticator)).await?;
         let step = secrets.step_of(&code, self.consensus().clock_time().millis()).or(is_without.then_some(0));
-        let step =
-            step.ok_or(Error::Invalid { field: "code", why: "is not the one that the authenticator shows now" })?;
+        let step = step.ok_or(Error::Invalid {
+            field: "code",
+            why: "is not the one that the authenticator shows now; check the phone's clock, or scan the picture again",
+        })?;
         let recovery_codes = recovery_codes
             .iter()
             .filter(|_| !is_without)

@@ -1,0 +1,159 @@
+//! Decides from its address whether a connection comes from inside the clinic.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::str::FromStr;
+
+/// Internet providers share this range between customers, and VPNs such as Tailscale use it (RFC 6598).
+const SHARED: Network = Network::Range { first: IpAddr::V4(Ipv4Addr::new(100, 64, 0, 0)), bits: 10 };
+/// The prefix of one IPv6 network. A computer may take any number of addresses in it.
+const LINK_BITS: u32 = 64;
+
+/// One value of `--inside` or `--proxy`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Network {
+    /// Private addresses, and the IPv6 network or the shared range in which the page itself was reached.
+    Local,
+    Range {
+        first: IpAddr,
+        bits: u32,
+    },
+}
+
+impl FromStr for Network {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const HELP: &str = "write an address such as 192.168.0.5, a network such as 192.168.0.0/24, or the word local";
+        let text = text.trim();
+        if text == "local" {
+            return Ok(Self::Local);
+        }
+        let (first, bits) = text.split_once('/').map_or((text, None), |(first, bits)| (first, Some(bits)));
+        let first = first.parse::<IpAddr>().map_err(|_| HELP)?.to_canonical();
+        let bits_max = if first.is_ipv4() { Ipv4Addr::BITS } else { Ipv6Addr::BITS };
+        let bits = bits.map_or(Some(bits_max), |bits| bits.parse().ok()).filter(|bits| *bits <= bits_max);
+        Ok(Self::Range { first, bits: bits.ok_or(HELP)? })
+    }
+}
+
+impl Network {
+    fn contains(self, address: IpAddr, own: IpAddr) -> bool {
+        match (self, address) {
+            (Self::Range { first, bits }, _) => prefix(first, bits) == prefix(address, bits),
+            (Self::Local, IpAddr::V4(ip)) => {
+                let is_shared = SHARED.contains(address, own) && SHARED.contains(own, own);
+                ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared
+            }
+            (Self::Local, IpAddr::V6(ip)) => {
+                let is_neighbour = prefix(address, LINK_BITS) == prefix(own, LINK_BITS);
+                ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local() || is_neighbour
+            }
+        }
+    }
+}
+
+fn prefix(address: IpAddr, bits: u32) -> IpAddr {
+    match address {
+        IpAddr::V4(ip) => Ipv4Addr::from_bits(ip.to_bits() & !u32::MAX.unbounded_shr(bits)).into(),
+        IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & !u128::MAX.unbounded_shr(bits)).into(),
+    }
+}
+
+/// What the limits count as one computer on the internet.
+pub(crate) fn subscriber(address: IpAddr) -> IpAddr {
+    prefix(address.to_canonical(), LINK_BITS)
+}
+
+/// Where a connection comes from.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Side {
+    Inside,
+    /// It carries visitors from anywhere, so they are all outside.
+    Proxy,
+    Outside,
+}
+
+/// The other end of a connection.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Peer {
+    pub(crate) address: IpAddr,
+    pub(crate) side: Side,
+}
+
+impl Peer {
+    /// What the limits count as one computer.
+    pub(crate) fn source(self) -> IpAddr {
+        if self.side == Side::Outside { subscriber(self.address) } else { self.address }
+    }
+}
+
+/// The operator's description of the clinic's networks.
+#[derive(clap::Args)]
+pub(crate) struct Networks {
+    /// The clinic's addresses and networks; all others are outside. `local`: private addresses and this page's own network
+    #[arg(long, env = "PLANTAO_WEB_INSIDE", value_name = "NETWORK", value_delimiter = ',', default_value = "local")]
+    inside: Vec<Network>,
+    /// Addresses of reverse proxies and port forwarders. Everybody who comes through one is outside
+    #[arg(long, env = "PLANTAO_WEB_PROXY", value_name = "ADDRESS", value_delimiter = ',')]
+    proxy: Vec<Network>,
+}
+
+impl Networks {
+    /// `own` is the address at which the connection reached this computer.
+    pub(crate) fn peer(&self, address: IpAddr, own: IpAddr) -> Peer {
+        let (address, own) = (address.to_canonical(), own.to_canonical());
+        let is_in = |networks: &[Network]| networks.iter().any(|network| network.contains(address, own));
+        let side = match (is_in(&self.proxy), is_in(&self.inside)) {
+            (true, _) => Side::Proxy,
+            (false, true) => Side::Inside,
+            (false, false) => Side::Outside,
+        };
+        Peer { address, side }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::Side::{Inside, Outside, Proxy};
+    use super::*;
+
+    fn side(inside: &str, proxy: &str, address: &str, own: &str) -> Side {
+        let list = |text: &str| text.split_terminator(',').map(|one| one.parse().unwrap()).collect();
+        Networks { inside: list(inside), proxy: list(proxy) }.peer(address.parse().unwrap(), own.parse().unwrap()).side
+    }
+
+    #[test]
+    fn by_default_private_addresses_and_the_own_network_are_inside() {
+        for (address, own, expected) in [
+            ("192.168.1.2", "10.0.0.1", Inside),
+            ("::ffff:10.0.0.7", "::ffff:10.0.0.1", Inside),
+            ("fd00::1", "2001:db8::1", Inside),
+            ("2001:db8::a:b:c:d", "2001:db8::1", Inside),
+            ("2001:db8:0:1::1", "2001:db8::1", Outside),
+            ("100.127.0.9", "100.64.26.1", Inside),
+            ("100.64.0.1", "10.0.0.1", Outside),
+            ("100.128.0.1", "100.64.26.1", Outside),
+            ("172.32.0.1", "10.0.0.1", Outside),
+            ("203.0.113.7", "203.0.113.7", Outside),
+        ] {
+            assert_eq!(side("local", "", address, own), expected, "{address} at {own}");
+        }
+    }
+
+    #[test]
+    fn named_networks_leave_the_rest_outside_and_a_proxy_is_never_inside() {
+        for (address, expected) in [
+            ("192.168.0.20", Inside),
+            ("2001:db8:7:1::1", Inside),
+            ("192.168.0.5", Proxy),
+            ("192.168.1.20", Outside),
+            ("127.0.0.1", Outside),
+        ] {
+            assert_eq!(side("192.168.0.0/24, 2001:db8:7::/48", "192.168.0.5", address, "192.168.0.10"), expected);
+        }
+        for bad in ["", "centro", "10.0.0.0/33", "10.0.0.0/", "10.0.0.1:443", "::/129"] {
+            assert!(bad.parse::<Network>().is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Shares a limited number of connections between computers.
+//!
+//! A newcomer always gets a seat. When none is free, the computer that holds the most loses its least recently used one.
+//! A fixed limit for each address would instead shut out everybody behind a proxy or a router, which has one address.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::net::IpAddr;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+/// Up to this many connections, computers count alike. A browser opens six, and must not lose them to a computer that
+/// opens one from each of many addresses.
+const USUAL_MAX: usize = 16;
+
+/// One open connection.
+pub(super) struct Seat {
+    pub(super) source: IpAddr,
+    /// When it was opened, or when its latest request arrived.
+    pub(super) used: watch::Receiver<Instant>,
+    pub(super) task: JoinHandle<()>,
+}
+
+pub(super) struct Seats {
+    taken: Vec<Seat>,
+    count_max: usize,
+}
+
+impl Seats {
+    pub(super) const fn new(count_max: usize) -> Self {
+        Self { taken: Vec::new(), count_max }
+    }
+
+    /// Returns when the connection that had to give way is closed.
+    pub(super) async fn add(&mut self, seat: Seat) {
+        self.taken.retain(|seat| !seat.task.is_finished());
+        self.taken.push(seat);
+        if self.taken.len() > self.count_max
+            && let Some(at) = self.least_deserving()
+        {
+            let task = self.taken.remove(at).task;
+            task.abort();
+            // It ends as cancelled, unless it had just finished.
+            let _ = task.await;
+        }
+    }
+
+    fn least_deserving(&self) -> Option<usize> {
+        let mut held = HashMap::<IpAddr, usize>::new();
+        for seat in &self.taken {
+            *held.entry(seat.source).or_default() += 1;
+        }
+        let claim = |seat: &Seat| (Reverse(held[&seat.source].max(USUAL_MAX)), *seat.used.borrow());
+        self.taken.iter().enumerate().min_by_key(|(_, seat)| claim(seat)).map(|(at, _)| at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The sender closes when the connection does.
+    async fn open(seats: &mut Seats, last: u8) -> watch::Sender<Instant> {
+        let (requests, used) = watch::channel(Instant::now());
+        seats.add(Seat { source: [10, 0, 0, last].into(), used, task: tokio::spawn(std::future::pending()) }).await;
+        requests
+    }
+
+    #[tokio::test]
+    async fn a_computer_that_floods_loses_only_its_own_connections() {
+        let mut seats = Seats::new(40);
+        let browser = open(&mut seats, 1).await;
+        for _ in 0..100 {
+            open(&mut seats, 2).await;
+        }
+        let newcomer = open(&mut seats, 3).await;
+        assert!(!browser.is_closed() && !newcomer.is_closed());
+        assert_eq!(seats.taken.len(), 40);
+    }
+
+    #[tokio::test]
+    async fn a_connection_in_use_outlasts_a_flood_through_the_same_proxy_or_from_many_addresses() {
+        for step in [0, 1] {
+            let mut seats = Seats::new(40);
+            let browser = [open(&mut seats, 1).await, open(&mut seats, 1).await];
+            for nth in 1..100 {
+                open(&mut seats, 1 + nth * step).await;
+                assert!(browser.iter().all(|requests| requests.send(Instant::now()).is_ok()), "{step} {nth}");
+            }
+        }
+    }
+}
