@@ -350,8 +350,8 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of(
         "archive verify",
         "plantao archive verify /media/cofre",
-        "plantao archive verify s3://clinica/plantao -o json",
-        COPY,
+        "plantao archive verify /media/cofre --recovery-file papel.txt",
+        &[Done, Failed, Usage, Degraded, Refused, NotFound, Integrity, Busy],
     ),
     of("archive forget", "plantao archive forget 3f9a01c2", "plantao archive forget 3f9a01c2 -o json", READ),
     of("drill", "plantao drill run deletion", "plantao drill list --overdue", DRILL),

@@ -164,6 +164,9 @@ pub(crate) enum Failure {
     /// No node that answers has an archive that follows its log.
     #[error("no node has an archive that is up to date")]
     NoArchive,
+    /// The program that replays a copy is not there, or gave no answer.
+    #[error("plantaod cannot be run")]
+    NoReplay(#[source] io::Error),
     /// Not even one endpoint answers.
     #[error("no endpoint can be reached")]
     Connect {
@@ -400,6 +403,9 @@ impl Failure {
             Self::Archive(archive::Error::Foreign { .. }) => 9082,
             Self::Archive(archive::Error::Empty { .. }) => 9083,
             Self::Archive(archive::Error::InUse { .. }) => 9084,
+            Self::Archive(archive::Error::OtherHistory { .. }) => 9046,
+            Self::Archive(archive::Error::Rewound { .. }) => 9047,
+            Self::NoReplay(_) => 9048,
             Self::Archive(_) => 9080,
             Self::NoArchive => 9085,
         }

@@ -108,7 +108,7 @@ impl Told {
             | Failure::ImageDamaged { why: clause }
             | Failure::MembersUnderWay { why: clause }
             | Failure::Work { why: clause } => why = Some(clause.clone()),
-            Failure::Output(source) => why = Some(source.to_string()),
+            Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
             Failure::NoArchive
             | Failure::InvitationOver

@@ -348,6 +348,8 @@ async fn an_archive_meets_trouble() {
     let mut clinic = archive::Clinic::start(&["raft.snapshot_entries=100", "archive.interval=1s"]).await;
     history::a_pause_is_told_and_other_nodes_fill_its_gap(&mut clinic).await;
     copies::a_node_replaces_a_file_that_rotted(&clinic);
+    copies::verify_says_what_a_restore_would_give(&clinic);
+    copies::a_fat32_disk_is_refused_on_the_first_day(&clinic);
     copies::a_capped_copy_takes_its_time_and_survives_a_pulled_disk(&mut clinic).await;
     archive::extract::an_extract_is_imported_into_another_network(&mut clinic).await;
     drills::a_month_later_drills_run_by_themselves_and_the_disk_is_missed(&mut clinic).await;

@@ -6,6 +6,7 @@
 //! A target takes any bytes, returns, and panics where a promise is broken. It keeps no state between inputs but what it
 //! makes once, reads no clock and no chance, and never allocates much more than its input: the driver bounds both.
 
+mod archive;
 mod disk;
 mod input;
 mod mutation;
@@ -55,6 +56,7 @@ macro_rules! targets {
 targets! {
     replicated: envelope 4096, outcome 512, row 4096, apply 1024;
     snapshots: snapshot 4096;
+    archive: archive_text 256;
     disk: identity_file 1024, mark_file 2048, double_file 2048, watermark 8192, checkpoint 4096, meta_row 512, log_value 1024, log_file 64,
         log_payload 2048, journal_of_reads 256, chunk_directory 1024;
     sealed: sealed_frame 512, chunk_frame 512, slot 246, recovery_phrase 128;

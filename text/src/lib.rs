@@ -20,6 +20,7 @@ mod en;
 pub mod exits;
 pub mod faults;
 pub mod help;
+pub mod histories;
 pub mod install;
 mod lead;
 pub mod members;

@@ -1,5 +1,6 @@
 //! What `restore` and `extract` share: the flags that choose archives and a time, and progress for the person who waits.
 
+use super::histories;
 use super::unseal::read_phrase;
 use crate::archive::{Loss, Secret, Sources};
 use crate::clock::{Clock as _, SystemClock};
@@ -23,6 +24,9 @@ pub(super) struct ArchiveArguments {
     /// As '2026-12-22 17:55' in the zone of PLANTAO_ZONE or São Paulo, or with an offset. Default: the end of the archive.
     #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time)]
     pub(super) at: Option<i64>,
+    /// The history to read, if the archive holds several. Default: the only one, or ask.
+    #[arg(long, value_name = "ID", requires = "from")]
+    pub(super) history: Option<String>,
     /// Continue without what is damaged in every copy, and list it.
     #[arg(long)]
     pub(super) accept_loss: bool,
@@ -31,7 +35,10 @@ pub(super) struct ArchiveArguments {
 impl ArchiveArguments {
     pub(super) fn open(&self, runtime: &Handle) -> anyhow::Result<Sources> {
         let loss = if self.accept_loss { Loss::Accept } else { Loss::Refuse };
-        Ok(Sources::open(runtime.clone(), &self.from, Secret::Paper(read_phrase(&self.recovery_file)?), loss)?)
+        histories::choose(self.history.as_deref(), |history| {
+            let secret = Secret::Paper(read_phrase(&self.recovery_file)?);
+            Ok(Sources::open_history(runtime.clone(), &self.from, secret, loss, history)?)
+        })
     }
 }
 

@@ -52,7 +52,7 @@ Exit codes: 0 done, 1 failed, 2 usage or configuration";
 /// Of `plantaod verify`.
 pub const VERIFY: &str = "Examples:
   plantaod verify --config /etc/plantao/plantaod.toml
-  plantaod verify --config cofre/plantaod.toml -o json
+  plantaod verify --from /media/cofre --recovery-file papel.txt -o json
 Exit codes: 0 whole, 1 failed, 2 usage or configuration, 9 damage found";
 
 /// Of `plantaod log-copies`.

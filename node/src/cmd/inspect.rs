@@ -2,6 +2,7 @@
 
 use super::log_copies::Entries;
 use super::ownership::KeepOwner;
+use super::replay_check::ReplayArguments;
 use super::{ConfigArguments, exit};
 use crate::app::{log_identity, owner, storage_key};
 use crate::cmd::console::{Console, Translated};
@@ -46,6 +47,8 @@ pub struct Inspect {
 pub struct Verify {
     #[command(flatten)]
     config: ConfigArguments,
+    #[command(flatten)]
+    copy: ReplayArguments,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = Output::Text)]
     output: Output,
@@ -239,6 +242,10 @@ pub fn inspect(arguments: &Inspect) -> anyhow::Result<()> {
 /// # Errors
 /// The directory is in use, or is no node's.
 pub fn verify(arguments: &Verify) -> anyhow::Result<ExitCode> {
+    if !arguments.copy.from.is_empty() {
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+        return arguments.copy.run(arguments.output, runtime.handle()).map(|()| ExitCode::SUCCESS);
+    }
     let report = examine(&arguments.config)?;
     print(&report, arguments.output)?;
     let whole = report.checks.iter().all(|check| check.ok);

@@ -153,7 +153,7 @@ fn report(error: &anyhow::Error, console: Console) -> ExitCode {
         eprintln!("  {}", console.translate(format_args!("because {cause}")));
     }
     ExitCode::from(match error.downcast_ref::<ReadError>() {
-        Some(ReadError::NotCovered { .. }) => exit::USAGE,
+        Some(ReadError::NotCovered { .. } | ReadError::Forked(_) | ReadError::NoSuchHistory(_)) => exit::USAGE,
         Some(error) if error.is_damage() => exit::DAMAGED,
         _ if error.is::<crate::config::LoadError>() => exit::USAGE,
         _ => exit::FAILED,

@@ -14,7 +14,9 @@ use std::time::{Duration, Instant};
 /// With `sha256sum`, `openssl` and all five drills.
 pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
-    for command in commands(include_str!("../../../docs/operations/archive.md")) {
+    let pages =
+        [include_str!("../../../docs/operations/archive.md"), include_str!("../../../docs/operations/check-a-copy.md")];
+    for command in pages.into_iter().flat_map(commands) {
         if command.contains("openssl") && !has_openssl {
             skip("openssl is not on this machine");
         } else {
@@ -77,6 +79,38 @@ pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
     std::fs::remove_file(filler).unwrap();
     clinic.output(0, "plantao archive attach pequeno");
     clinic.output(0, &clinic.restore("pequeno/dados", "--from disco --set 'chunks.reserve=0 B'"));
+}
+
+/// The kernel's own driver is missing on many machines, so a driver in user space mounts a real FAT32 image.
+pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
+    let mount = "mkdir fat && truncate -s 64M fat.img && mkfs.vfat -F 32 fat.img && \
+                 (mount -o loop fat.img fat || fusefat -o rw+ fat.img fat) >/dev/null 2>&1 && mountpoint fat";
+    if !clinic.desk.run(&clinic.world, mount).status.success() {
+        return skip("FAT32 needs root, dosfstools, and the kernel's vfat or fusefat");
+    }
+    let attached = clinic.desk.run(&clinic.world, "plantao archive attach fat --lang en");
+    let left = text(&clinic.output(0, "ls -A fat; umount fat"));
+    let said = text(&attached);
+    assert!(attached.status.code() == Some(1) && said.contains("FAT32") && said.contains("exFAT or ext4"), "{said}");
+    assert_eq!(left.trim(), "");
+}
+
+/// Also the checks that only the paper passphrase makes possible.
+pub(crate) fn verify_says_what_a_restore_would_give(clinic: &Clinic) {
+    clinic.output(0, "plantao archive attach conferido");
+    let verify = "plantao archive verify conferido --lang en";
+    for words in ["The history is continuous", "gives the data of", "Without the paper passphrase"] {
+        clinic.says(0, verify, words);
+    }
+    let replayed = clinic.json(0, "plantao archive verify conferido --recovery-file papel.txt");
+    assert_eq!(["bookings", "images"].map(|kind| &replayed["check"]["replay"]["counts"][kind]), [6, 1], "{replayed}");
+    clinic.says(1, &format!("echo 0000 >errado.txt; {verify} --recovery-file errado.txt"), "did NOT rebuild");
+    // Without these records, as on a disk of an older program, only the rows know that images are missing.
+    clinic.output(0, &format!("rm -r conferido/chunks conferido/archive/*/heads/*.images && {verify}"));
+    clinic.says(9, &format!("{verify} --recovery-file papel.txt"), "chunks/");
+    clinic.says(9, "plantaod verify --from conferido --recovery-file papel.txt", "chunks/");
+    clinic.output(0, "plantao archive attach conferido");
+    assert_eq!(clinic.json(0, "plantaod verify --from conferido --recovery-file papel.txt")["counts"]["images"], 1);
 }
 
 pub(crate) fn a_node_replaces_a_file_that_rotted(clinic: &Clinic) {

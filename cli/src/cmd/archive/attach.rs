@@ -1,6 +1,6 @@
-//! `plantao archive attach`: from which node a copy is fed, and what happens when that node fails. How files get to the copy
-//! is `plantao_client::archive`'s.
+//! `plantao archive attach`: opens the copy, has it fed, and tells the network and the operator what it holds.
 
+use super::feed::feed_from_any;
 use super::view::Reader;
 use super::{Archives, PlaceArgs};
 use crate::exit::Exit;
@@ -10,18 +10,9 @@ use crate::output::told;
 use crate::session::Session;
 use crate::when;
 use clap::Args;
-use indicatif::ProgressBar;
-use plantao_client::AdminNode;
-use plantao_client::archive::{ArchiveCopy, Catalog, Error, Place, Progress, Recheck};
-use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
+use plantao_client::archive::{ArchiveCopy, OtherHistories, Place, Recheck};
+use plantao_proto::admin::v1;
 use plantao_text::archive::ArchiveSay;
-use std::time::Duration;
-
-/// A node replaces a file that it finds damaged, and removes those that expire during a long copy.
-const TRIES_PER_NODE: usize = 3;
-/// Each flush waits 15 s for a snapshot; together they wait ten minutes.
-const FLUSHES_MAX: usize = 40;
-const FLUSH_PAUSE: Duration = Duration::from_millis(250);
 
 /// Where to, and from where.
 #[derive(Debug, Args)]
@@ -34,6 +25,9 @@ pub(crate) struct AttachArgs {
     /// Also read what the copy has already, and replace damaged files
     #[arg(long)]
     verify: bool,
+    /// If the copy holds another history, such as a rehearsal's, set it aside; removes no file
+    #[arg(long)]
+    take_over: bool,
 }
 
 pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Failure> {
@@ -47,16 +41,19 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     let mut copy =
         ArchiveCopy::open(place.clone(), if args.verify { Recheck::Content } else { Recheck::Names }).await?;
     let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
-    let fed = feed_from_any(&mut copy, nodes, &bar, session).await;
+    let others = if args.take_over { OtherHistories::SetAside } else { OtherHistories::Refuse };
+    let fed = feed_from_any(&mut copy, nodes, others, &bar, session).await;
     bar.finish_and_clear();
-    let (node, catalog, progress) = fed?;
+    let fed = fed?;
+    let (node, catalog, progress) = (&fed.node, &fed.catalog, fed.progress);
     // The earlier of two clocks, so that neither can make young files look old.
-    copy.prune(&catalog, when::now_ms().min(catalog.head.until_ms)).await?;
+    copy.prune(catalog, when::now_ms().min(catalog.head.until_ms)).await?;
+    let holding = fed.check(&place, session.out.lang).await?;
 
     let held = v1::ArchiveCopy {
         id: copy.id().await?.to_wire(),
         place: place.to_string(),
-        period: catalog.periods().last().map(|last| v1::ArchivePeriod { from_ms: last.from_ms, to_ms: last.to_ms }),
+        period: holding.periods.last().copied(),
         bytes: progress.held_bytes,
         missing_chunks: progress.missing_chunks,
         seen_ms: when::now_ms(),
@@ -67,71 +64,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
         let why = told(&Failure::of_order(error), session.out.lang, &Subject::default());
         session.out.line(&ArchiveSay::NotNoted { why: why.trim_end() }.say(session.out.lang));
     }
-    session.out.report(&Reader::of(session).attached(&held, progress))?;
+    let reader = Reader::of(session);
+    session.out.report(&holding.added_to(reader.attached(&held, progress), &reader))?;
     Ok(if progress.missing_chunks == 0 { Exit::Done } else { Exit::Partial })
-}
-
-/// Each node has a series of its own, so another node than last time means copying all rows again.
-async fn feed_from_any(
-    copy: &mut ArchiveCopy,
-    mut nodes: Vec<(AdminNode, GetArchiveResponse)>,
-    bar: &ProgressBar,
-    session: &Session,
-) -> Result<(AdminNode, Catalog, Progress), Failure> {
-    let last = copy.newest().map(|catalog| catalog.head.grant.node);
-    nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
-    let mut first_error = None;
-    for (node, archive) in nodes {
-        bar.set_length(archive.bytes + archive.image_bytes);
-        for _ in 0..TRIES_PER_NODE {
-            match feed(copy, &node, &archive.node_name, bar, session).await {
-                Ok(Some((catalog, progress))) => return Ok((node, catalog, progress)),
-                Ok(None) => break,
-                Err(error @ (Error::Damaged { .. } | Error::Node(_))) => first_error = first_error.or(Some(error)),
-                Err(error) => return Err(error.into()),
-            }
-        }
-    }
-    Err(first_error.map_or(Failure::NoArchive, Failure::from))
-}
-
-/// `None` if the node's archive does not follow its log.
-async fn feed(
-    copy: &mut ArchiveCopy,
-    node: &AdminNode,
-    name: &str,
-    bar: &ProgressBar,
-    session: &Session,
-) -> Result<Option<(Catalog, Progress)>, Error> {
-    let Some(flushed) = flush(node, name, session).await? else { return Ok(None) };
-    let catalog = Catalog::load(node, &flushed.series, &flushed.head).await?;
-    let on_progress = |progress: Progress| bar.set_position(progress.held_bytes);
-    copy.add_files(&catalog, node, &on_progress).await?;
-    // Listed after the head was made, so they include every image of its rows.
-    let mut request = v1::ListImageChunksRequest::default();
-    loop {
-        let page = node.list_image_chunks(request).await?;
-        let ids: Vec<[u8; 32]> = page.chunk_ids.iter().filter_map(|id| id.as_ref().try_into().ok()).collect();
-        copy.add_chunks(&ids, node, &on_progress).await?;
-        if page.next_page_token.is_empty() {
-            break;
-        }
-        request = v1::ListImageChunksRequest { page_token: page.next_page_token };
-    }
-    let progress = copy.commit(&catalog).await?;
-    Ok(Some((catalog, progress)))
-}
-
-async fn flush(node: &AdminNode, name: &str, session: &Session) -> Result<Option<v1::FlushArchiveResponse>, Error> {
-    for nth in 0..FLUSHES_MAX {
-        let flushed = node.flush_archive(v1::FlushArchiveRequest {}).await?;
-        if flushed.complete || !matches!(flushed.state(), ArchiveState::Starting | ArchiveState::Running) {
-            return Ok(flushed.complete.then_some(flushed));
-        }
-        if nth == 0 && !session.out.quiet {
-            session.out.line(&ArchiveSay::Preparing { node: name }.say(session.out.lang));
-        }
-        tokio::time::sleep(FLUSH_PAUSE).await;
-    }
-    Ok(None)
 }

@@ -1,6 +1,9 @@
 //! `plantao archive`: what each node has archived, and copies of it on disks and in buckets.
 
 mod attach;
+mod feed;
+mod holding;
+mod verify;
 pub(crate) mod view;
 
 use crate::exit::Exit;
@@ -9,7 +12,7 @@ use crate::ids;
 use crate::session::Session;
 use clap::{Args, Subcommand};
 use plantao_client::AdminNode;
-use plantao_client::archive::{self, ArchiveCopy, Place, Recheck};
+use plantao_client::archive::{ArchiveCopy, Place, Recheck};
 use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
 use plantao_text::Word;
 use view::Reader;
@@ -23,8 +26,8 @@ pub(crate) enum ArchiveCommand {
     Attach(attach::AttachArgs),
     /// Say whether the disk can be unplugged
     Detach(PlaceArgs),
-    /// Read every file of a copy and check it; needs no network and no key
-    Verify(PlaceArgs),
+    /// Check every file of a copy, and say what a restore would give; needs no network
+    Verify(verify::VerifyArgs),
     /// Stop tracking a copy that is out of use; removes no file
     Forget {
         /// The beginning of its id, from `plantao archive status`
@@ -53,9 +56,9 @@ pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Ex
             let place = Place::open(&args.place)?;
             // Each file was synced when it was written, so only a run that still writes keeps the disk in use.
             let _unused = ArchiveCopy::open(place.clone(), Recheck::Names).await?;
-            verify(&place, Recheck::Names, session).await
+            verify::before_unplugging(&place, session).await
         }
-        ArchiveCommand::Verify(args) => verify(&Place::open(&args.place)?, Recheck::Content, session).await,
+        ArchiveCommand::Verify(args) => verify::run(args, session).await,
         ArchiveCommand::Forget { id } => forget(id, session).await,
     }
 }
@@ -103,19 +106,6 @@ impl Archives {
         self.nodes.sort_by_key(|(_, one)| std::cmp::Reverse((one.unsealed, one.applied_index)));
         self.nodes.swap_remove(0)
     }
-}
-
-async fn verify(place: &Place, recheck: Recheck, session: &Session) -> Result<Exit, Failure> {
-    let bar = session.out.progress(0, "{wide_bar} {pos}/{len} {eta}");
-    let on_file = |done, total| {
-        bar.set_length(total);
-        bar.set_position(done);
-    };
-    let verified = archive::verify(place, recheck, &on_file).await;
-    bar.finish_and_clear();
-    let verified = verified?;
-    session.out.report(&Reader::of(session).verification(&place.to_string(), &verified, recheck))?;
-    Ok(if verified.damaged.is_empty() { Exit::Done } else { Exit::Integrity })
 }
 
 async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {

@@ -5,14 +5,11 @@ use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{Zone, rfc3339};
-use plantao_client::archive::{Progress, Recheck, Verification};
+use plantao_client::archive::Progress;
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, GetArchiveResponse};
 use plantao_text::archive::{ArchiveSay, ArchiveWord};
 use plantao_text::{Lang, Word, size, span};
 use serde_json::{Map, Value, json};
-
-/// Damaged files that a table names; JSON has all.
-const NAMED_MAX: usize = 20;
 
 /// Language and zone of the person who reads.
 pub(crate) struct Reader<'a> {
@@ -133,31 +130,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(super) fn verification(&self, place: &str, verified: &Verification, recheck: Recheck) -> Report {
-        let Verification { newest, files, damaged } = verified;
-        let held: Vec<_> =
-            newest.periods().iter().map(|one| ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms }).collect();
-        let quoted = shell_word(place);
-        let outcome = match recheck {
-            _ if !damaged.is_empty() => ArchiveSay::Damaged { files: damaged.len(), place: &quoted },
-            Recheck::Names => ArchiveSay::SafeToUnplug,
-            Recheck::Content => ArchiveSay::Intact { files: *files },
-        };
-        let footer = damaged.iter().take(NAMED_MAX).cloned().chain([outcome.say(self.lang)]).collect();
-        let grant = &newest.head.grant;
-        let value = json!({
-            "place": place, "cluster_name": grant.network, "network_key": grant.network_key.to_string(),
-            "periods": periods(&held), "files": files, "damaged": damaged,
-        });
-        Report {
-            kind: "archive_check",
-            head: Map::new(),
-            items: Items::One("check", value),
-            table: self.pairs(place, &held, (Word::Cluster, grant.network.clone()), footer),
-        }
-    }
-
-    fn pairs(
+    pub(super) fn pairs(
         &self,
         place: &str,
         periods: &[ArchivePeriod],
@@ -205,7 +178,7 @@ fn copy_value(copy: &ArchiveCopy) -> Value {
     })
 }
 
-fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
+pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
     periods.iter().map(|period| json!({ "from": rfc3339(period.from_ms), "to": rfc3339(period.to_ms) })).collect()
 }
 
@@ -214,8 +187,10 @@ pub(crate) mod samples {
     //! One node with a gap, one that is paused, one that is silent, and a disk that was forgotten in its drawer.
 
     use super::*;
+    use crate::cmd::archive::holding::Holding;
+    use crate::cmd::archive::verify::{Check, Depth};
     use crate::golden::{MOMENT, zone};
-    use plantao_client::archive::{Catalog, DAY_MS, FileKind, FileName, Grant, Head, Signer};
+    use plantao_client::archive::{Catalog, DAY_MS, FileKind, FileName, Grant, Head, Histories, Signer, Verification};
 
     fn days_ago(from: i64, to: i64) -> ArchivePeriod {
         ArchivePeriod { from_ms: MOMENT - from * DAY_MS, to_ms: MOMENT - to * DAY_MS - 4_000 }
@@ -252,15 +227,17 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn attached(lang: Lang) -> Report {
-        Reader { lang, zone: &zone() }
-            .attached(&disk(0), Progress { written_files: 312, written_bytes: 96_000_000, ..Progress::default() })
+        let (zone, histories) = (zone(), Histories::of([catalog()]));
+        let reader = Reader { lang, zone: &zone };
+        let progress = Progress { written_files: 312, written_bytes: 96_000_000, ..Progress::default() };
+        Holding::of(&histories, &histories.all()[0]).added_to(reader.attached(&disk(0), progress), &reader)
     }
 
     pub(crate) fn forgotten(lang: Lang) -> Report {
         Reader { lang, zone: &zone() }.forgotten(&disk(40))
     }
 
-    pub(crate) fn damaged(lang: Lang) -> Report {
+    fn catalog() -> Catalog {
         let (signer, network_id) = (Signer::from_seed(&[1; 32]), plantao_client::Id::from_bytes([1; 16]));
         let key = signer.public();
         let grant = Grant {
@@ -275,13 +252,25 @@ pub(crate) mod samples {
             grant: grant.sign(&signer),
             recovery_slot: Vec::new(),
             incarnation: 1,
+            lineage: Vec::new(),
             sequence: 1,
             until_ms: MOMENT,
         };
         let file = FileName { kind: FileKind::Snapshot, first: 0, last: 7, time_ms: MOMENT - DAY_MS, part: 0 };
-        let newest = Catalog::sign(head, [(file, [7; 32])].into(), &signer);
-        let verified =
-            Verification { damaged: newest.content_files().map(|(path, _)| path).collect(), newest, files: 11 };
-        Reader { lang, zone: &zone() }.verification("/media/cofre", &verified, Recheck::Content)
+        Catalog::sign(head, [(file, [7; 32])].into(), &signer)
+    }
+
+    pub(crate) fn damaged(lang: Lang) -> Report {
+        let newest = catalog();
+        let found = Verification {
+            damaged: newest.content_files().map(|(path, _)| path).collect(),
+            histories: Histories::of([newest.clone()]),
+            missing_chunks: Default::default(),
+            newest,
+            files: 11,
+        };
+        let chosen = found.histories.choose(None).ok();
+        Check { place: "/media/cofre".into(), found: &found, chosen, depth: Depth::Content }
+            .report(&Reader { lang, zone: &zone() })
     }
 }

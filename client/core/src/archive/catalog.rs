@@ -2,7 +2,7 @@
 
 use super::head::Head;
 use super::name::{FileKind, FileName};
-use super::place::{Entry, Files, Place};
+use super::place::Files;
 use super::signature::Signer;
 use super::sums::{self, Digest, sha256};
 use super::{DAY_MS, Error};
@@ -14,8 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 const LIST_SPAN_MS: i64 = DAY_MS / 4;
 /// Keeps a list far below the size limit of a file.
 const LIST_FILES_MAX: usize = 10_000;
-/// Each head and each list is in both of these folders of a series.
-const FOLDERS: [&str; 2] = ["", "spare/"];
+/// Holds each head and each list of a series once more.
+pub(super) const SPARE: &str = "spare/";
+const FOLDERS: [&str; 2] = ["", SPARE];
 
 /// A time without a gap: each of its milliseconds can be rebuilt.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,7 +31,7 @@ pub struct Period {
     pub last: u64,
 }
 
-/// The periods of files of one incarnation, from old to new. The last one lasts at least until `until_ms`.
+/// The periods of files of one history, from old to new. The last one lasts at least until `until_ms`.
 pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<Period> {
     // Each file continues the rows at one index. Only a snapshot can begin a period.
     let mut steps: Vec<(u64, &FileName)> = Vec::new();
@@ -70,6 +71,10 @@ pub struct Catalog {
     pub files: BTreeMap<FileName, Digest>,
     /// Lists that cannot be read; their files are not in `files`.
     pub lost_lists: Vec<String>,
+    /// Lists of older programs give none.
+    lengths: BTreeMap<FileName, u64>,
+    /// Whether the place that holds it has the mark of [`Head::aside_path`].
+    pub(super) is_set_aside: bool,
     /// Lists, signature and head by their paths in the series, in the order of writing.
     index: Vec<(String, Bytes)>,
 }
@@ -77,6 +82,16 @@ pub struct Catalog {
 impl Catalog {
     /// Makes the lists of `files` and signs their head.
     pub fn sign(head: Head, files: BTreeMap<FileName, Digest>, signer: &Signer) -> Self {
+        Self::sign_with_lengths(head, files, BTreeMap::new(), signer)
+    }
+
+    /// As [`Self::sign`]. The lengths let a copy notice a short file without reading it.
+    pub fn sign_with_lengths(
+        head: Head,
+        files: BTreeMap<FileName, Digest>,
+        lengths: BTreeMap<FileName, u64>,
+        signer: &Signer,
+    ) -> Self {
         let mut text = head.text();
         for pair in periods(files.keys(), head.until_ms).windows(2) {
             let [from, to] = [pair[0].to_ms, pair[1].from_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
@@ -87,14 +102,16 @@ impl Catalog {
         let sorted: Vec<_> = files.iter().collect();
         let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
         for group in sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX)) {
-            let list: String = group.iter().map(|(name, digest)| sums::line(digest, &name.path(digest))).collect();
+            let lines =
+                group.iter().map(|(name, digest)| sums::lines(digest, &name.path(digest), lengths.get(*name).copied()));
+            let list: String = lines.collect();
             let digest = sha256(list.as_bytes());
             text.push_str(&sums::line(&digest, &sums::list_path(&digest)));
             index.push((sums::list_path(&digest), list.into()));
         }
         index.push((signature_path(&head.path()), signer.sign(text.as_bytes()).into()));
         index.push((head.path(), text.into()));
-        Self { head, files, lost_lists: Vec::new(), index }
+        Self { head, files, lost_lists: Vec::new(), lengths, is_set_aside: false, index }
     }
 
     /// Reads the head at `path` of a series, and its lists.
@@ -115,8 +132,15 @@ impl Catalog {
         }
         let damaged = || Error::Damaged { path: format!("{series}/{path}") };
         let (head, text, signature) = found.ok_or_else(damaged)?;
-        let mut catalog = Self { head, files: BTreeMap::new(), lost_lists: Vec::new(), index: Vec::new() };
-        for (digest, path) in sums::parse(&text).ok_or_else(damaged)? {
+        let mut catalog = Self {
+            head,
+            files: BTreeMap::new(),
+            lost_lists: Vec::new(),
+            lengths: BTreeMap::new(),
+            is_set_aside: false,
+            index: Vec::new(),
+        };
+        for sums::Listed { digest, path, .. } in sums::parse(&text).ok_or_else(damaged)? {
             if path == sums::list_path(&digest) {
                 catalog.load_list(from, series, &digest).await?;
             }
@@ -130,7 +154,11 @@ impl Catalog {
         for folder in FOLDERS {
             let Some(list) = from.read_verified(&format!("{series}/{folder}{path}"), digest).await? else { continue };
             let Some(lines) = sums::parse(&list) else { break };
-            self.files.extend(lines.into_iter().filter_map(|(digest, path)| Some((FileName::parse(path)?, digest))));
+            for line in lines {
+                let Some(name) = FileName::parse(line.path) else { continue };
+                self.files.insert(name, line.digest);
+                self.lengths.extend(line.bytes.map(|bytes| (name, bytes)));
+            }
             self.index.push((path, list));
             return Ok(());
         }
@@ -149,8 +177,28 @@ impl Catalog {
 
     /// Path in the place and digest of each encrypted file.
     pub fn content_files(&self) -> impl Iterator<Item = (String, Digest)> {
+        self.content_lengths().map(|(path, digest, _)| (path, digest))
+    }
+
+    /// The same, with each length that the lists give.
+    pub(super) fn content_lengths(&self) -> impl Iterator<Item = (String, Digest, Option<u64>)> {
         let series = self.head.series();
-        self.files.iter().map(move |(name, digest)| (format!("{series}/{}", name.path(digest)), *digest))
+        self.files.iter().map(move |(name, digest)| {
+            (format!("{series}/{}", name.path(digest)), *digest, self.lengths.get(name).copied())
+        })
+    }
+
+    /// Snapshots and entries.
+    pub(super) fn history_files(&self) -> impl Iterator<Item = &FileName> {
+        self.files.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
+    }
+
+    /// Drops the files with these paths in the place, and the other parts of their snapshots.
+    pub(super) fn forget_files(&mut self, paths: &[String]) {
+        let series = format!("{}/", self.head.series());
+        let names = paths.iter().filter_map(|path| FileName::parse(path.strip_prefix(&series)?));
+        let forgotten: BTreeSet<_> = names.map(|name| (name.kind, name.first, name.last)).collect();
+        self.files.retain(|name, _| !forgotten.contains(&(name.kind, name.first, name.last)));
     }
 
     /// Path in the place and bytes of all other files, in the order of writing: the head comes last.
@@ -166,60 +214,11 @@ impl Catalog {
 
     /// The path of every file that belongs to it.
     pub fn paths(&self) -> impl Iterator<Item = String> {
-        self.content_files().map(|(path, _)| path).chain(self.index_files().into_iter().map(|(path, _)| path))
+        let index = self.index_files().into_iter().map(|(path, _)| path);
+        self.content_files().map(|(path, _)| path).chain(index).chain([self.head.chunk_count_path()])
     }
 }
 
 fn signature_path(head: &str) -> String {
     format!("{}.sig", head.trim_end_matches(".sha256"))
-}
-
-/// The series of a path in a place, and the path within it.
-pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
-    const START: &str = "archive/node-";
-    let end = START.len() + path.strip_prefix(START)?.find('/')?;
-    Some((&path[..end], &path[end + 1..]))
-}
-
-/// Series and path of a head or of its spare.
-pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
-    let (series, path) = split_series(path)?;
-    let path = path.strip_prefix(FOLDERS[1]).unwrap_or(path);
-    (path.starts_with("heads/") && path.ends_with(".sha256")).then_some((series, path))
-}
-
-/// The series that were found in a place.
-#[derive(Debug, Default)]
-pub struct Survey {
-    /// The newest readable catalog of each series; the most recent one is the last.
-    pub catalogs: Vec<Catalog>,
-    /// Heads that are newer than the catalog of their series and do not verify.
-    pub damaged_heads: Vec<String>,
-    /// Every file of a series, by its path in the place.
-    pub entries: BTreeMap<String, Entry>,
-}
-
-impl Survey {
-    /// Lists a place and reads its heads.
-    ///
-    /// # Errors
-    /// The place cannot be read.
-    pub async fn of(place: &Place) -> Result<Self, Error> {
-        let mut entries = place.list("archive").await?;
-        entries.retain(|path, _| split_series(path).is_some());
-        let mut survey = Self::default();
-        let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head(path)).collect();
-        for (series, path) in heads.into_iter().rev() {
-            if survey.catalogs.last().is_some_and(|catalog| catalog.head.series() == series) {
-                continue;
-            }
-            match Catalog::load(place, series, path).await {
-                Ok(catalog) => survey.catalogs.push(catalog),
-                Err(Error::Damaged { path }) => survey.damaged_heads.push(path),
-                Err(error) => return Err(error),
-            }
-        }
-        survey.catalogs.sort_by_key(|catalog| (catalog.head.incarnation, catalog.head.until_ms));
-        Ok(Self { entries, ..survey })
-    }
 }

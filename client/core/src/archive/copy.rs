@@ -1,15 +1,18 @@
 //! Brings a disk or a bucket up to date with a node's archive.
 //!
 //! ```text
-//! open ─► add_files ─► add_chunks … ─► commit: lists, then the head ─► prune
+//! open ─► admit ─► add_files ─► add_chunks … ─► commit: lists, then the head ─► prune
 //! ```
 //! Until the head is written, the copy restores what it restored before, and the next run keeps every file that arrived.
 //! The node may be in an attacker's hands, so nothing that it sends replaces or removes a young file.
 
-use super::catalog::{Catalog, Survey, split_head};
-use super::name::{chunk_path, parse_chunk_path};
+use super::catalog::Catalog;
+use super::chunk_lists::{self, ChunkCount, ChunkListing, Lengths};
+use super::history::{Histories, History};
+use super::name::chunk_path;
 use super::place::{Files, Place};
-use super::sums::{self, Digest, sha256};
+use super::sums::{Digest, sha256};
+use super::survey::{Survey, split_head, split_series};
 use super::{DAY_MS, Error, KEPT_DAYS_MIN};
 use crate::Id;
 use bytes::Bytes;
@@ -17,7 +20,6 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use std::collections::{BTreeMap, BTreeSet};
 
 const ID_FILE: &str = "copy.id";
-const CHUNK_LISTS: &str = "chunks/lists";
 /// Files on their way at once, so that the network does not wait for each sync.
 const TRANSFERS_MAX: usize = 4;
 /// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
@@ -26,10 +28,19 @@ const HEADS_MIN: usize = 2;
 /// How to check the files that a copy already has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Recheck {
-    /// They count by their names.
+    /// They count by their names and lengths.
     Names,
     /// They are read, and damaged ones are copied again.
     Content,
+}
+
+/// What to do if the copy holds a history that the network's does not continue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum OtherHistories {
+    /// Nothing is written.
+    Refuse,
+    /// They stay on the copy, but a restore gives one of them only if it is asked to.
+    SetAside,
 }
 
 /// What a run has done so far.
@@ -49,8 +60,9 @@ pub struct Progress {
 pub struct ArchiveCopy {
     place: Place,
     survey: Survey,
-    /// Chunks that are in a list, with the length of their file if it is there.
-    chunks: BTreeMap<[u8; 32], Option<u64>>,
+    /// Chunks that are in a list.
+    chunks: BTreeMap<[u8; 32], Lengths>,
+    damaged_lists: Vec<String>,
     recheck: Recheck,
     progress: Progress,
     _lock: Option<std::fs::File>,
@@ -71,19 +83,23 @@ impl ArchiveCopy {
     pub async fn open(place: Place, recheck: Recheck) -> Result<Self, Error> {
         let lock = place.backend.claim().await?;
         let survey = Survey::of(&place).await?;
-        let listing = ChunkListing::of(&place).await?;
-        if recheck == Recheck::Content {
-            // Their chunks get into a new list.
-            for path in &listing.damaged_lists {
-                place.remove(path).await?;
-            }
-        }
-        Ok(Self { place, survey, chunks: listing.chunks, recheck, progress: Progress::default(), _lock: lock })
+        let ChunkListing { chunks, damaged_lists } = ChunkListing::of(&place).await?;
+        Ok(Self { place, survey, chunks, damaged_lists, recheck, progress: Progress::default(), _lock: lock })
     }
 
-    /// The most recent catalog that it had when it was opened.
+    /// Its most recent catalog.
     pub fn newest(&self) -> Option<&Catalog> {
         self.survey.catalogs.last()
+    }
+
+    /// Whether this run reads the files that the copy has, and the copy has some of this node.
+    pub fn rereads(&self, node: u64) -> bool {
+        self.recheck == Recheck::Content && self.survey.catalogs.iter().any(|ours| ours.head.grant.node == node)
+    }
+
+    /// Where it lies.
+    pub fn place(&self) -> &Place {
+        &self.place
     }
 
     /// The id by which the network knows this copy, wherever it is mounted. The first call makes it.
@@ -100,6 +116,44 @@ impl ArchiveCopy {
         Ok(id)
     }
 
+    /// Checks that a restore from this copy would give the state of `catalog` once it is committed.
+    ///
+    /// # Errors
+    /// The copy is another network's, holds another history, or is ahead of the node.
+    pub fn admit(&self, catalog: &Catalog, others: OtherHistories) -> Result<(), Error> {
+        self.check_network(catalog)?;
+        let (place, series) = (self.place.to_string(), catalog.head.series());
+        let histories = Histories::of(self.survey.catalogs.iter().cloned());
+        let is_ahead = |ours: &Catalog| ours.head.series() == series && ours.head.sequence > catalog.head.sequence;
+        let differs = |ours: &History| Some(ours.id) == catalog.head.history() && ours.contradicts(catalog);
+        if self.survey.catalogs.iter().any(is_ahead) || histories.all().iter().any(differs) {
+            return Err(Error::Rewound { place });
+        }
+        let mut histories = self.other_histories(catalog);
+        histories.retain(|history| !history.is_set_aside());
+        if histories.is_empty() || others == OtherHistories::SetAside {
+            Ok(())
+        } else {
+            Err(Error::OtherHistory { place, histories })
+        }
+    }
+
+    fn check_network(&self, catalog: &Catalog) -> Result<(), Error> {
+        if self.survey.catalogs.iter().any(|ours| ours.head.grant.network_key != catalog.head.grant.network_key) {
+            return Err(Error::Foreign { place: self.place.to_string() });
+        }
+        Ok(())
+    }
+
+    /// The histories here that the one of `catalog` does not continue.
+    fn other_histories(&self, catalog: &Catalog) -> Vec<History> {
+        let series = catalog.head.series();
+        let rest = self.survey.catalogs.iter().filter(|ours| ours.head.series() != series);
+        let histories = Histories::of(rest.chain([catalog]).cloned());
+        let others = histories.of_series(&series).map(|ours| histories.others(ours));
+        others.into_iter().flatten().cloned().collect()
+    }
+
     /// Copies the encrypted files of a catalog.
     ///
     /// # Errors
@@ -110,19 +164,18 @@ impl ArchiveCopy {
         from: &dyn Files,
         on_progress: &(dyn Fn(Progress) + Sync),
     ) -> Result<(), Error> {
-        if self.survey.catalogs.iter().any(|ours| ours.head.grant.network_key != catalog.head.grant.network_key) {
-            return Err(Error::Foreign { place: self.place.to_string() });
-        }
+        self.check_network(catalog)?;
         if let Some(path) = catalog.lost_lists.first() {
             return Err(Error::Damaged { path: path.clone() });
         }
         let ours: BTreeMap<String, Digest> = self.survey.catalogs.iter().flat_map(Catalog::content_files).collect();
         (self.progress.held_bytes, self.progress.missing_chunks) = (0, 0);
         let mut wanted = Vec::new();
-        for (path, digest) in catalog.content_files() {
-            match (ours.get(&path), self.survey.entries.get(&path)) {
+        for (path, digest, listed) in catalog.content_lengths() {
+            let found = self.survey.entries.get(&path).map(|entry| entry.bytes);
+            match (ours.get(&path), self.trusted_bytes(Lengths { listed, found })) {
                 (Some(ours), _) if *ours != digest => return Err(Error::Damaged { path }),
-                (Some(_), Some(entry)) if self.recheck == Recheck::Names => self.progress.held_bytes += entry.bytes,
+                (Some(_), Some(bytes)) => self.progress.held_bytes += bytes,
                 _ => wanted.push((path, digest)),
             }
         }
@@ -141,6 +194,13 @@ impl ArchiveCopy {
         Ok(())
     }
 
+    /// The length of a file that need not be read. A file of unknown length is read, because a pulled disk or a copy by
+    /// hand leaves short files. A bucket stores each object whole or not at all.
+    fn trusted_bytes(&self, Lengths { listed, found }: Lengths) -> Option<u64> {
+        let is_whole = |found: &u64| listed.map_or(*found > 0 && self.place.is_bucket(), |listed| listed == *found);
+        found.filter(|found| self.recheck == Recheck::Names && is_whole(found))
+    }
+
     /// Copies some chunks and lists them. A chunk that `from` lacks is counted, and does not keep the others from safety.
     ///
     /// # Errors
@@ -151,11 +211,15 @@ impl ArchiveCopy {
         from: &dyn Files,
         on_progress: &(dyn Fn(Progress) + Sync),
     ) -> Result<(), Error> {
+        // Their chunks get into a new list, which may have the same name.
+        for path in std::mem::take(&mut self.damaged_lists) {
+            self.place.remove(&path).await?;
+        }
         let mut wanted = Vec::new();
         for id in ids {
-            match self.chunks.get(id) {
-                Some(Some(bytes)) if self.recheck == Recheck::Names => self.progress.held_bytes += bytes,
-                _ => wanted.push(*id),
+            match self.chunks.get(id).and_then(|lengths| self.trusted_bytes(*lengths)) {
+                Some(bytes) => self.progress.held_bytes += bytes,
+                None => wanted.push(*id),
             }
         }
         let place = &self.place;
@@ -164,16 +228,18 @@ impl ArchiveCopy {
         };
         let (mut transfers, mut list) = (stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX), String::new());
         while let Some((id, done)) = transfers.try_next().await? {
-            if let Transfer::Kept(bytes) | Transfer::Written(bytes) = &done
-                && self.chunks.insert(id, Some(bytes.len() as u64)).is_none()
-            {
-                list.push_str(&sums::line(&sha256(bytes), &chunk_path(&id)));
+            if let Transfer::Kept(chunk) | Transfer::Written(chunk) = &done {
+                let bytes = Some(chunk.len() as u64);
+                let before = self.chunks.insert(id, Lengths { listed: bytes, found: bytes });
+                if before.is_none_or(|before| before.listed.is_none()) {
+                    list.push_str(&chunk_lists::lines(&id, chunk));
+                }
             }
             self.progress.count(&done);
             on_progress(self.progress);
         }
         if !list.is_empty() {
-            place.write(&chunk_list_path(list.as_bytes()), list.into()).await?;
+            place.write(&chunk_lists::list_path(list.as_bytes()), list.into()).await?;
         }
         Ok(())
     }
@@ -187,16 +253,37 @@ impl ArchiveCopy {
         if Catalog::load(&self.place, &series, &head).await.is_ok_and(|ours| !ours.has_same_head(catalog)) {
             return Err(Error::Damaged { path: format!("{series}/{head}") });
         }
-        for (path, bytes) in catalog.index_files() {
+        let count = ChunkCount { listed: self.chunks.len() as u64, missing: self.progress.missing_chunks };
+        for (path, bytes) in
+            [(catalog.head.chunk_count_path(), count.encode())].into_iter().chain(catalog.index_files())
+        {
             if self.place.read(&path).await?.as_ref() != Some(&bytes) {
                 self.place.write(&path, bytes.clone()).await?;
                 self.progress.count(&Transfer::Written(bytes));
             }
         }
+        self.survey.catalogs.retain(|ours| ours.head.series() != series);
+        self.survey.catalogs.push(catalog.clone());
         Ok(self.progress)
     }
 
-    /// Removes files older than 30 days that neither `current` nor a head of the last 30 days names. Chunks stay.
+    /// Sets aside every history that the committed `catalog` does not continue. No file is removed.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn set_others_aside(&mut self, catalog: &Catalog) -> Result<(), Error> {
+        let others = self.other_histories(catalog);
+        let is_other =
+            |ours: &Catalog| others.iter().flat_map(|one| &one.catalogs).any(|other| other.head == ours.head);
+        for other in self.survey.catalogs.iter_mut().filter(|ours| !ours.is_set_aside && is_other(ours)) {
+            self.place.write(&other.head.aside_path(), Bytes::from_static(b"set aside\n")).await?;
+            other.is_set_aside = true;
+        }
+        Ok(())
+    }
+
+    /// Removes files older than 30 days that neither `current` nor a head of the last 30 days names.
+    /// Chunks stay, and so do other histories: they are not this network's to remove.
     ///
     /// # Errors
     /// The place fails.
@@ -205,9 +292,18 @@ impl ArchiveCopy {
         let entries = &self.survey.entries;
         let mut unused: BTreeSet<&str> =
             entries.iter().filter(|(_, entry)| entry.written_ms < young_ms).map(|(path, _)| path.as_str()).collect();
-        for path in current.paths() {
+        // A run may have committed other series of the history too, to fill a gap.
+        let committed = self
+            .survey
+            .catalogs
+            .iter()
+            .filter(|ours| !entries.contains_key(&format!("{}/{}", ours.head.series(), ours.head.path())));
+        for path in committed.chain([current]).flat_map(Catalog::paths) {
             unused.remove(path.as_str());
         }
+        let others = self.other_histories(current);
+        let others: Vec<String> = others.iter().flat_map(|one| &one.catalogs).map(|one| one.head.series()).collect();
+        unused.retain(|path| split_series(path).is_none_or(|(series, _)| !others.iter().any(|other| other == series)));
         let heads: BTreeMap<(&str, &str), i64> =
             entries.iter().filter_map(|(path, entry)| Some((split_head(path)?, entry.written_ms))).collect();
         let mut heads: Vec<_> = heads.into_iter().map(|(head, written_ms)| (written_ms, head)).collect();
@@ -261,32 +357,4 @@ async fn transfer(
     let Some(bytes) = from.read(path).await?.filter(&is_good) else { return Ok(Transfer::Unavailable) };
     to.write(path, bytes.clone()).await?;
     Ok(Transfer::Written(bytes))
-}
-
-fn chunk_list_path(list: &[u8]) -> String {
-    format!("chunks/{}", sums::list_path(&sha256(list)))
-}
-
-/// The chunks that a copy should have.
-#[derive(Default)]
-pub(super) struct ChunkListing {
-    /// With the length of the file, if it is there.
-    pub(super) chunks: BTreeMap<[u8; 32], Option<u64>>,
-    pub(super) damaged_lists: Vec<String>,
-}
-
-impl ChunkListing {
-    pub(super) async fn of(place: &Place) -> Result<Self, Error> {
-        let (entries, mut listing) = (place.list("chunks").await?, Self::default());
-        for path in entries.keys().filter(|path| path.starts_with(CHUNK_LISTS) && path.ends_with(".sha256")) {
-            let list = place.read(path).await?.filter(|list| chunk_list_path(list) == *path);
-            let Some(lines) = list.as_deref().and_then(sums::parse) else {
-                listing.damaged_lists.push(path.clone());
-                continue;
-            };
-            let found = |path| Some((parse_chunk_path(path)?, entries.get(path).map(|entry| entry.bytes)));
-            listing.chunks.extend(lines.into_iter().filter_map(|(_, path)| found(path)));
-        }
-        Ok(listing)
-    }
 }

@@ -76,7 +76,9 @@ impl Disk {
                 let entry = entry?;
                 let (path, Some(about)) = (entry.path(), if_there(entry.metadata())?) else { continue };
                 if about.is_dir() {
-                    folders.push(path);
+                    // Such as .Trashes, @eaDir and $RECYCLE.BIN, which only another system may be able to read.
+                    let is_foreign = entry.file_name().to_string_lossy().starts_with(['.', '@', '$']);
+                    folders.extend((!is_foreign).then_some(path));
                 } else if let Some(path) = path.strip_prefix(&self.root).ok().and_then(Path::to_str) {
                     found.insert(path.to_owned(), Entry { bytes: about.len(), written_ms: unix_ms(about.modified()?) });
                 }
@@ -84,6 +86,18 @@ impl Disk {
         }
         Ok(found)
     }
+}
+
+/// Whether the file system on `device` is FAT, by the kernel's table of mounts.
+fn is_fat(device: u64) -> bool {
+    let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+    mounts.lines().any(|mount| {
+        let Some((place, kind)) = mount.split_once(" - ") else { return false };
+        let is_device =
+            |point: &str| fs::metadata(point.replace("\\040", " ")).is_ok_and(|found| found.dev() == device);
+        matches!(kind.split(' ').next(), Some("vfat" | "msdos" | "fuse.fusefat"))
+            && place.split(' ').nth(4).is_some_and(is_device)
+    })
 }
 
 fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
@@ -133,6 +147,10 @@ impl Backend for Disk {
     async fn claim(&self) -> Result<Option<File>, Error> {
         if self.read("identity").await?.is_some() {
             return Err(Error::Unfit { place: self.name(), why: Unfit::DataDirectory });
+        }
+        // A copy that an older program began on FAT32 goes on for as long as it fits.
+        if self.with("archive", |disk, archive| Ok(is_fat(disk.device) && !archive.exists())).await? {
+            return Err(Error::Unfit { place: self.name(), why: Unfit::Fat });
         }
         let root = self.with("", |_, root| File::open(root)).await?;
         match root.try_lock() {

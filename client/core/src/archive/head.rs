@@ -5,6 +5,7 @@
 //! paper ─► recovery slot ─► root key ─► network key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
 //! ```
 
+use super::lineage::{Fork, HistoryId};
 use super::name::compact_time;
 use super::signature::{PublicKey, Signer};
 use super::sums::from_hex;
@@ -106,8 +107,10 @@ pub struct Head {
     pub grant: SignedGrant,
     /// The root key under the paper passphrase.
     pub recovery_slot: Vec<u8>,
-    /// Series of one incarnation hold the same entry at each index, so they can complete each other.
+    /// Counts the restores and quorum recoveries that led to its history, from 1.
     pub incarnation: u32,
+    /// Those restores and recoveries, from old to new. It is empty in the first history, and in heads of older programs.
+    pub lineage: Vec<Fork>,
     /// Counts the heads of the series.
     pub sequence: u64,
     /// The series holds every change up to this time, apart from its gaps.
@@ -125,6 +128,30 @@ impl Head {
         format!("heads/{:010}-{}.sha256", self.sequence, compact_time(self.until_ms))
     }
 
+    /// Its history; `None` if an older program wrote it after a restore or a quorum recovery.
+    pub fn history(&self) -> Option<HistoryId> {
+        let first = || (self.incarnation == 1).then(|| HistoryId::first(self.grant.network_id));
+        self.lineage.last().map(|fork| fork.history).or_else(first)
+    }
+
+    /// The file in a copy that counts the chunks which came with this head.
+    pub(super) fn chunk_count_path(&self) -> String {
+        format!("{}/{}", self.series(), self.path().replace(".sha256", ".images"))
+    }
+
+    /// The file in a copy that sets this head aside. A later head of the series is in use again.
+    pub(super) fn aside_path(&self) -> String {
+        format!("{}/{}", self.series(), self.path().replace(".sha256", ".aside"))
+    }
+
+    /// The extension of a head or of a file beside it, by its path in a series; `None` for any other path.
+    pub(super) fn extension_of(path: &str) -> Option<&str> {
+        let (name, extension) = path.strip_prefix("heads/")?.rsplit_once('.')?;
+        let (sequence, time) = name.split_once('-')?;
+        let until_ms = time.parse::<jiff::Timestamp>().ok()?.as_millisecond();
+        (name == format!("{:010}-{}", sequence.parse::<u64>().ok()?, compact_time(until_ms))).then_some(extension)
+    }
+
     /// The time in the path of a head, for one that cannot be read.
     pub fn until_ms_of(path: &str) -> Option<i64> {
         parse_rfc3339(path.strip_suffix(".sha256")?.rsplit('-').next()?).ok()
@@ -132,10 +159,11 @@ impl Head {
 
     pub(super) fn text(&self) -> String {
         format!(
-            "{}# recovery-slot {}\n# incarnation {}\n# sequence {}\n# until {}\n",
+            "{}# recovery-slot {}\n# incarnation {}\n{}# sequence {}\n# until {}\n",
             self.grant.text(),
             HEXLOWER.encode(&self.recovery_slot),
             self.incarnation,
+            self.lineage.iter().map(Fork::line).collect::<String>(),
             self.sequence,
             format_rfc3339(self.until_ms).unwrap_or_default()
         )
@@ -148,6 +176,7 @@ impl Head {
             grant: SignedGrant::parse(text).filter(|grant| grant.node_key.verifies(bytes, signature))?,
             recovery_slot: HEXLOWER.decode(field(text, "recovery-slot")?.as_bytes()).ok()?,
             incarnation: field(text, "incarnation")?.parse().ok()?,
+            lineage: text.lines().filter_map(Fork::parse).collect(),
             sequence: field(text, "sequence")?.parse().ok()?,
             until_ms: parse_rfc3339(field(text, "until")?).ok()?,
         })

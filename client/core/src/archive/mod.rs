@@ -13,25 +13,35 @@
 #[cfg(feature = "s3")]
 mod bucket;
 mod catalog;
+mod chunk_lists;
 mod copy;
 mod disk;
 mod head;
+mod history;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod history_tests;
+mod lineage;
 mod name;
 mod place;
 mod signature;
 mod sums;
+mod survey;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 mod verify;
 
-pub use catalog::{Catalog, Period, Survey, periods};
-pub use copy::{ArchiveCopy, Progress, Recheck};
+pub use catalog::{Catalog, Period, periods};
+pub use copy::{ArchiveCopy, OtherHistories, Progress, Recheck};
 pub use head::{Grant, Head, SignedGrant};
+pub use history::{Gap, Histories, History, Undecided};
+pub use lineage::{Fork, HistoryId};
 pub use name::{FileKind, FileName, chunk_path, parse_chunk_path};
 pub use place::{Entry, Files, Place};
 pub use signature::{PublicKey, Signer};
 pub use sums::{Digest, sha256};
+pub use survey::Survey;
 pub use verify::{Verification, verify};
 
 /// No file of an archive is longer, so each is read, verified and written as a whole.
@@ -62,6 +72,20 @@ pub enum Error {
     /// Files of two networks are never mixed.
     #[error("{place} holds the archive of another network")]
     Foreign {
+        /// Directory or bucket.
+        place: String,
+    },
+    /// A restore from the place would not give the network's state.
+    #[error("{place} holds another history of this network")]
+    OtherHistory {
+        /// Directory or bucket.
+        place: String,
+        /// The histories that the network's does not continue.
+        histories: Vec<History>,
+    },
+    /// A node or its archive was put back to an earlier state, so its files cannot continue those of the place.
+    #[error("{place} holds later files of this history than the node has")]
+    Rewound {
         /// Directory or bucket.
         place: String,
     },
@@ -99,6 +123,8 @@ pub enum Unfit {
     DataDirectory,
     #[error("the disk was unplugged")]
     Unplugged,
+    #[error("the disk has FAT32, whose folders are full after about nine working days; format it as exFAT or ext4")]
+    Fat,
     #[error("this program was built without the feature s3")]
     NoS3,
     #[error("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set")]

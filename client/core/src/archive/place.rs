@@ -79,6 +79,11 @@ impl Place {
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
     }
 
+    /// Whether it is a bucket.
+    pub fn is_bucket(&self) -> bool {
+        self.name.starts_with("s3://")
+    }
+
     /// Writes a file durably. After a crash it is whole or absent.
     ///
     /// # Errors

@@ -3,6 +3,9 @@
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
+/// Begins the comment that gives the length of the next file.
+const LENGTH: &str = "# bytes ";
+
 /// A SHA-256.
 pub type Digest = [u8; 32];
 
@@ -15,15 +18,39 @@ pub(super) fn line(digest: &Digest, path: &str) -> String {
     format!("{}  {path}\n", HEXLOWER.encode(digest))
 }
 
-/// Digest and path of each line; `None` if one is malformed.
-pub(super) fn parse(bytes: &[u8]) -> Option<Vec<(Digest, &str)>> {
-    let lines = std::str::from_utf8(bytes).ok()?.lines().filter(|line| !line.starts_with('#'));
-    lines.map(|line| line.split_once("  ").and_then(|(digest, path)| Some((from_hex(digest)?, path)))).collect()
+/// As [`line`], after a comment with the file's length if that is known.
+pub(super) fn lines(digest: &Digest, path: &str, bytes: Option<u64>) -> String {
+    bytes.map(|bytes| format!("{LENGTH}{bytes}\n")).unwrap_or_default() + &line(digest, path)
+}
+
+/// One file of a list.
+pub(super) struct Listed<'a> {
+    pub(super) digest: Digest,
+    pub(super) path: &'a str,
+    pub(super) bytes: Option<u64>,
+}
+
+/// The files of a list; `None` if a line is malformed.
+pub(super) fn parse(list: &[u8]) -> Option<Vec<Listed<'_>>> {
+    let (mut files, mut bytes) = (Vec::new(), None);
+    for line in std::str::from_utf8(list).ok()?.lines() {
+        if line.starts_with('#') {
+            bytes = line.strip_prefix(LENGTH).and_then(|digits| digits.parse().ok());
+        } else {
+            let (digest, path) = line.split_once("  ")?;
+            files.push(Listed { digest: from_hex(digest)?, path, bytes: bytes.take() });
+        }
+    }
+    Some(files)
 }
 
 /// A list is named by its content, so one that did not change is not written again.
 pub(super) fn list_path(digest: &Digest) -> String {
     format!("lists/{}.sha256", HEXLOWER.encode(&digest[..8]))
+}
+
+pub(super) fn is_list_path(path: &str) -> bool {
+    path.strip_prefix("lists/").and_then(|name| from_hex::<8>(name.strip_suffix(".sha256")?)).is_some()
 }
 
 pub(super) fn from_hex<const N: usize>(text: &str) -> Option<[u8; N]> {

@@ -38,6 +38,7 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
         grant: grant.sign(&network),
         recovery_slot: vec![1],
         incarnation: 1,
+        lineage: Vec::new(),
         sequence: to,
         until_ms: to as i64 * DAY_MS,
     };
@@ -48,7 +49,8 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
         node.0.insert(chunk_path(blake3::hash(&bytes).as_bytes()), bytes.clone());
         node.0.insert(format!("{}/{}", head.series(), name.path(&sha256(&bytes))), bytes);
     }
-    (Catalog::sign(head, files, &signer), node)
+    let lengths = files.keys().map(|name| (*name, format!("{name:?}").len() as u64)).collect();
+    (Catalog::sign_with_lengths(head, files, lengths, &signer), node)
 }
 
 /// As if `days` had passed since the files of the place were written.
@@ -147,6 +149,67 @@ async fn damage_to_any_file_is_named_and_repaired_and_hides_no_other_file() {
         attach(&place, &archive, Recheck::Content, 0).await.unwrap();
     }
     assert!(check(&place).await.damaged.is_empty());
+}
+
+#[tokio::test]
+async fn a_short_file_is_noticed_and_copied_again_without_reading_the_others() {
+    let with_lengths = archive(1, 1, 2);
+    let signer = Signer::from_seed(&[!1; 32]);
+    let of_an_older_node =
+        (Catalog::sign(with_lengths.0.head.clone(), with_lengths.0.files.clone(), &signer), archive(1, 1, 2).1);
+    for (archive, lengths) in [(with_lengths, [0, 1]), (of_an_older_node, [0, 0])] {
+        let (_directory, place) = disk_with(&archive).await;
+        for (path, length) in place.list("").await.unwrap().into_keys().zip(lengths.into_iter().cycle()) {
+            place.write(&path, place.read(&path).await.unwrap().unwrap().slice(..length)).await.unwrap();
+            assert_eq!(verify(&place, Recheck::Names, &|_, _| ()).await.unwrap().damaged, std::slice::from_ref(&path));
+            attach(&place, &archive, Recheck::Names, 0).await.unwrap();
+            assert_eq!(check(&place).await.damaged, [""; 0], "{path}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn images_that_are_gone_with_their_lists_or_never_came_are_noticed() {
+    let mut archive = archive(1, 1, 2);
+    let (directory, place) = disk_with(&archive).await;
+    std::fs::remove_dir_all(directory.path().join("chunks")).unwrap();
+    assert_eq!(check(&place).await.damaged, ["chunks/lists"]);
+    archive.1.0.insert(chunk_path(&[9; 32]), "not that chunk".into());
+    attach(&place, &archive, Recheck::Names, 0).await.unwrap();
+    let found = check(&place).await;
+    assert_eq!((found.damaged.len(), found.missing_chunks[&archive.0.head.series()]), (0, 1));
+}
+
+#[tokio::test]
+async fn files_of_other_systems_are_no_damage_and_stay() {
+    let archive = archive(1, 1, 2);
+    let (_directory, place) = disk_with(&archive).await;
+    let mut strays = Vec::new();
+    for path in place.list("").await.unwrap().into_keys() {
+        let (folder, name) = path.rsplit_once('/').unwrap();
+        strays.extend([
+            format!("{folder}/._{name}"),
+            format!("{folder}/@eaDir/{name}"),
+            format!("{folder}/Cópia de {name}"),
+        ]);
+        strays.extend([path.replace(".sha256", " (1).sha256")].into_iter().filter(|stray| *stray != path));
+    }
+    for path in &strays {
+        place.write(path, "x".into()).await.unwrap();
+    }
+    attach(&place, &archive, Recheck::Content, 400).await.unwrap();
+    assert_eq!(check(&place).await.damaged, [""; 0]);
+    for path in &strays {
+        assert!(place.read(path).await.unwrap().is_some(), "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_node_that_was_put_back_cannot_continue_a_copy() {
+    let (_directory, place) = disk_with(&archive(1, 1, 5)).await;
+    let copy = ArchiveCopy::open(place, Recheck::Names).await.unwrap();
+    assert!(matches!(copy.admit(&archive(1, 1, 4).0, OtherHistories::SetAside), Err(Error::Rewound { .. })));
+    copy.admit(&archive(1, 1, 6).0, OtherHistories::Refuse).unwrap();
 }
 
 #[tokio::test]

@@ -1,11 +1,15 @@
 //! Checks a place against its own signed lists, without a key and without the network.
 
 use super::Error;
-use super::catalog::{Catalog, Survey};
-use super::copy::{ChunkListing, Recheck};
+use super::catalog::Catalog;
+use super::chunk_lists::{self, ChunkCount, ChunkListing, Lengths};
+use super::copy::Recheck;
+use super::history::Histories;
 use super::name::chunk_path;
 use super::place::{Files as _, Place};
 use super::sums::sha256;
+use super::survey::Survey;
+use std::collections::BTreeMap;
 
 /// What a check found.
 #[derive(Debug)]
@@ -16,6 +20,10 @@ pub struct Verification {
     pub files: u64,
     /// Paths of those that are missing or differ.
     pub damaged: Vec<String>,
+    /// What the intact files can rebuild.
+    pub histories: Histories,
+    /// For each series, the chunks that its newest head needs and that no node could give.
+    pub missing_chunks: BTreeMap<String, u64>,
 }
 
 /// Checks the newest head of each series, and all listed chunks. `on_file` gets the number of checked files and of all.
@@ -27,43 +35,58 @@ pub async fn verify(
     recheck: Recheck,
     on_file: &(dyn Fn(u64, u64) + Sync),
 ) -> Result<Verification, Error> {
-    let Survey { catalogs, damaged_heads: mut damaged, entries } = Survey::of(place).await?;
+    let Survey { mut catalogs, damaged_heads: mut damaged, entries } = Survey::of(place).await?;
     let Some(newest) = catalogs.last().cloned() else {
         return Err(damaged.pop().map_or(Error::Empty { place: place.to_string() }, |path| Error::Damaged { path }));
     };
+    catalogs.sort_by_key(|catalog| catalog.head.until_ms);
     let ChunkListing { chunks, damaged_lists } = ChunkListing::of(place).await?;
-    damaged.extend(damaged_lists);
-    let mut listed = Vec::new();
+    let (mut listed, mut missing_chunks, mut chunks_min) = (Vec::new(), BTreeMap::new(), 0);
     for catalog in &catalogs {
         if catalog.head.grant.network_key != newest.head.grant.network_key {
             return Err(Error::Foreign { place: place.to_string() });
         }
         damaged.extend(catalog.lost_lists.iter().cloned());
-        listed.extend(catalog.content_files());
+        listed.extend(catalog.content_lengths());
         // The head counts as soon as it is there. Its spare comes a moment later, or never after a power cut.
         let mut index = catalog.index_files();
         index.pop_if(|(path, _)| !entries.contains_key(path));
-        listed.extend(index.into_iter().map(|(path, bytes)| (path, sha256(&bytes))));
+        listed.extend(index.into_iter().map(|(path, bytes)| (path, sha256(&bytes), Some(bytes.len() as u64))));
+        let path = catalog.head.chunk_count_path();
+        if entries.contains_key(&path) {
+            let count = place.read(&path).await?.as_deref().and_then(ChunkCount::decode);
+            damaged.extend(count.is_none().then_some(path));
+            let count = count.unwrap_or_default();
+            // The most recent catalog is the last. An earlier one may count chunks that a repair could not list again.
+            chunks_min = count.listed;
+            missing_chunks.insert(catalog.head.series(), count.missing);
+        }
     }
+    let has_lost_lists = damaged_lists.is_empty() && (chunks.len() as u64) < chunks_min;
+    damaged.extend(damaged_lists.into_iter().chain(has_lost_lists.then(|| chunk_lists::FOLDER.to_owned())));
+
     let (total, mut files) = ((listed.len() + chunks.len()) as u64, 0);
     let mut note = |path: String, is_good: bool| {
         damaged.extend((!is_good).then_some(path));
         files += 1;
         on_file(files, total);
     };
-    for (path, digest) in listed {
-        let is_good = match recheck {
-            Recheck::Names => entries.contains_key(&path),
-            Recheck::Content => place.read_verified(&path, &digest).await?.is_some(),
-        };
+    for (path, digest, listed) in listed {
+        let found = entries.get(&path).map(|entry| entry.bytes);
+        let is_good = recheck == Recheck::Names && looks_whole(Lengths { listed, found })
+            || place.read_verified(&path, &digest).await?.is_some();
         note(path, is_good);
     }
-    for (id, length) in chunks {
-        let is_good = match recheck {
-            Recheck::Names => length.is_some(),
-            Recheck::Content => place.read(&chunk_path(&id)).await?.is_some_and(|bytes| blake3::hash(&bytes) == id),
-        };
+    for (id, lengths) in chunks {
+        let is_good = recheck == Recheck::Names && looks_whole(lengths)
+            || place.read(&chunk_path(&id)).await?.is_some_and(|bytes| blake3::hash(&bytes) == id);
         note(chunk_path(&id), is_good);
     }
-    Ok(Verification { newest, files, damaged })
+    let mut histories = Histories::of(catalogs);
+    histories.forget_files(&damaged);
+    Ok(Verification { newest, files, damaged, histories, missing_chunks })
+}
+
+fn looks_whole(Lengths { listed, found }: Lengths) -> bool {
+    found.is_some_and(|found| listed.map_or(found > 0, |listed| found == listed))
 }

@@ -2,6 +2,7 @@
 //! archive never stops the clinic: the task releases its hold on the log, warns and retries.
 
 use super::error::WriteError;
+use super::lineage;
 use super::peers::ArchivePeers;
 use super::retention::Policy;
 use super::series::{Series, Target};
@@ -220,6 +221,9 @@ impl Archiver {
             // The entries that follow the first snapshot must wait for it.
             self.0.snapshots.hold().keep_after(0);
         }
+        if let Some(cluster) = rows::cluster(&*self.0.input.state).map_err(WriteError::input)? {
+            writer.series.set_lineage(lineage::of(&cluster, self.0.identity.incarnation));
+        }
         let news = std::mem::take(&mut *self.news());
         for name in &news.damaged {
             writer.series.recheck(name).await?;
@@ -243,7 +247,14 @@ impl Archiver {
         };
         Ok(grant.map(|grant| {
             let incarnation = identity.incarnation;
-            let head = Head { grant, recovery_slot: recovery_slot.0, incarnation, sequence: 0, until_ms: 0 };
+            let head = Head {
+                grant,
+                recovery_slot: recovery_slot.0,
+                incarnation,
+                lineage: Vec::new(),
+                sequence: 0,
+                until_ms: 0,
+            };
             Writer::new(input.clone(), Series::open(target.clone(), place, head, &survey), *policy)
         }))
     }

@@ -1,6 +1,6 @@
 //! Errors of writing an archive and of restoring rows from it.
 
-use plantao_client_core::archive::{self, Period};
+use plantao_client_core::archive::{self, History, Period};
 use plantao_client_core::time::format_rfc3339;
 use plantao_node_store::storage::state;
 
@@ -39,6 +39,12 @@ pub enum ReadError {
         /// With its place.
         series: String,
     },
+    /// Several branches went on after a fork, and none was chosen.
+    #[error("the archive holds several histories of this network: choose one with --history ID")]
+    Forked(Vec<History>),
+    /// The chosen history is not among these.
+    #[error("this id names none of the histories of the archive, or several: choose one with --history ID")]
+    NoSuchHistory(Vec<History>),
     /// The time is before the archive, in a gap, or after its end.
     #[error("the archive does not hold {}: it holds {}. Choose such a time, or add another copy with --from", time(*at_ms), list(periods))]
     NotCovered {

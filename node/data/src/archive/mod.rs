@@ -10,6 +10,7 @@
 mod archiver;
 mod content;
 mod error;
+mod lineage;
 mod patient_keys;
 mod peers;
 mod replay;

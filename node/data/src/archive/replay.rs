@@ -10,7 +10,7 @@ use super::content::{LogFile, RowsFile, Totals};
 use super::error::ReadError;
 use super::patient_keys::{self, StandIn};
 use super::sources::{File, Sources};
-use plantao_client_core::archive::{Catalog, FileKind, periods};
+use plantao_client_core::archive::{Catalog, FileKind};
 use plantao_domain::upgrade::{self, LEVEL_NEWEST};
 use plantao_domain::view::Row;
 use plantao_domain::{Changes, ClusterId, ClusterTime, LogId, NodeId, Overlay, codec};
@@ -85,14 +85,13 @@ pub fn replay(
     })
 }
 
-/// The catalogs of the newest incarnation that holds the time, and the last index of its period.
+/// The catalogs of the newest history in the line that holds the time, and the last index of its period.
 fn choose(sources: &Sources, at_ms: Option<i64>) -> Result<(&[Catalog], u64), ReadError> {
     let mut all = Vec::new();
-    for catalogs in sources.incarnations() {
-        let periods = periods(catalogs.iter().flat_map(|one| one.files.keys()), catalogs[0].head.until_ms);
+    for (history, periods) in sources.line() {
         match periods.iter().rfind(|period| at_ms.is_none_or(|at_ms| (period.from_ms..=period.to_ms).contains(&at_ms)))
         {
-            Some(period) => return Ok((catalogs, period.last)),
+            Some(period) => return Ok((&history.catalogs, period.last)),
             None => all.extend(periods),
         }
     }

@@ -10,7 +10,7 @@ use super::error::WriteError;
 use super::retention::{self, Policy, Sizes};
 use minicbor::Encode;
 use plantao_client_core::archive::{
-    Catalog, Digest, FileKind, FileName, Files as _, Head, KEPT_DAYS_MIN, Period, Place, Signer, Survey, sha256,
+    Catalog, Digest, FileKind, FileName, Files as _, Fork, Head, KEPT_DAYS_MIN, Period, Place, Signer, Survey, sha256,
 };
 use plantao_domain::ClusterId;
 use plantao_node_base::entropy::SharedEntropy;
@@ -103,6 +103,12 @@ impl Series {
     /// The last head that was published.
     pub(super) fn head(&self) -> &Head {
         &self.head
+    }
+
+    /// For the next head.
+    pub(super) fn set_lineage(&mut self, lineage: Vec<Fork>) {
+        self.is_changed |= self.head.lineage != lineage;
+        self.head.lineage = lineage;
     }
 
     pub(super) fn periods(&self) -> &[Period] {
@@ -222,8 +228,10 @@ impl Series {
         let history = self.sizes.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log));
         let until_ms = history.map(|name| name.time_ms).chain(until_ms).max().unwrap_or_default();
         let head = Head { sequence: self.head.sequence + 1, until_ms, ..self.head.clone() };
-        let (files, signer) = (self.digests.clone(), Arc::clone(&self.target.signer));
-        let catalog = blocking(move || Catalog::sign(head, files, &signer)).await.map_err(WriteError::input)?;
+        let (files, sizes, signer) = (self.digests.clone(), self.sizes.clone(), Arc::clone(&self.target.signer));
+        let catalog = blocking(move || Catalog::sign_with_lengths(head, files, sizes, &signer))
+            .await
+            .map_err(WriteError::input)?;
         let mut paths = BTreeSet::new();
         for (path, bytes) in catalog.index_files() {
             if self.indexes.back().is_none_or(|last| !last.contains(&path)) {

@@ -8,7 +8,8 @@ use bytes::Bytes;
 use minicbor::Decode;
 use minicbor::bytes::ByteVec;
 use plantao_client_core::archive::{
-    self, Catalog, FileKind, FileName, Files as _, Head, Place, Survey, chunk_path, parse_chunk_path, sha256,
+    self, Catalog, FileKind, FileName, Files as _, Head, Histories, History, Period, Place, Survey, Undecided,
+    chunk_path, parse_chunk_path, sha256,
 };
 use plantao_domain::{ChunkId, ClusterId};
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
@@ -47,8 +48,9 @@ pub(super) struct PatientKeys {
 pub struct Sources {
     runtime: Handle,
     places: Vec<Place>,
-    /// Never empty; the most recent one is the first.
-    catalogs: Vec<Catalog>,
+    histories: Histories,
+    /// The history that is restored.
+    chosen: History,
     root: RootKey,
     keys: ArchiveKeys,
     loss: Loss,
@@ -65,8 +67,23 @@ impl Sources {
     /// Reads the heads of these directories and buckets.
     ///
     /// # Errors
-    /// A place cannot be read, none has an archive, or one has an archive that the secret does not vouch for.
+    /// A place cannot be read, none has an archive, one has an archive that the secret does not vouch for, or they
+    /// hold several branches.
     pub fn open(runtime: Handle, names: &[String], secret: Secret, loss: Loss) -> Result<Self, ReadError> {
+        Self::open_history(runtime, names, secret, loss, None)
+    }
+
+    /// As [`Self::open`], for the history whose id begins with `wanted`.
+    ///
+    /// # Errors
+    /// As [`Self::open`]; or no history has that id.
+    pub fn open_history(
+        runtime: Handle,
+        names: &[String],
+        secret: Secret,
+        loss: Loss,
+        wanted: Option<&str>,
+    ) -> Result<Self, ReadError> {
         let places = names.iter().map(|name| Place::open(name)).collect::<Result<Vec<_>, _>>()?;
         let (mut found, mut damaged_heads) = (Vec::new(), Vec::new());
         for place in &places {
@@ -74,9 +91,7 @@ impl Sources {
             found.extend(survey.catalogs.into_iter().map(|catalog| (place, catalog)));
             damaged_heads.extend(survey.damaged_heads.into_iter().map(|path| format!("{place}/{path}")));
         }
-        found.sort_by_key(|(_, catalog)| {
-            std::cmp::Reverse((catalog.head.incarnation, catalog.head.until_ms, catalog.lost_lists.is_empty()))
-        });
+        found.sort_by_key(|(_, catalog)| std::cmp::Reverse((catalog.head.incarnation, catalog.head.until_ms)));
         let newest = match found.first() {
             Some((_, newest)) => &newest.head,
             None if damaged_heads.is_empty() => return Err(archive::Error::Empty { place: names.join(", ") }.into()),
@@ -93,14 +108,33 @@ impl Sources {
         {
             return Err(ReadError::Foreign { series: format!("{place}/{}", catalog.head.series()) });
         }
-        let catalogs: Vec<Catalog> = found.into_iter().map(|(_, catalog)| catalog).collect();
-        let findings = Mutex::new(Findings::of(&catalogs, damaged_heads));
-        Ok(Self { runtime, places, catalogs, root, keys, loss, findings })
+        let histories = Histories::of(found.into_iter().map(|(_, catalog)| catalog));
+        let chosen = histories.choose(wanted).cloned().map_err(|why| match why {
+            Undecided::Forked => ReadError::Forked(histories.branches().into_iter().cloned().collect()),
+            Undecided::NoSuchId => ReadError::NoSuchHistory(histories.all().to_vec()),
+        })?;
+        let findings = Mutex::new(Findings::of(&chosen.catalogs, damaged_heads));
+        Ok(Self { runtime, places, histories, chosen, root, keys, loss, findings })
     }
 
-    /// The most recent head.
+    /// The most recent head of the history that is restored.
     pub fn newest(&self) -> &Head {
-        &self.catalogs[0].head
+        &self.chosen.catalogs[0].head
+    }
+
+    /// The history that is restored.
+    pub fn history(&self) -> &History {
+        &self.chosen
+    }
+
+    /// The histories with entries that the restore leaves out.
+    pub fn other_histories(&self) -> Vec<&History> {
+        self.histories.others(&self.chosen)
+    }
+
+    /// The highest incarnation of any history in these places.
+    pub fn incarnation_max(&self) -> u32 {
+        self.histories.all().iter().map(History::incarnation).max().unwrap_or_default()
     }
 
     /// The network's id.
@@ -113,9 +147,9 @@ impl Sources {
         &self.root
     }
 
-    /// The catalogs of each incarnation, the newest first.
-    pub(super) fn incarnations(&self) -> impl Iterator<Item = &[Catalog]> {
-        self.catalogs.chunk_by(|a, b| a.head.incarnation == b.head.incarnation)
+    /// The history that is restored and then its ancestors, each with the periods that it supplies.
+    pub(super) fn line(&self) -> Vec<(&History, Vec<Period>)> {
+        self.histories.line(&self.chosen)
     }
 
     /// Files that were found damaged in a place, whether or not another one had them.
@@ -164,7 +198,8 @@ impl Sources {
     /// A place fails.
     pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>, ReadError> {
         let mut unreadable = Vec::new();
-        for file in self.catalogs.iter().flat_map(|catalog| File::all_of(catalog, FileKind::Revoked)) {
+        let catalogs = self.line().into_iter().flat_map(|(history, _)| &history.catalogs);
+        for file in catalogs.flat_map(|catalog| File::all_of(catalog, FileKind::Revoked)) {
             match self.read::<ByteVec>(&file)? {
                 Some(list) => return Ok(Some(list.into())),
                 None => unreadable.push(file.path()),

@@ -11,9 +11,9 @@ mod fhir;
 mod output;
 mod walk;
 
-use super::ConfigArguments;
 use super::archived::{ArchiveArguments, Progress, zone};
 use super::unseal::read_phrase;
+use super::{ConfigArguments, histories};
 use crate::archive::{ReadError, replay, scratch_state};
 use crate::cmd::console::Translated;
 use crate::crypto::{Keyring, RootKey, Slot, chunk_id};
@@ -65,6 +65,7 @@ impl Extract {
         let mut lost = sources.check_loss()?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         lost.extend(self.write(&state, sources.cluster(), RootKey::from_bytes(&sources.root().to_bytes()), &chunks)?);
+        histories::say_others(&sources);
         self.report_loss(lost)
     }
 

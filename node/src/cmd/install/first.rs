@@ -45,6 +45,9 @@ pub(in crate::cmd) struct Setup {
     /// Restore the state at this time instead of the newest.
     #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time)]
     at: Option<i64>,
+    /// The history to read, if the archive holds several. Default: the only one, or ask.
+    #[arg(long, value_name = "ID", requires = "restore")]
+    history: Option<String>,
     /// Restore although no copy has some files intact.
     #[arg(long, requires = "restore")]
     accept_loss: bool,
@@ -116,7 +119,13 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
 impl Setup {
     fn archive(&self) -> Option<ArchiveArguments> {
         let recovery_file = self.recovery_file.clone().filter(|_| !self.restore.is_empty())?;
-        Some(ArchiveArguments { from: self.restore.clone(), recovery_file, at: self.at, accept_loss: self.accept_loss })
+        Some(ArchiveArguments {
+            from: self.restore.clone(),
+            recovery_file,
+            at: self.at,
+            history: self.history.clone(),
+            accept_loss: self.accept_loss,
+        })
     }
 }
 

@@ -99,7 +99,8 @@ pub(super) fn begin(
         last_term: replayed.last.term,
         last_index: replayed.last.index,
         dropped_voters: voters.map(|(id, _)| id).collect(),
-        reason: Tag(digest::of_bytes(b"restored from an archive")),
+        // It makes the id of this history differ from that of any other restore.
+        reason: Tag(crate::entropy::random(&*platform.entropy)),
     };
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);

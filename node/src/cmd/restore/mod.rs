@@ -12,7 +12,7 @@ mod incarnation;
 use super::archived::{ArchiveArguments, Progress};
 use super::inspect::Output;
 use super::ownership::KeepOwner;
-use super::{ConfigArguments, init};
+use super::{ConfigArguments, histories, init};
 use crate::app::{Platform, certificates, log_identity, owner};
 use crate::archive::{Replayed, Sources, replay};
 use crate::cmd::console::Translated;
@@ -90,12 +90,14 @@ pub(super) fn restore(
             "last_change_at": time, "last_index": replayed.last.index, "counts": counts,
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
+            "history": sources.history().id.to_string(),
         });
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, incarnation, node, name, .. } = identity;
     writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
     writeln!(out, "{counts}")?;
+    histories::say_others(&sources);
     for (count, what) in [
         (consents, "consents revoked since then stay revoked"),
         (replayed.erased_patients, "patients have no key and are unreadable"),
@@ -150,7 +152,7 @@ impl NewNode {
             cluster_name: head.grant.network.clone(),
             node,
             name: config.node.name.clone(),
-            incarnation: head.incarnation.checked_add(1).context("there are no more incarnations")?,
+            incarnation: sources.incarnation_max().checked_add(1).context("there are no more incarnations")?,
             keyed: true,
             raised: None,
         };

@@ -1,0 +1,209 @@
+//! From which nodes a copy is fed. How files get to the copy is `plantao_client::archive`'s.
+//!
+//! ```text
+//! the first node that works ─► each other node that can fill a gap or repair its own files ─► check the copy
+//! ```
+
+use super::holding::{Holding, summaries};
+use super::view::Reader;
+use crate::escape::shell_word;
+use crate::failure::Failure;
+use crate::session::Session;
+use indicatif::ProgressBar;
+use plantao_client::AdminNode;
+use plantao_client::archive::{
+    self, ArchiveCopy, Catalog, Error, Head, History, OtherHistories, Place, Progress, Recheck,
+};
+use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
+use plantao_text::Lang;
+use plantao_text::archive::ArchiveSay;
+use plantao_text::histories::HistorySay;
+use std::time::Duration;
+
+/// A node replaces a file that it finds damaged, and removes those that expire during a long copy.
+const TRIES_PER_NODE: usize = 3;
+/// Each flush waits 15 s for a snapshot; together they wait ten minutes.
+const FLUSHES_MAX: usize = 40;
+const FLUSH_PAUSE: Duration = Duration::from_millis(250);
+
+/// A copy after a run.
+pub(super) struct Fed {
+    /// The node that fed it first.
+    pub(super) node: AdminNode,
+    /// The catalog that it got last.
+    pub(super) catalog: Catalog,
+    pub(super) progress: Progress,
+    /// Sentences for the report.
+    remarks: Vec<String>,
+}
+
+/// Each node has a series of its own, so another node than last time means copying all rows again.
+pub(super) async fn feed_from_any(
+    copy: &mut ArchiveCopy,
+    mut nodes: Vec<(AdminNode, GetArchiveResponse)>,
+    others: OtherHistories,
+    bar: &ProgressBar,
+    session: &Session,
+) -> Result<Fed, Failure> {
+    let last = copy.newest().map(|catalog| catalog.head.grant.node);
+    nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
+    let (mut run, mut first_error) = (Run { copy, others, bar, session }, None);
+    for (nth, (node, archive)) in nodes.iter().enumerate() {
+        match run.feed_with_retries(node, archive).await {
+            Ok(Some((catalog, progress))) => {
+                let cut_off = HistorySay::CutOff { node: &archive.node_name };
+                let remarks = Vec::from_iter((!archive.has_leader).then(|| cut_off.say(session.out.lang)));
+                let fed = Fed { node: node.clone(), catalog, progress, remarks };
+                return Ok(run.complete(fed, &nodes[nth + 1..]).await?);
+            }
+            Ok(None) => {}
+            Err(error) if is_of_one_node(&error) => first_error = first_error.or(Some(error)),
+            Err(error) => {
+                if let Error::OtherHistory { histories, .. } = &error
+                    && !session.out.format.is_json()
+                {
+                    let lines = summaries(HistorySay::NotOurs, histories, &Reader::of(session));
+                    session.out.line(&lines.join("\n"));
+                }
+                return Err(error.into());
+            }
+        }
+    }
+    Err(first_error.map_or(Failure::NoArchive, Failure::from))
+}
+
+/// Whether another node may succeed.
+fn is_of_one_node(error: &Error) -> bool {
+    matches!(error, Error::Damaged { .. } | Error::Rewound { .. } | Error::Node(_))
+}
+
+struct Run<'a> {
+    copy: &'a mut ArchiveCopy,
+    others: OtherHistories,
+    bar: &'a ProgressBar,
+    session: &'a Session,
+}
+
+impl Run<'_> {
+    /// A node has no history from before it joined, or from a time when it was far behind. Another node may have it.
+    async fn complete(&mut self, mut fed: Fed, nodes: &[(AdminNode, GetArchiveResponse)]) -> Result<Fed, Error> {
+        // The first node has settled which history the copy holds.
+        self.others = OtherHistories::Refuse;
+        let mut found = None;
+        for (node, archive) in nodes {
+            let (holding, damaged) = match &found {
+                Some(found) => found,
+                None => &*found.insert(read_back(self.copy.place(), &fed.catalog).await?),
+            };
+            let fills_a_gap = holding.gaps.iter().any(|gap| {
+                archive.periods.iter().any(|period| period.from_ms < gap.to_ms && gap.from_ms < period.to_ms)
+            });
+            let has_damage = damaged.iter().any(|path| path.starts_with(&format!("archive/node-{}-", archive.node_id)));
+            if !(fills_a_gap || has_damage || self.copy.rereads(archive.node_id)) {
+                continue;
+            }
+            match self.feed_with_retries(node, archive).await {
+                Ok(Some((catalog, progress))) => {
+                    (fed.catalog, fed.progress, found) = (catalog, progress, None);
+                    let filled = HistorySay::Filled { node: &archive.node_name };
+                    fed.remarks.extend(fills_a_gap.then(|| filled.say(self.session.out.lang)));
+                }
+                // The report names what is still missing.
+                Ok(None) | Err(Error::OtherHistory { .. }) => {}
+                Err(error) if is_of_one_node(&error) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(fed)
+    }
+
+    async fn feed_with_retries(
+        &mut self,
+        node: &AdminNode,
+        archive: &GetArchiveResponse,
+    ) -> Result<Option<(Catalog, Progress)>, Error> {
+        self.bar.set_length(archive.bytes + archive.image_bytes);
+        let first = self.feed(node, &archive.node_name).await;
+        let must_retry = |fed: &Result<_, Error>| matches!(fed, Err(Error::Damaged { .. } | Error::Node(_)));
+        if !must_retry(&first) {
+            return first;
+        }
+        for _ in 1..TRIES_PER_NODE {
+            let fed = self.feed(node, &archive.node_name).await;
+            if !must_retry(&fed) {
+                return fed;
+            }
+        }
+        first
+    }
+
+    /// `None` if the node's archive does not follow its log.
+    async fn feed(&mut self, node: &AdminNode, name: &str) -> Result<Option<(Catalog, Progress)>, Error> {
+        let Some(flushed) = flush(node, name, self.session).await? else { return Ok(None) };
+        let catalog = Catalog::load(node, &flushed.series, &flushed.head).await?;
+        self.copy.admit(&catalog, self.others)?;
+        let bar = self.bar;
+        let on_progress = |progress: Progress| bar.set_position(progress.held_bytes);
+        self.copy.add_files(&catalog, node, &on_progress).await?;
+        // Listed after the head was made, so they include every image of its rows.
+        let mut request = v1::ListImageChunksRequest::default();
+        loop {
+            let page = node.list_image_chunks(request).await?;
+            let ids: Vec<[u8; 32]> = page.chunk_ids.iter().filter_map(|id| id.as_ref().try_into().ok()).collect();
+            self.copy.add_chunks(&ids, node, &on_progress).await?;
+            if page.next_page_token.is_empty() {
+                break;
+            }
+            request = v1::ListImageChunksRequest { page_token: page.next_page_token };
+        }
+        let progress = self.copy.commit(&catalog).await?;
+        if self.others == OtherHistories::SetAside {
+            self.copy.set_others_aside(&catalog).await?;
+        }
+        Ok(Some((catalog, progress)))
+    }
+}
+
+impl Fed {
+    /// Reads the copy back as a restore would find it, after the last change to it. Only this says that a run succeeded.
+    pub(super) async fn check(&self, place: &Place, lang: Lang) -> Result<Holding, Error> {
+        let (mut holding, damaged) = read_back(place, &self.catalog).await?;
+        let quoted = shell_word(&place.to_string());
+        let remains = HistorySay::DamageRemains { files: damaged.len(), place: &quoted };
+        holding.remarks =
+            self.remarks.iter().cloned().chain((!damaged.is_empty()).then(|| remains.say(lang))).collect();
+        Ok(holding)
+    }
+}
+
+/// What the copy restores, and the damaged files that the state of `catalog` does not need.
+async fn read_back(place: &Place, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
+    let (found, series) = (archive::verify(place, Recheck::Names, &|_, _| ()).await?, catalog.head.series());
+    let is_ours = |one: &&History| one.catalogs.iter().any(|ours| ours.head == catalog.head);
+    let lost_head = || Error::Damaged { path: format!("{series}/{}", catalog.head.path()) };
+    let ours = found.histories.all().iter().find(is_ours).ok_or_else(lost_head)?;
+    if !found.histories.choose(None).is_ok_and(|chosen| chosen.id == ours.id) {
+        let histories = found.histories.others(ours).into_iter().cloned().collect();
+        return Err(Error::OtherHistory { place: place.to_string(), histories });
+    }
+    // A restore refuses to go past a damaged head that claims to be newer.
+    let is_needed = |path: &&String| path.starts_with(&series) || Head::until_ms_of(path) > Some(catalog.head.until_ms);
+    match found.damaged.iter().find(is_needed) {
+        Some(path) => Err(Error::Damaged { path: path.clone() }),
+        None => Ok((Holding::of(&found.histories, ours), found.damaged)),
+    }
+}
+
+async fn flush(node: &AdminNode, name: &str, session: &Session) -> Result<Option<v1::FlushArchiveResponse>, Error> {
+    for nth in 0..FLUSHES_MAX {
+        let flushed = node.flush_archive(v1::FlushArchiveRequest {}).await?;
+        if flushed.complete || !matches!(flushed.state(), ArchiveState::Starting | ArchiveState::Running) {
+            return Ok(flushed.complete.then_some(flushed));
+        }
+        if nth == 0 && !session.out.quiet {
+            session.out.line(&ArchiveSay::Preparing { node: name }.say(session.out.lang));
+        }
+        tokio::time::sleep(FLUSH_PAUSE).await;
+    }
+    Ok(None)
+}

@@ -1,0 +1,190 @@
+//! `plantao archive verify` and the check of `detach`: what a restore from a copy would give.
+//!
+//! The replay with the paper passphrase runs in `plantaod`. It must apply the very rules that a restore applies, and this
+//! tool contains none of them.
+
+use super::PlaceArgs;
+use super::holding::{self, Holding, summaries};
+use super::view::{Reader, periods};
+use crate::escape::shell_word;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report};
+use crate::session::Session;
+use clap::Args;
+use plantao_client::archive::{self, History, Place, Recheck, Undecided, Verification};
+use plantao_text::archive::ArchiveSay;
+use plantao_text::histories::HistorySay;
+use plantao_text::{Lang, Word, reasons};
+use serde_json::{Map, Value, json};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+/// Damaged files that a table names; JSON has all.
+const NAMED_MAX: usize = 20;
+
+/// Which copy, and how far to check it.
+#[derive(Debug, Args)]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    copy: PlaceArgs,
+    /// File with the paper passphrase: also replay the copy as a restore would. Needs plantaod on this computer
+    #[arg(long, value_name = "FILE")]
+    recovery_file: Option<PathBuf>,
+    /// The history to check, if the copy holds several
+    #[arg(long, value_name = "ID")]
+    history: Option<String>,
+}
+
+/// How far a check went.
+pub(super) enum Depth {
+    /// Names and lengths.
+    Names,
+    /// Every byte and every signature.
+    Content,
+    /// Also the replay, which gave this report.
+    Replayed(Value),
+    /// Also the replay, which failed with this exit code and said why.
+    ReplayFailed(Exit),
+}
+
+/// The result of a check.
+pub(super) struct Check<'a> {
+    pub(super) place: String,
+    pub(super) found: &'a Verification,
+    /// `None` if a person must choose.
+    pub(super) chosen: Option<&'a History>,
+    pub(super) depth: Depth,
+}
+
+pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
+    let place = Place::open(&args.copy.place)?;
+    let found = read(&place, Recheck::Content, session).await?;
+    let chosen = match found.histories.choose(args.history.as_deref()) {
+        Err(Undecided::NoSuchId) => {
+            return Err(Failure::NotFound { what: Word::Id, text: args.history.unwrap_or_default() });
+        }
+        chosen => chosen.ok(),
+    };
+    let depth = match args.recovery_file.zip(chosen) {
+        Some((paper, history)) => replay(&place, &paper, history, session.out.lang).await?,
+        None => Depth::Content,
+    };
+    Check { place: place.to_string(), found: &found, chosen, depth }.finish(session)
+}
+
+/// Checks names and lengths only.
+pub(super) async fn before_unplugging(place: &Place, session: &Session) -> Result<Exit, Failure> {
+    let found = read(place, Recheck::Names, session).await?;
+    let chosen = found.histories.choose(None).ok();
+    Check { place: place.to_string(), found: &found, chosen, depth: Depth::Names }.finish(session)
+}
+
+async fn read(place: &Place, recheck: Recheck, session: &Session) -> Result<Verification, Failure> {
+    let bar = session.out.progress(0, "{wide_bar} {pos}/{len} {eta}");
+    let on_file = |done, total| {
+        bar.set_length(total);
+        bar.set_position(done);
+    };
+    let found = archive::verify(place, recheck, &on_file).await;
+    bar.finish_and_clear();
+    Ok(found?)
+}
+
+/// `plantaod` writes its progress and its errors to our standard error.
+async fn replay(place: &Place, paper: &Path, history: &History, lang: Lang) -> Result<Depth, Failure> {
+    // A tool that was called by a path has its daemon beside it. Otherwise the search path has both.
+    let tool = std::env::args_os().next().map(PathBuf::from).filter(|tool| tool.components().count() > 1);
+    let beside = tool.map(|tool| tool.with_file_name("plantaod")).filter(|path| path.exists());
+    let mut command = tokio::process::Command::new(beside.unwrap_or_else(|| "plantaod".into()));
+    command.args(["verify", "--output=json", if lang == Lang::PtBr { "--lang=pt-br" } else { "--lang=en" }]);
+    command.args(["--from", &place.to_string(), "--history", &history.id.to_string(), "--recovery-file"]).arg(paper);
+    let running = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().map_err(Failure::NoReplay)?;
+    let ended = running.wait_with_output().await.map_err(Failure::NoReplay)?;
+    Ok(match ended.status.code() {
+        Some(0) => {
+            Depth::Replayed(serde_json::from_slice(&ended.stdout).map_err(|error| Failure::NoReplay(error.into()))?)
+        }
+        Some(code) if code == i32::from(Exit::Integrity.code()) => Depth::ReplayFailed(Exit::Integrity),
+        _ => Depth::ReplayFailed(Exit::Failed),
+    })
+}
+
+impl Check<'_> {
+    fn finish(&self, session: &Session) -> Result<Exit, Failure> {
+        session.out.report(&self.report(&Reader::of(session)))?;
+        Ok(match self.depth {
+            _ if !self.found.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
+            Depth::ReplayFailed(exit) => exit,
+            Depth::Content if self.chosen.is_none() => Exit::Degraded,
+            Depth::Names | Depth::Content | Depth::Replayed(_) => Exit::Done,
+        })
+    }
+
+    fn missing_chunks(&self) -> u64 {
+        let newest = self.chosen.map(|history| history.catalogs[0].head.series());
+        newest.and_then(|series| self.found.missing_chunks.get(&series).copied()).unwrap_or_default()
+    }
+
+    pub(super) fn report(&self, reader: &Reader<'_>) -> Report {
+        let Verification { newest, files, damaged, histories, .. } = self.found;
+        let holding = self.chosen.map(|chosen| Holding::of(histories, chosen));
+        let held = holding.as_ref().map_or(&[][..], |holding| &holding.periods);
+        let grant = &newest.head.grant;
+        let replay = match &self.depth {
+            Depth::Replayed(told) => json!({ "last_change_at": told["last_change_at"], "counts": told["counts"] }),
+            _ => Value::Null,
+        };
+        let value = json!({
+            "place": self.place, "cluster_name": grant.network, "network_key": grant.network_key.to_string(),
+            "periods": periods(held), "files": files, "damaged": damaged, "missing_chunks": self.missing_chunks(),
+            "branches": holding::values(histories.branches()), "restore": holding.as_ref().map(Holding::value),
+            "replay": replay,
+        });
+        let footer = self.footer(holding.as_ref(), reader);
+        Report {
+            kind: "archive_check",
+            head: Map::new(),
+            items: Items::One("check", value),
+            table: reader.pairs(&self.place, held, (Word::Cluster, grant.network.clone()), footer),
+        }
+    }
+
+    fn footer(&self, holding: Option<&Holding>, reader: &Reader<'_>) -> Vec<String> {
+        let (Verification { files, damaged, histories, .. }, lang) = (self.found, reader.lang);
+        let (quoted, chunks) = (shell_word(&self.place), self.missing_chunks());
+        let place = &*quoted;
+        let mut lines = match holding {
+            Some(holding) => holding.lines(reader),
+            None => summaries(HistorySay::Several, histories.branches(), reader),
+        };
+        lines.extend(holding.is_none().then(|| HistorySay::ChooseWithFlag { place }.say(lang)));
+        lines.extend(damaged.iter().take(NAMED_MAX).cloned());
+        let is_whole = damaged.is_empty() && chunks == 0;
+        lines.push(match self.depth {
+            _ if !damaged.is_empty() => ArchiveSay::Damaged { files: damaged.len(), place }.say(lang),
+            _ if chunks > 0 => HistorySay::LacksImages { chunks, place }.say(lang),
+            Depth::Names => ArchiveSay::SafeToUnplug.say(lang),
+            _ => ArchiveSay::Intact { files: *files }.say(lang),
+        });
+        if let Some(holding) = holding.filter(|_| is_whole && matches!(self.depth, Depth::Content | Depth::Replayed(_)))
+        {
+            lines.extend(holding.gaps.is_empty().then(|| HistorySay::Continuous.say(lang)));
+            let time = holding.periods.last().map(|last| reader.time(last.to_ms));
+            lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
+        }
+        lines.extend(match &self.depth {
+            Depth::Content if is_whole && holding.is_some() => Some(HistorySay::WithoutPaper { place }.say(lang)),
+            Depth::Replayed(told) => Some(HistorySay::Replayed { counts: &counts(&told["counts"], lang) }.say(lang)),
+            Depth::ReplayFailed(_) => Some(HistorySay::NotReplayed.say(lang)),
+            Depth::Names | Depth::Content => None,
+        });
+        lines
+    }
+}
+
+/// In the words of a restore.
+fn counts(counts: &Value, lang: Lang) -> String {
+    let each = ["patients", "bookings", "records", "consents", "images"].map(|kind| format!("{} {kind}", counts[kind]));
+    if lang == Lang::PtBr { reasons::portuguese(&each.join(", ")) } else { each.join(", ") }
+}

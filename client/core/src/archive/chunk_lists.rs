@@ -1,0 +1,82 @@
+//! What a copy records about its chunks. Only the rows say which chunks a restore needs, and they are encrypted, so these
+//! records let a check without a key notice that one is short or gone.
+//!
+//! ```text
+//! chunks/lists/DIGEST.sha256     "# bytes N" and a line of sha256sum, for each chunk
+//! SERIES/heads/N-TIME.images     how many chunks the copy listed with this head, and how many no node could give
+//! ```
+
+use super::Error;
+use super::name::{chunk_path, parse_chunk_path};
+use super::place::{Files as _, Place};
+use super::sums::{self, sha256};
+use bytes::Bytes;
+use std::collections::BTreeMap;
+
+/// The folder of the lists.
+pub(super) const FOLDER: &str = "chunks/lists";
+
+/// The lengths of a listed chunk.
+#[derive(Clone, Copy, Default, Debug)]
+pub(super) struct Lengths {
+    /// What its list says. Lists of older programs say nothing.
+    pub(super) listed: Option<u64>,
+    /// Of its file, if there is one.
+    pub(super) found: Option<u64>,
+}
+
+/// The chunks that a copy should have.
+#[derive(Default)]
+pub(super) struct ChunkListing {
+    pub(super) chunks: BTreeMap<[u8; 32], Lengths>,
+    pub(super) damaged_lists: Vec<String>,
+}
+
+impl ChunkListing {
+    pub(super) async fn of(place: &Place) -> Result<Self, Error> {
+        let (entries, mut listing) = (place.list("chunks").await?, Self::default());
+        for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_list_path)) {
+            let list = place.read(path).await?.filter(|list| list_path(list) == *path);
+            let Some(lines) = list.as_deref().and_then(sums::parse) else {
+                listing.damaged_lists.push(path.clone());
+                continue;
+            };
+            for line in lines {
+                let Some(id) = parse_chunk_path(line.path) else { continue };
+                let lengths = listing.chunks.entry(id).or_default();
+                lengths.listed = lengths.listed.or(line.bytes);
+                lengths.found = entries.get(line.path).map(|entry| entry.bytes);
+            }
+        }
+        Ok(listing)
+    }
+}
+
+/// The lines of a chunk in a list.
+pub(super) fn lines(id: &[u8; 32], chunk: &[u8]) -> String {
+    sums::lines(&sha256(chunk), &chunk_path(id), Some(chunk.len() as u64))
+}
+
+/// The path of a list with this content.
+pub(super) fn list_path(list: &[u8]) -> String {
+    format!("chunks/{}", sums::list_path(&sha256(list)))
+}
+
+/// The chunks of a copy when it got a head.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub(super) struct ChunkCount {
+    /// Nothing removes chunks from a copy, so fewer listed chunks mean a lost list.
+    pub(super) listed: u64,
+    pub(super) missing: u64,
+}
+
+impl ChunkCount {
+    pub(super) fn encode(self) -> Bytes {
+        format!("listed {}\nmissing {}\n", self.listed, self.missing).into()
+    }
+
+    pub(super) fn decode(file: &[u8]) -> Option<Self> {
+        let (listed, missing) = std::str::from_utf8(file).ok()?.strip_suffix('\n')?.split_once("\nmissing ")?;
+        Some(Self { listed: listed.strip_prefix("listed ")?.parse().ok()?, missing: missing.parse().ok()? })
+    }
+}

@@ -1,0 +1,249 @@
+//! Sorts series into histories, and decides which history a restore gives. `attach`, `verify` and the restore all ask
+//! here, so they agree. Nothing here needs a key.
+//!
+//! ```text
+//! first ───────┐                           first ───────┬───────────► first
+//!              └──────► restored                        └──────► restored
+//! one branch: a restore gives `restored`   two branches: a person must choose
+//! ```
+//! Heads of older programs state only an incarnation. Their series form one history unless they contradict
+//! each other (docs/decisions/histories.md).
+
+use super::catalog::{Catalog, Period, periods};
+use super::lineage::{Fork, HistoryId};
+use super::name::FileName;
+use std::cmp::Reverse;
+
+/// The series that hold the same entry at each index, and so complete each other.
+#[derive(Clone, Debug)]
+pub struct History {
+    /// The name by which a person chooses it.
+    pub id: HistoryId,
+    /// Never empty; the most recent one is the first.
+    pub catalogs: Vec<Catalog>,
+    /// False if its heads state no identity, so that the id was derived from a series.
+    is_named: bool,
+}
+
+impl History {
+    /// Its incarnation.
+    pub fn incarnation(&self) -> u32 {
+        self.catalogs[0].head.incarnation
+    }
+
+    /// When a restore or a quorum recovery began it; `None` for the first history of a network.
+    pub fn began_ms(&self) -> Option<i64> {
+        let first_file_ms = || self.files().map(|file| file.time_ms).min();
+        self.lineage().last().map(|fork| fork.at_ms).or_else(first_file_ms).filter(|_| self.incarnation() > 1)
+    }
+
+    /// The time of its last entry.
+    pub fn last_change_ms(&self) -> i64 {
+        self.files().map(|file| file.time_ms).max().unwrap_or_default()
+    }
+
+    /// What its own series can rebuild, from old to new.
+    pub fn periods(&self) -> Vec<Period> {
+        periods(self.files(), self.until_ms())
+    }
+
+    /// Whether an operator chose another history for every place that holds this one.
+    pub fn is_set_aside(&self) -> bool {
+        self.catalogs.iter().all(|catalog| catalog.is_set_aside)
+    }
+
+    /// Whether `catalog` cannot be of this history: it has another node under one number, or other times for the same entries.
+    pub(super) fn contradicts(&self, catalog: &Catalog) -> bool {
+        let theirs = &catalog.head.grant;
+        let mut grants = self.catalogs.iter().map(|ours| &ours.head.grant);
+        let has_other_node = grants.any(|ours| ours.node == theirs.node && ours.node_key != theirs.node_key);
+        !self.is_named && has_other_node || !self.has_times_of(catalog)
+    }
+
+    /// The network's time never goes back, so within one history a later entry never has an earlier time.
+    fn has_times_of(&self, catalog: &Catalog) -> bool {
+        let mut points: Vec<_> = self.files().chain(catalog.history_files()).collect();
+        points.sort_unstable_by_key(|file| (file.last, Reverse(file.time_ms)));
+        points.is_sorted_by_key(|file| file.time_ms)
+    }
+
+    fn files(&self) -> impl Iterator<Item = &FileName> {
+        self.catalogs.iter().flat_map(Catalog::history_files)
+    }
+
+    fn until_ms(&self) -> i64 {
+        self.catalogs[0].head.until_ms
+    }
+
+    fn last_index(&self) -> u64 {
+        self.files().map(|file| file.last).max().unwrap_or_default()
+    }
+
+    fn lineage(&self) -> &[Fork] {
+        self.catalogs.iter().map(|catalog| &catalog.head.lineage[..]).find(|all| !all.is_empty()).unwrap_or_default()
+    }
+
+    /// Where the line that leads to this history leaves `ancestor`; `None` if that is no ancestor.
+    fn departure_from(&self, ancestor: &Self) -> Option<Departure> {
+        if ancestor.incarnation() >= self.incarnation() {
+            return None;
+        }
+        if !self.is_named {
+            return Some(Departure { index: None, at_ms: self.began_ms()? });
+        }
+        let lineage = self.lineage();
+        let next = lineage.iter().position(|fork| fork.incarnation > ancestor.incarnation())?;
+        let is_ancestor = match lineage[..next].last() {
+            None => ancestor.incarnation() == 1,
+            Some(own) if ancestor.is_named => own.history == ancestor.id,
+            Some(own) => own.incarnation == ancestor.incarnation() && own.at_ms <= ancestor.until_ms(),
+        };
+        is_ancestor.then_some(Departure { index: Some(lineage[next].index), at_ms: lineage[next].at_ms })
+    }
+
+    /// Whether `other` is an ancestor that did not go on after the fork, so that choosing this history loses nothing.
+    fn continues(&self, other: &Self) -> bool {
+        self.departure_from(other).is_some_and(|departure| match departure.index {
+            Some(index) => other.last_index() <= index,
+            None => other.until_ms() <= departure.at_ms,
+        })
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Departure {
+    /// The last shared entry, if the heads state it.
+    index: Option<u64>,
+    at_ms: i64,
+}
+
+/// A time that a copy cannot rebuild, between two times that it can.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Gap {
+    /// The end of the period before it.
+    pub from_ms: i64,
+    /// The beginning of the period after it.
+    pub to_ms: i64,
+}
+
+/// Why no history was chosen.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Undecided {
+    /// Several branches went on after a fork.
+    Forked,
+    /// No history, or more than one, has an id that begins so.
+    NoSuchId,
+}
+
+/// All histories in some places.
+#[derive(Clone, Debug)]
+pub struct Histories(Vec<History>);
+
+impl Histories {
+    /// Sorts the catalogs of one network.
+    pub fn of(catalogs: impl IntoIterator<Item = Catalog>) -> Self {
+        let mut catalogs: Vec<Catalog> = catalogs.into_iter().collect();
+        // Named ones come first, so that the others can join them. The oldest series gives an unnamed history its id.
+        catalogs.sort_by_cached_key(|one| {
+            (one.head.history().is_none(), one.history_files().map(|file| file.time_ms).min(), one.head.series())
+        });
+        let mut all: Vec<History> = Vec::new();
+        for catalog in catalogs {
+            let (head, named) = (&catalog.head, catalog.head.history());
+            let belongs = |history: &&mut History| match named {
+                Some(id) => history.id == id,
+                None => history.incarnation() == head.incarnation && !history.contradicts(&catalog),
+            };
+            match all.iter_mut().find(belongs) {
+                Some(history) => history.catalogs.push(catalog),
+                None => {
+                    let derived = || HistoryId::of(format!("{} {}", head.series(), head.incarnation).as_bytes());
+                    let id = named.unwrap_or_else(derived);
+                    all.push(History { id, is_named: named.is_some(), catalogs: vec![catalog] });
+                }
+            }
+        }
+        for history in &mut all {
+            history.catalogs.sort_by_key(|one| Reverse((one.head.until_ms, one.lost_lists.is_empty())));
+        }
+        all.sort_by_key(|history| Reverse((history.incarnation(), history.until_ms())));
+        Self(all)
+    }
+
+    /// All of them, the highest incarnation first.
+    pub fn all(&self) -> &[History] {
+        &self.0
+    }
+
+    /// The histories that a restore chooses from: those that are not set aside, and that no other one continues.
+    pub fn branches(&self) -> Vec<&History> {
+        let is_all_aside = self.0.iter().all(History::is_set_aside);
+        let in_use: Vec<&History> = self.0.iter().filter(|one| is_all_aside || !one.is_set_aside()).collect();
+        in_use.iter().copied().filter(|one| !in_use.iter().any(|other| other.continues(one))).collect()
+    }
+
+    /// The history whose id begins with `wanted`, or else the only branch.
+    ///
+    /// # Errors
+    /// That is not exactly one history.
+    pub fn choose(&self, wanted: Option<&str>) -> Result<&History, Undecided> {
+        let (found, why) = match wanted.map(str::to_lowercase) {
+            None => (self.branches(), Undecided::Forked),
+            Some(digits) => {
+                let matches = |one: &&History| !digits.is_empty() && one.id.to_string().starts_with(&digits);
+                (self.0.iter().filter(matches).collect(), Undecided::NoSuchId)
+            }
+        };
+        if let [history] = found[..] { Ok(history) } else { Err(why) }
+    }
+
+    /// The history that holds a series.
+    pub(super) fn of_series(&self, series: &str) -> Option<&History> {
+        self.0.iter().find(|history| history.catalogs.iter().any(|catalog| catalog.head.series() == series))
+    }
+
+    /// The histories with entries that a restore of `chosen` leaves out.
+    pub fn others(&self, chosen: &History) -> Vec<&History> {
+        self.0.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
+    }
+
+    /// `chosen` and then its ancestors, each with its periods. Those of an ancestor end where its child began.
+    pub fn line<'a>(&'a self, chosen: &'a History) -> Vec<(&'a History, Vec<Period>)> {
+        let mut line = vec![(chosen, chosen.periods())];
+        for ancestor in &self.0 {
+            let Some(Departure { at_ms, .. }) = chosen.departure_from(ancestor) else { continue };
+            let before = ancestor.periods().into_iter().filter(|period| period.from_ms <= at_ms);
+            line.push((ancestor, before.map(|period| Period { to_ms: period.to_ms.min(at_ms), ..period }).collect()));
+        }
+        line
+    }
+
+    /// Every time to which a restore of `chosen` can go, from old to new.
+    pub fn periods(&self, chosen: &History) -> Vec<Period> {
+        let mut all: Vec<Period> = self.line(chosen).into_iter().flat_map(|(_, periods)| periods).collect();
+        all.sort_by_key(|period| period.from_ms);
+        all
+    }
+
+    /// The gaps between those periods. The wait for a restore is none, because nothing changed in that time.
+    pub fn gaps(&self, chosen: &History) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        for (history, periods) in self.line(chosen) {
+            gaps.extend(periods.windows(2).map(|pair| Gap { from_ms: pair[0].to_ms, to_ms: pair[1].from_ms }));
+            if let (Some(Departure { index: Some(index), at_ms }), Some(last)) =
+                (chosen.departure_from(history), periods.last())
+                && last.last < index
+            {
+                let next = self.periods(chosen).into_iter().find(|period| period.from_ms > last.to_ms);
+                gaps.push(Gap { from_ms: last.to_ms, to_ms: next.map_or(at_ms, |next| next.from_ms) });
+            }
+        }
+        gaps.sort_by_key(|gap| gap.from_ms);
+        gaps
+    }
+
+    /// Forgets files that a check found damaged, so that periods name only what a restore can rebuild.
+    pub(super) fn forget_files(&mut self, damaged: &[String]) {
+        self.0.iter_mut().flat_map(|history| &mut history.catalogs).for_each(|catalog| catalog.forget_files(damaged));
+    }
+}

@@ -1,0 +1,69 @@
+//! The identity of a history and of its ancestors, as heads state it.
+//!
+//! A *history* is one line of log entries. A network begins the first one. Each restore and each quorum recovery begins
+//! another, which shares its parent's entries up to the *fork*.
+
+use super::sums::{from_hex, sha256};
+use crate::Id;
+use crate::time::{format_rfc3339, parse_rfc3339};
+use data_encoding::HEXLOWER;
+use std::fmt;
+
+/// Names a history; shown in hexadecimal digits.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct HistoryId([u8; 6]);
+
+impl HistoryId {
+    /// The id that every reader derives from the same bytes.
+    pub fn of(bytes: &[u8]) -> Self {
+        let digest = sha256(&[b"plantao history ", bytes].concat());
+        Self(std::array::from_fn(|at| digest[at]))
+    }
+
+    /// The history with which a network began.
+    pub fn first(network: Id) -> Self {
+        Self::of(network.as_bytes())
+    }
+}
+
+impl fmt::Display for HistoryId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&HEXLOWER.encode(&self.0))
+    }
+}
+
+/// The beginning of a history that is not the first. Its parent is the history of the fork before it in a lineage.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Fork {
+    /// The history that begins.
+    pub history: HistoryId,
+    /// Its incarnation, which is higher than that of each ancestor. Two histories can have the same.
+    pub incarnation: u32,
+    /// The last entry that it shares with its parent.
+    pub index: u64,
+    /// When it began.
+    pub at_ms: i64,
+}
+
+impl Fork {
+    /// Its line in a head.
+    pub fn line(&self) -> String {
+        let Self { history, incarnation, index, at_ms } = self;
+        let at = format_rfc3339(*at_ms).unwrap_or_default();
+        format!("# history {history} incarnation {incarnation} after {index} at {at}\n")
+    }
+
+    /// The inverse of [`Self::line`]; `None` for every other line.
+    pub fn parse(line: &str) -> Option<Self> {
+        let words: Vec<&str> = line.trim_end_matches('\n').split(' ').collect();
+        let ["#", "history", history, "incarnation", incarnation, "after", index, "at", at, ..] = words[..] else {
+            return None;
+        };
+        Some(Self {
+            history: HistoryId(from_hex(history)?),
+            incarnation: incarnation.parse().ok()?,
+            index: index.parse().ok()?,
+            at_ms: parse_rfc3339(at).ok()?,
+        })
+    }
+}

@@ -1,0 +1,74 @@
+//! Finds the series in a place. Only names of the archive's own patterns count, because other systems leave files of
+//! their own in every folder that they show.
+
+use super::Error;
+use super::catalog::{Catalog, SPARE};
+use super::head::Head;
+use super::name::FileName;
+use super::place::{Entry, Place};
+use super::sums::{self, from_hex};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The series that were found in a place.
+#[derive(Debug, Default)]
+pub struct Survey {
+    /// The newest readable catalog of each series; the most recent one is the last.
+    pub catalogs: Vec<Catalog>,
+    /// Heads that are newer than the catalog of their series and do not verify.
+    pub damaged_heads: Vec<String>,
+    /// Every file of a series, by its path in the place.
+    pub entries: BTreeMap<String, Entry>,
+}
+
+impl Survey {
+    /// Lists a place and reads its heads.
+    ///
+    /// # Errors
+    /// The place cannot be read.
+    pub async fn of(place: &Place) -> Result<Self, Error> {
+        let mut entries = place.list("archive").await?;
+        entries.retain(|path, _| split_series(path).is_some_and(|(_, path)| is_of_a_series(path)));
+        let mut survey = Self::default();
+        let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head(path)).collect();
+        for (series, path) in heads.into_iter().rev() {
+            if survey.catalogs.last().is_some_and(|catalog| catalog.head.series() == series) {
+                continue;
+            }
+            match Catalog::load(place, series, path).await {
+                Ok(mut catalog) => {
+                    catalog.is_set_aside = entries.contains_key(&catalog.head.aside_path());
+                    survey.catalogs.push(catalog);
+                }
+                Err(Error::Damaged { path }) => survey.damaged_heads.push(path),
+                Err(error) => return Err(error),
+            }
+        }
+        survey.catalogs.sort_by_key(|catalog| (catalog.head.incarnation, catalog.head.until_ms));
+        Ok(Self { entries, ..survey })
+    }
+}
+
+/// The series of a path in a place, and the path within it.
+pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
+    let (name, within) = path.strip_prefix("archive/node-")?.split_once('/')?;
+    let (node, key) = name.split_once('-')?;
+    (node.parse::<u64>().is_ok() && from_hex::<4>(key).is_some())
+        .then(|| (&path[..path.len() - within.len() - 1], within))
+}
+
+/// Series and path of a head or of its spare.
+pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
+    let (series, path) = split_series(path)?;
+    let path = path.strip_prefix(SPARE).unwrap_or(path);
+    (Head::extension_of(path) == Some("sha256")).then_some((series, path))
+}
+
+/// The pieces of interrupted writes count too, so that pruning removes them.
+fn is_of_a_series(path: &str) -> bool {
+    let path = path.strip_suffix(".new").unwrap_or(path);
+    let index = path.strip_prefix(SPARE).unwrap_or(path);
+    FileName::parse(path).is_some()
+        || sums::is_list_path(index)
+        || matches!(Head::extension_of(index), Some("sha256" | "sig" | "images" | "aside"))
+        || matches!(path, "grant.txt" | "grant.sig" | "network.pub" | "node.pub")
+}

@@ -1,0 +1,55 @@
+//! Shows the histories of an archive to the person who restores it, and asks when there are several.
+
+use super::archived::zone;
+use super::console::Console;
+use crate::archive::{ReadError, Sources};
+use plantao_client::archive::History;
+use plantao_text::Lang;
+use plantao_text::histories::{HistorySay, Summary};
+use std::io::{IsTerminal as _, Write as _};
+
+/// Calls `open` with the history that the flag names. If that leaves the choice open, it lists the histories and, at a
+/// terminal, asks. It offers no default, because nothing tells a rehearsal from the real network but the person.
+pub(super) fn choose(
+    flag: Option<&str>,
+    open: impl Fn(Option<&str>) -> anyhow::Result<Sources>,
+) -> anyhow::Result<Sources> {
+    let (console, mut opened) = (Console::current(), open(flag));
+    while let Some(ReadError::Forked(histories) | ReadError::NoSuchHistory(histories)) =
+        opened.as_ref().err().and_then(anyhow::Error::downcast_ref)
+    {
+        list(HistorySay::Several, histories, console.lang);
+        if flag.is_some() || !std::io::stdin().is_terminal() {
+            break;
+        }
+        let answer: String = console.ask(("--history", None), &HistorySay::Which.say(console.lang), None)?;
+        opened = open(Some(&answer));
+    }
+    opened
+}
+
+/// Names the histories that were not read.
+pub(super) fn say_others(sources: &Sources) {
+    let others = sources.other_histories();
+    if !others.is_empty() {
+        list(HistorySay::Others, others, Console::current().lang);
+    }
+}
+
+fn list<'a>(title: HistorySay<'_>, histories: impl IntoIterator<Item = &'a History>, lang: Lang) {
+    let zone = zone().unwrap_or(jiff::tz::TimeZone::UTC);
+    let format = if lang == Lang::PtBr { "%d/%m/%Y %H:%M:%S (%Z)" } else { "%Y-%m-%d %H:%M:%S (%Z)" };
+    let time = |ms| {
+        jiff::Timestamp::from_millisecond(ms).unwrap_or_default().to_zoned(zone.clone()).strftime(format).to_string()
+    };
+    let mut out = std::io::stderr().lock();
+    let _ = writeln!(out, "{}", title.say(lang));
+    for one in histories {
+        let summary = Summary {
+            id: one.id.to_string(),
+            began: one.began_ms().map(time),
+            last_change: time(one.last_change_ms()),
+        };
+        let _ = writeln!(out, "{}", summary.say(lang));
+    }
+}
