@@ -5,6 +5,7 @@ pub(crate) mod copies;
 pub(crate) mod drills;
 pub(crate) mod extract;
 pub(crate) mod history;
+mod model;
 pub(crate) mod restore;
 
 use crate::gallery::{self, MIB};

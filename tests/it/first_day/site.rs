@@ -176,7 +176,7 @@ impl Site {
         joining.succeed() + &inviting.succeed()
     }
 
-    fn adopt(&mut self, machine: &str, started: &mut Running) {
+    pub(crate) fn adopt(&mut self, machine: &str, started: &mut Running) {
         self.nodes.insert(machine.to_owned(), started.word_after("processo").parse().unwrap());
         if started.end().1.contains("PID") {
             self.pages.push(started.word_after("PID").parse().unwrap());

@@ -1,0 +1,450 @@
+//! The whole life of a backup, against a model that only remembers what each network held at each moment.
+//!
+//! The promise: whenever `attach` or `verify` ends with 0, a restore from that disk alone gives exactly the state that
+//! they named. `PLANTAO_MODEL_SEEDS=1..20` draws other lives, and `PLANTAO_MODEL_PROGRAMS=DIR` tests other programs.
+
+use crate::first_day::site::Site;
+use crate::gallery;
+use plantao_client::time::{format_rfc3339, parse_rfc3339, unix_ms};
+use rustix::process::Signal;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::time::{Duration, SystemTime};
+
+const STEPS: usize = 24;
+const DISKS: usize = 3;
+const SOFTWARE: &str = "plantao --cert software.crt --key software.key -q";
+/// Reads disks, and is no part of any network.
+const LAPTOP: &str = "laptop";
+
+/// The network of the clinic, or a rehearsal on a spare machine.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Role {
+    Real,
+    Spare,
+}
+
+/// Numbers are disks. A step that is not possible at its time does nothing.
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    Write(Role),
+    Attach(Role, usize),
+    TakeOver(Role, usize),
+    /// The disk is pulled out during `attach`.
+    Pull(usize),
+    /// A snapshot and a chunk become empty or short.
+    Spoil(usize),
+    /// Files are copied by hand from one disk to another, which is wiped first.
+    Copy(usize, usize),
+    Verify(usize),
+    /// The real network gets a second unit and an off-site machine.
+    Grow,
+    /// Both units get new machines.
+    Replace,
+    /// The network in that role is lost, if there is one, and is restored from a disk.
+    Restore(Role, usize, When),
+}
+
+#[derive(Clone, Copy, Debug)]
+enum When {
+    Newest,
+    Earlier,
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+struct State {
+    patients: BTreeSet<String>,
+    images: usize,
+}
+
+/// What a network held, from old to new. A restored one begins with the moments that it shares with its parent.
+#[derive(Clone, Default)]
+struct Timeline(Vec<(i64, State)>);
+
+impl Timeline {
+    fn at(&self, ms: i64) -> State {
+        self.0.iter().rfind(|(at, _)| *at <= ms).map(|(_, state)| state.clone()).unwrap_or_default()
+    }
+}
+
+struct Network {
+    /// Its place in `Life::histories`.
+    history: usize,
+    /// Machines by the names of their nodes.
+    machines: BTreeMap<&'static str, String>,
+    /// Since when a machine that is never replaced has archived.
+    off_site_since: Option<i64>,
+}
+
+#[derive(Clone, Default)]
+struct Disk {
+    /// The history and the time of the last `attach` that ended with 0.
+    attached: Option<(usize, i64)>,
+    /// Every history that may have written to it.
+    writers: BTreeSet<usize>,
+    /// The history of a later `attach` that was interrupted, perhaps after its head.
+    pulled: Option<usize>,
+    is_spoiled: bool,
+}
+
+struct Life {
+    site: Site,
+    chance: u64,
+    histories: Vec<Timeline>,
+    networks: BTreeMap<Role, Network>,
+    disks: [Disk; DISKS],
+    names: usize,
+    checks: usize,
+}
+
+fn now() -> i64 {
+    // The next write then has a later time than this moment.
+    std::thread::sleep(Duration::from_millis(3));
+    let now = unix_ms(SystemTime::now());
+    std::thread::sleep(Duration::from_millis(3));
+    now
+}
+
+fn periods(value: &Value) -> Vec<(i64, i64)> {
+    let ms = |time: &Value| parse_rfc3339(time.as_str().unwrap()).unwrap();
+    value.as_array().into_iter().flatten().map(|period| (ms(&period["from"]), ms(&period["to"]))).collect()
+}
+
+fn holds(periods: &[(i64, i64)], ms: i64) -> bool {
+    periods.iter().any(|(from, to)| (*from..=*to).contains(&ms))
+}
+
+fn at_flag(at_ms: Option<i64>) -> String {
+    at_ms.map(|ms| format!("--at {}", format_rfc3339(ms).unwrap())).unwrap_or_default()
+}
+
+impl Life {
+    fn new(seed: u64) -> Self {
+        let site = Site::new();
+        if let Some(programs) = std::env::var_os("PLANTAO_MODEL_PROGRAMS") {
+            for name in ["plantao", "plantaod"] {
+                fs::remove_file(site.path(name)).unwrap();
+                std::os::unix::fs::symlink(std::path::Path::new(&programs).join(name), site.path(name)).unwrap();
+            }
+        }
+        fs::create_dir(site.path("media")).unwrap();
+        let (histories, networks, disks) = Default::default();
+        let mut life = Self { site, chance: seed, histories, networks, disks, names: 0, checks: 0 };
+        life.install(Role::Real, "", Timeline::default());
+        life.site.run(&life.office(Role::Real), "plantao unit add centro --name Centro");
+        life.write(Role::Real);
+        life
+    }
+
+    /// SplitMix64.
+    fn below(&mut self, bound: usize) -> usize {
+        self.chance = self.chance.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.chance ^ (self.chance >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed ^ (mixed >> 31)) as usize % bound
+    }
+
+    fn draw(&mut self) -> Step {
+        // Trouble needs the same disk again and again.
+        let disk = [0, 0, 0, 1, 1, 2][self.below(6)];
+        let role =
+            if self.networks.contains_key(&Role::Spare) && self.below(2) == 0 { Role::Spare } else { Role::Real };
+        let when = [When::Newest, When::Earlier][self.below(2)];
+        match self.below(24) {
+            0..4 => Step::Write(role),
+            4..12 => Step::Attach(role, disk),
+            12 => Step::TakeOver(role, disk),
+            13 => Step::Pull(disk),
+            14 => Step::Spoil(disk),
+            15 => Step::Copy(disk, (disk + 1) % DISKS),
+            16..18 => Step::Verify(disk),
+            18..20 if self.networks[&Role::Real].off_site_since.is_none() => Step::Grow,
+            18..20 => Step::Replace,
+            20..23 => Step::Restore(Role::Spare, disk, when),
+            _ => Step::Restore(Role::Real, disk, when),
+        }
+    }
+
+    #[expect(clippy::print_stdout, reason = "a failed test shows the life up to its last step")]
+    fn take(&mut self, step: Step) {
+        println!("{step:?}");
+        match step {
+            Step::Write(role) => self.write(role),
+            Step::Attach(role, disk) => self.attach(role, disk, ""),
+            Step::TakeOver(role, disk) => self.attach(role, disk, "--take-over"),
+            Step::Pull(disk) => self.pull(disk),
+            Step::Spoil(disk) => self.spoil(disk),
+            Step::Copy(from, to) if self.disks[from].attached.is_some() => {
+                self.site.run(LAPTOP, &format!("rm -rf /media/{to} && cp -a /media/{from} /media/{to}"));
+                self.disks[to] = self.disks[from].clone();
+            }
+            Step::Copy(..) => {}
+            Step::Verify(disk) => drop(self.verify(disk)),
+            Step::Grow => self.grow(),
+            Step::Replace => self.replace(),
+            Step::Restore(role, disk, when) => self.restore(role, disk, when),
+        }
+    }
+
+    fn name(&mut self, kind: &str) -> String {
+        self.names += 1;
+        format!("{kind}{}", self.names)
+    }
+
+    fn office(&self, role: Role) -> String {
+        format!("office{}", self.networks[&role].history)
+    }
+
+    fn install(&mut self, role: Role, flags: &str, past: Timeline) {
+        let (machine, history) = (self.name("machine"), self.histories.len());
+        let (host, authority) = (self.site.address(&machine), format!("/media/authority{history}"));
+        let mut setup = self.site.spawn(
+            &machine,
+            &format!(
+                "plantaod setup --network clinica --name centro --host {host} --authority {authority} \
+                 --recovery-file papel.txt --set drills.monthly=false {flags} </dev/null"
+            ),
+        );
+        setup.succeed();
+        self.site.adopt(&machine, &mut setup);
+        self.histories.push(past);
+        self.networks.insert(role, Network { history, machines: [("centro", machine)].into(), off_site_since: None });
+        let access = format!("plantao context setup {host} --dir {authority} --name office");
+        self.site.run(
+            &self.office(role),
+            &format!("{access} && plantao pki issue --name software --role integration --out ."),
+        );
+    }
+
+    /// A patient, and every other time an image of hers.
+    fn write(&mut self, role: Role) {
+        let (office, history) = (self.office(role), self.networks[&role].history);
+        let (id, mut state) = (self.name("p"), self.histories[history].at(i64::MAX));
+        let name = format!("Paciente {}", id.bytes().map(|byte| char::from(b'a' + byte % 16)).collect::<String>());
+        self.site.until(
+            &office,
+            &format!("{SOFTWARE} patient register --unit centro --id {id} --name '{name}'"),
+            0,
+            "",
+        );
+        state.patients.insert(name);
+        if state.images * 2 < state.patients.len() {
+            fs::write(self.site.path(&office).join("image.dcm"), gallery::dicom(self.names as _, 20_000)).unwrap();
+            let consent = format!("consent grant --id c{id} --patient {id} --unit centro --purpose clinical-images");
+            let image = format!("image put image.dcm --patient {id} --consent c{id}");
+            let from = "--from '2020-01-05 09:00'";
+            self.site
+                .run(&office, &format!("echo termo | {SOFTWARE} {consent} {from} --document - && {SOFTWARE} {image}"));
+            state.images += 1;
+        }
+        self.histories[history].0.push((now(), state));
+    }
+
+    fn add_machine(&mut self, node: &'static str, command: &str) {
+        let machine = self.name("machine");
+        let inviting = self.site.spawn(&self.office(Role::Real), command);
+        self.site.join(inviting, &machine, "");
+        self.networks.get_mut(&Role::Real).unwrap().machines.insert(node, machine);
+    }
+
+    fn grow(&mut self) {
+        self.add_machine("jardins", "plantao member add jardins");
+        self.add_machine("cofre", "plantao member add cofre --off-site");
+        self.site.until(&self.office(Role::Real), "plantao archive status --lang en | grep -c ' active '", 0, "3");
+        self.networks.get_mut(&Role::Real).unwrap().off_site_since = Some(now());
+    }
+
+    fn replace(&mut self) {
+        for node in ["jardins", "centro"] {
+            self.write(Role::Real);
+            self.site.stop(&self.networks[&Role::Real].machines[node].clone(), Signal::KILL);
+            self.site.until(&self.office(Role::Real), &format!("{SOFTWARE} patient find --name paciente"), 0, "");
+            self.add_machine(
+                node,
+                &format!("plantao member replace {node} --invite --reason 'queimou' --confirm {node}"),
+            );
+            self.site.until(&self.office(Role::Real), "plantao archive status --lang en | grep -c ' active '", 0, "3");
+        }
+    }
+
+    /// The JSON of a command, if it ends with 0.
+    fn told(&self, machine: &str, command: &str) -> Result<Value, String> {
+        let (code, text) = self.site.spawn(machine, &format!("{command} -o json >told.json")).end();
+        let told = || serde_json::from_slice(&fs::read(self.site.path(machine).join("told.json")).unwrap()).unwrap();
+        if code == 0 { Ok(told()) } else { Err(text) }
+    }
+
+    fn attach(&mut self, role: Role, disk: usize, flags: &str) {
+        let (history, before) = (self.networks[&role].history, self.disks[disk].clone());
+        self.disks[disk].writers.insert(history);
+        let told = match self.told(&self.office(role), &format!("plantao archive attach /media/{disk} {flags}")) {
+            Ok(told) => told,
+            Err(why) => {
+                let has_others = before.writers.iter().any(|writer| *writer != history);
+                assert!(
+                    has_others && flags.is_empty() && why.contains("9046"),
+                    "attach refuses without a reason: {why}"
+                );
+                self.disks[disk] = before;
+                return;
+            }
+        };
+        (self.disks[disk].attached, self.disks[disk].pulled) = (Some((history, now())), None);
+        let timeline = self.histories[history].clone();
+        assert_eq!(self.read(disk, None), Ok(timeline.at(i64::MAX)), "attach ended with 0");
+
+        let mut named = periods(&told["restore"]["periods"]);
+        named.extend(periods(&told["copy"]["periods"]));
+        // The time since the last run is on the disk, or else attach says that it is not and no node has it.
+        let since_ms = before.attached.filter(|(writer, _)| *writer == history && !before.is_spoiled).map(|(_, ms)| ms);
+        let next = timeline.0.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
+        let is_lost = |ms: &i64| {
+            holds(&periods(&told["restore"]["gaps"]), *ms)
+                && self.networks[&role].off_site_since.is_none_or(|since| *ms < since)
+        };
+        if let Some(ms) = next.filter(|ms| !is_lost(ms)).or_else(|| self.moment(&timeline, &named)) {
+            assert_eq!(self.read(disk, Some(ms)), Ok(timeline.at(ms)), "attach ended with 0 and named {told}");
+        }
+    }
+
+    fn moment(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
+        let held: Vec<i64> = timeline.0.iter().map(|(ms, _)| *ms).filter(|ms| holds(periods, *ms)).collect();
+        (!held.is_empty()).then(|| held[self.below(held.len())])
+    }
+
+    fn pull(&mut self, disk: usize) {
+        self.write(Role::Real);
+        let (office, history) = (self.office(Role::Real), self.networks[&Role::Real].history);
+        let running = self.site.spawn(&office, &format!("exec plantao archive attach /media/{disk}"));
+        std::thread::sleep(Duration::from_millis(20 + self.below(300) as u64));
+        drop(running);
+        self.disks[disk].writers.insert(history);
+        self.disks[disk].pulled = Some(history);
+    }
+
+    /// Only on a disk of the real network alone, whose node still has every file to send again.
+    fn spoil(&mut self, disk: usize) {
+        if self.disks[disk].attached.is_some()
+            && self.disks[disk].writers == [self.networks[&Role::Real].history].into()
+        {
+            let bytes = [0, 100][self.below(2)];
+            let files = "$(ls -t archive/*/snapshots/*.plt | head -n 1) $(ls chunks/??/* | head -n 1)";
+            self.site.run(LAPTOP, &format!("cd /media/{disk} && truncate -s {bytes} {files}"));
+            self.disks[disk].is_spoiled = true;
+        }
+    }
+
+    /// What the disk's history held up to the disk's end, and the periods that `verify` named, if it ends with 0.
+    fn verify(&mut self, disk: usize) -> Option<(Timeline, Vec<(i64, i64)>)> {
+        let Disk { attached, pulled, is_spoiled, .. } = self.disks[disk].clone();
+        let told = self.told(LAPTOP, &format!("plantao archive verify /media/{disk}"));
+        assert!(told.is_ok() || attached.is_none() || is_spoiled, "verify refuses without a reason: {told:?}");
+        let named = periods(&told.ok()?["check"]["periods"]);
+        let (end_ms, restored) = (named.last().unwrap().1, self.read(disk, None));
+        let candidates = pulled.into_iter().chain(attached.map(|(history, _)| history));
+        let timeline = candidates.map(|history| &self.histories[history]).find(|one| Ok(one.at(end_ms)) == restored);
+        let mut timeline = timeline.unwrap_or_else(|| panic!("verify ended with 0, and gives {restored:?}")).clone();
+        timeline.0.retain(|(ms, _)| *ms <= end_ms);
+        Some((timeline, named))
+    }
+
+    fn restore(&mut self, role: Role, disk: usize, when: When) {
+        let Some((mut past, named)) = self.verify(disk) else { return };
+        let at_ms = matches!(when, When::Earlier).then(|| self.moment(&past, &named[..])).flatten();
+        past.0.retain(|(ms, _)| at_ms.is_none_or(|at_ms| *ms <= at_ms));
+        for machine in self.networks.remove(&role).into_iter().flat_map(|lost| lost.machines.into_values()) {
+            self.site.stop(&machine, Signal::KILL);
+        }
+        let expected = past.at(i64::MAX).patients;
+        self.install(role, &format!("--restore /media/{disk} {}", at_flag(at_ms)), past);
+        let found =
+            self.site.until(&self.office(role), &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+        assert!(expected.iter().all(|name| found.contains(&format!("\"{name}\""))), "{expected:?}: {found}");
+        assert_eq!(found.matches("\"Paciente ").count(), expected.len(), "{found}");
+        self.write(role);
+    }
+
+    /// What the disk alone gives. `extract` reads as a restore does, images included, and needs no machine.
+    fn read(&mut self, disk: usize, at_ms: Option<i64>) -> Result<State, String> {
+        self.checks += 1;
+        self.read_with(disk, &at_flag(at_ms))
+    }
+
+    fn read_with(&self, disk: usize, flags: &str) -> Result<State, String> {
+        let extract = format!("plantaod extract --lang en --from /media/{disk} --recovery-file papel.txt --out out");
+        let (code, text) = self.site.spawn(LAPTOP, &format!("rm -rf out && {extract} {flags} </dev/null")).end();
+        if code != 0 {
+            return Err(text);
+        }
+        let table = fs::read_to_string(self.site.path(LAPTOP).join("out/pacientes.csv")).unwrap();
+        let cells = table.split([';', ',', '"', '\r', '\n']).filter(|cell| cell.starts_with("Paciente "));
+        let images = text.split_once(" consent").unwrap().1.split(' ').nth(1).unwrap().parse().unwrap();
+        Ok(State { patients: cells.map(str::to_owned).collect(), images })
+    }
+}
+
+fn live(steps: &[Step]) -> Life {
+    let mut life = Life::new(0);
+    steps.iter().for_each(|step| life.take(*step));
+    life
+}
+
+#[test]
+#[expect(clippy::print_stdout, reason = "a failed test shows how to repeat it")]
+fn whatever_happens_to_a_backup_success_means_that_it_restores() {
+    let seeds = std::env::var("PLANTAO_MODEL_SEEDS").unwrap_or_else(|_| "1..1".to_owned());
+    let (first, last) = seeds.split_once("..").unwrap();
+    for seed in first.parse::<u64>().unwrap()..=last.parse().unwrap() {
+        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} cargo test -p plantao-tests --test it model::whatever");
+        let mut life = Life::new(seed);
+        life.take(Step::Attach(Role::Real, 0));
+        for _ in 0..STEPS {
+            let step = life.draw();
+            life.take(step);
+        }
+        (0..DISKS).for_each(|disk| life.take(Step::Verify(disk)));
+        assert!(life.checks > DISKS, "this life checked almost nothing");
+    }
+}
+
+#[test]
+fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
+    use {Role::*, Step::*};
+    let mut life =
+        live(&[Attach(Real, 0), Restore(Spare, 0, When::Newest), Attach(Spare, 0), Write(Real), Attach(Real, 0)]);
+    let [real, rehearsal] = [0, 1].map(|history| life.histories[history].at(i64::MAX));
+    life.take(TakeOver(Real, 0));
+    let checked = life.told(LAPTOP, "plantao archive verify /media/0 --recovery-file papel.txt").unwrap();
+    assert_eq!(checked["check"]["replay"]["counts"]["patients"], real.patients.len(), "{checked}");
+    let aside = checked["check"]["restore"]["other_histories"][0]["id"].as_str().unwrap();
+    assert_eq!(life.read_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
+
+    // As a disk that older programs mixed: both branches went on, and nobody chose.
+    life.site.run(LAPTOP, "rm /media/0/archive/*/heads/*.aside");
+    let ours = checked["check"]["restore"]["history"].as_str().unwrap();
+    let refusal = life.read_with(0, "").unwrap_err();
+    assert!([ours, aside, "--history", "last change"].iter().all(|word| refusal.contains(word)), "{refusal}");
+    life.site.until(LAPTOP, "plantao archive verify /media/0", 4, aside);
+    for (id, state) in [(ours, real), (aside, rehearsal)] {
+        life.install(Spare, &format!("--restore /media/0 --history {id}"), Timeline::default());
+        let found =
+            life.site.until(&life.office(Spare), &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+        let names = found.split('"').filter(|word| word.starts_with("Paciente ")).map(str::to_owned);
+        assert_eq!(names.collect::<BTreeSet<_>>(), state.patients);
+    }
+}
+
+#[test]
+fn two_restores_from_one_disk_are_never_mixed_and_short_files_are_copied_again() {
+    use {Role::*, Step::*};
+    let first = [Write(Real), Attach(Real, 0), Restore(Real, 0, When::Newest), Attach(Real, 1)];
+    let second = [Restore(Real, 0, When::Earlier), Write(Real), Attach(Real, 1), Verify(1), TakeOver(Real, 1)];
+    live(&[&first[..], &second, &[Attach(Real, 2), Spoil(2), Attach(Real, 2)]].concat());
+}
+
+#[test]
+fn replaced_machines_leave_no_gap_on_a_disk() {
+    use {Role::*, Step::*};
+    live(&[Grow, Attach(Real, 0), Replace, Attach(Real, 0)]);
+}
