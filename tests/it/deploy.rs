@@ -325,8 +325,17 @@ fn packages_take_files_that_are_there_and_start_nothing() {
         assert_succeeds("sh", &["-n", path.to_str().unwrap()], &root());
         let says = |line: &str| ["#", "echo "].iter().any(|word| line.trim_start().starts_with(word));
         let code: String = text.lines().filter(|line| !says(line)).collect();
-        for never in ["systemctl start", "systemctl enable", "systemctl restart", "rm -", "rm /", "userdel", "deluser"]
-        {
+        for never in [
+            "systemctl start",
+            "systemctl enable",
+            "systemctl disable",
+            "systemctl stop",
+            "systemctl restart",
+            "rm -",
+            "rm /",
+            "userdel",
+            "deluser",
+        ] {
             assert!(!code.contains(never), "{script} does {never}");
         }
     }
