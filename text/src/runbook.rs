@@ -2,6 +2,8 @@
 //! In Portuguese only: they are for the people of a clinic in Brazil. Pure: a network in, pages out. A test of the tool
 //! parses each command.
 
+mod data;
+
 use super::pt_br::count;
 
 /// What the pages about a fault have in common.
@@ -81,7 +83,7 @@ impl Network {
 pub fn pages(network: &Network) -> Vec<Page> {
     let mut pages = vec![first(network), notice(network), planned(network)];
     pages.extend(network.places.iter().map(|place| lost(network, place)));
-    pages.push(majority(network));
+    pages.extend([majority(network), data::undo(network), data::everything_lost(network), data::ransomware(network)]);
     pages
 }
 
@@ -105,6 +107,15 @@ fn contacts(network: &Network) -> String {
             .to_owned();
     }
     network.contacts.iter().map(|contact| format!("- {contact}\n")).collect()
+}
+
+/// The command that gives a computer access through this node.
+fn access(node: Option<&Place>) -> String {
+    let address = node.and_then(|node| node.address.rsplit_once(':'));
+    let (host, peer_port) = address.map_or(("no.example", ""), |(host, port)| (host.trim_matches(['[', ']']), port));
+    let port = peer_port.parse::<u16>().ok().and_then(|port| port.checked_sub(2)).filter(|port| *port != 7400);
+    let port = port.map(|port| format!(" --port {port}")).unwrap_or_default();
+    format!("plantao context setup {host}{port} --dir /media/autoridade")
 }
 
 fn names(places: &[&Place]) -> String {
@@ -161,6 +172,11 @@ fn first(network: &Network) -> Page {
          A rede tem {} e grava enquanto {} deles funcionarem: {}.\n\n\
          ## Para quem ligar\n\n{}\n\
          ## Comece sempre por aqui\n\n\
+         O comando `plantao` funciona no primeiro computador da rede, como root, e nos computadores dos operadores. Em \
+         qualquer outro, monte o pendrive da autoridade certificadora, tenha à mão a senha de papel e informe o endereço de um \
+         nó que funcione:\n\n\
+         ```console\n$ {access}\n```\n\n\
+         Depois:\n\n\
          ```console\n$ plantao status\n$ plantao doctor\n```\n\
          `status` mostra, abaixo da tabela, o que está errado e o próximo comando. `doctor` procura problemas comuns.\n\n\
          - Rede sem líder: `plantao status --stale`\n\
@@ -169,12 +185,16 @@ fn first(network: &Network) -> Page {
          ## Qual roteiro usar\n\n{lost}\
          - Trocar o líder de propósito (manutenção, nobreak): `troca-planejada.md`\n\
          - Mais da metade dos votantes parou: `maioria-perdida.md`\n\
+         - Alguém cancelou ou alterou dados por engano: `desfazer.md`\n\
+         - Não sobrou nenhum computador: `tudo-perdido.md`\n\
+         - Arquivos criptografados, pedido de resgate ou invasor: `ransomware.md`\n\
          - O que dizer à equipe: `aviso-a-equipe.md`\n",
         next.unwrap_or_else(|| "–".to_owned()),
         count(network.voters() as u64, "votante", "votantes"),
         network.majority(),
         bears(network.voters(), network.majority()),
         contacts(network),
+        access = access(network.places.last()),
     );
     page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), network, &body)
 }
@@ -254,12 +274,25 @@ fn lost(network: &Network, place: &Place) -> Page {
     } else {
         "Enquanto ele está fora, **não há cópia externa do que é novo**: em um incêndio, isso se perderia. Tenha pressa."
     };
+    let (browsers, theft) = if place.keyed {
+        (
+            " A página nova tem outro `raiz.crt`: instale-o nos navegadores da unidade.",
+            "A chave raiz que estava nele continua válida: se o disco não era criptografado, o ladrão lê todos os dados dos \
+             pacientes. Avise hoje o encarregado de dados.",
+        )
+    } else {
+        (
+            "",
+            "Ele não tinha a chave raiz, mas mostra códigos de pacientes e horários. Avise hoje o encarregado de dados.",
+        )
+    };
     let bears = if enough { bears(left, network.majority()) } else { "nada é gravado até ele voltar".to_owned() };
     let body = format!(
         "{} em **{}** ({}), mídia {}, endereço {}.\n\n\
          ## Quem age\nQuem está no local liga o computador e olha a tela; a operação decide.\n\n{}\n\
          ## Como saber\n```console\n$ plantao status\n```\n\
-         Na linha de {} aparece \"sem resposta\".\n\n\
+         Na linha de {} aparece \"sem resposta\". Se o comando disser \"nenhuma rede escolhida\", este computador ainda não \
+         tem acesso: `{access}`.\n\n\
          ## O que acontece sozinho\n{happens} Sobram {left} de {}: {bears}. {copies}\n\n\
          ## O que fazer\n\
          1. O computador está desligado: ligue. O serviço inicia junto, confere os arquivos e se atualiza sozinho.\n\
@@ -270,7 +303,9 @@ fn lost(network: &Network, place: &Place) -> Page {
          uma cópia do diretório de dados.\n\n\
          ```console\n$ plantao member replace {} --invite --reason 'computador perdido'\n```\n\n\
          Tenha à mão o pendrive da autoridade certificadora e a senha de papel. \
-         O comando mostra o que executar no computador novo. O nó antigo sai da rede quando o novo estiver em dia.\n\n\
+         O comando mostra o que executar no computador novo. O nó antigo sai da rede quando o novo estiver em dia, e o \
+         comando revoga os certificados dele.{browsers}\n\n\
+         **Em caso de furto**, não espere o computador novo: `plantao pki revoke {number} --machine`. {theft}\n\n\
          ## Como conferir\n```console\n$ plantao status --check\n$ plantao digest --wait 60\n$ plantao compliance 321\n```\n\
          Os três terminam sem erro: todos em dia, dados iguais e três cópias comprovadas.\n\n\
          ## Como voltar\n{}\n",
@@ -293,6 +328,8 @@ fn lost(network: &Network, place: &Place) -> Page {
             ),
             _ => "Nada a fazer: ele volta sozinho ao que fazia antes.".to_owned(),
         },
+        access = access(network.places.iter().find(|other| other.number != place.number).or(Some(place))),
+        number = place.number,
     );
     page(format!("queda-{}.md", place.name), format!("O nó {} parou", place.name), network, &body)
 }
@@ -305,11 +342,15 @@ fn capital(text: &str) -> String {
 fn majority(network: &Network) -> Page {
     let voters: Vec<&Place> = network.places.iter().filter(|place| place.votes).collect();
     let list: String = voters.iter().map(|place| format!("- {} ({})\n", place.name, place.site)).collect();
+    let revocation = |place: &Place| format!("   - {}: `plantao pki revoke {} --machine`\n", place.name, place.number);
+    let revocations: String = network.places.iter().map(revocation).collect();
     let survivor = voters.first().map_or("NÓ", |place| place.name.as_str());
     let body = format!(
         "A rede tem {} e só grava se pelo menos {} funcionarem. A agenda continua disponível para consulta em cada nó que \
          funciona.\n\n{list}\n\
          ## Quem age\nDuas pessoas juntas: a operação e quem responde pela rede.\n\n{}\n\
+         ## Tenha à mão\nO pendrive da autoridade certificadora e a senha de papel. Sem eles, nenhum computador novo entra na \
+         rede. Se o seu computador não tem acesso, informe o endereço do nó que sobrou: `{access}`.\n\n\
          ## Como saber\n```console\n$ plantao status --stale\n```\n\
          Aparece \"SEM QUÓRUM\". Avise as unidades (`aviso-a-equipe.md`) antes de continuar.\n\n\
          ## O que fazer\n\
@@ -321,7 +362,11 @@ fn majority(network: &Network) -> Page {
          ```console\n$ plantao quorum show --stale\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida' \
          --dry-run\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida'\n```\n\n\
          3. Antes disso, guarde os discos dos nós perdidos, se existirem: não os apague e **não os ligue depois**.\n\
-         4. Depois, convide cada computador novo: `plantao member add centro`.\n\n\
+         4. Convide cada computador novo, por exemplo: `plantao member add {survivor}`. Para o nó externo, acrescente \
+         `--off-site`. Se não sobrou nenhuma unidade, o primeiro computador novo pede a senha de papel.\n\
+         5. Revogue os certificados de cada computador perdido, e só deles:\n\n{revocations}\n\
+         A chave raiz das unidades perdidas continua válida. Em caso de furto, avise hoje o encarregado de dados.\n\n\
+         6. Instale nos navegadores o `raiz.crt` de cada página nova.\n\n\
          ## Como conferir\n```console\n$ plantao status\n$ plantao history\n```\n\
          Há um líder. Depois do passo 2, o histórico mostra a \
          partir de quando algo pode ter se perdido: confira com cada unidade os horários marcados depois disso.\n\n\
@@ -331,6 +376,7 @@ fn majority(network: &Network) -> Page {
         network.majority(),
         contacts(network),
         network.majority(),
+        access = access(voters.first().copied()),
     );
     page("maioria-perdida.md".to_owned(), "A maioria dos nós parou".to_owned(), network, &body)
 }
