@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
 
-const FILES: [&str; 27] = [
+const FILES: [&str; 28] = [
     "plantao/admin/v1/archive.proto",
     "plantao/admin/v1/certificates.proto",
     "plantao/admin/v1/cluster.proto",
@@ -33,6 +33,7 @@ const FILES: [&str; 27] = [
     "plantao/public/v1/directory.proto",
     "plantao/public/v1/history.proto",
     "plantao/public/v1/images.proto",
+    "plantao/public/v1/page.proto",
     "plantao/public/v1/patients.proto",
     "plantao/public/v1/people.proto",
     "plantao/public/v1/records.proto",

@@ -32,6 +32,11 @@ impl AuthorityArgs {
         }
     }
 
+    /// Locked, which is enough to read its list. `None` if `--dir` names none.
+    pub(crate) fn listed(&self) -> Option<Authority> {
+        Authority::open(self.dir.as_ref()?).ok()
+    }
+
     /// Ready to sign.
     pub(crate) fn open(&self, session: &Session) -> Result<Authority, Failure> {
         let directory = self.directory(session)?;
@@ -59,6 +64,9 @@ pub(crate) async fn admit(network: &plantao_client::Cluster, record: &IssuedReco
 
 impl From<pki::Error> for Failure {
     fn from(error: pki::Error) -> Self {
-        Self::Authority { why: chain(&error) }
+        match error {
+            pki::Error::WrongPassphrase => Self::WrongPaper,
+            error => Self::Authority { why: chain(&error) },
+        }
     }
 }

@@ -5,6 +5,7 @@
 //!                                                └► Report ─► output (table, json, tsv)      Failure ─► text, exit
 //! ```
 
+mod access;
 mod args;
 mod authority;
 mod cause;
@@ -20,6 +21,7 @@ mod golden;
 mod help;
 mod ids;
 mod input;
+mod machine_keys;
 mod names;
 mod options;
 mod output;

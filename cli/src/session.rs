@@ -179,6 +179,27 @@ impl Session {
         }
     }
 
+    /// As [`Self::written`], for a new unit, room or professional. Finding the id in use with other data is a failure.
+    pub(crate) fn added(
+        &self,
+        (what, name): (Word, &str),
+        change: Change,
+        header: &Header,
+        written: Result<Written, Failure>,
+    ) -> Result<Exit, Failure> {
+        let is_other = |done: &Written| !done.changed && done.kept_content == KeptContent::Different;
+        match &written {
+            Ok(done) if is_other(done) => self.written(change, header, written).and(Err(Failure::KeptOther)),
+            Ok(done) if !self.out.format.is_json() => {
+                let (lang, outcome) = (self.out.lang, if done.changed { Word::Confirmed } else { Word::AlreadySo });
+                let (outcome, id) = (lang.word(outcome), change.object.to_string());
+                let fields = vec![(Word::Outcome, outcome.into()), (what, name.into()), (Word::Id, id.into())];
+                self.list(&Report { table: Table::pairs(lang, fields), ..written_view(self, change, header, &written) })
+            }
+            _ => self.written(change, header, written),
+        }
+    }
+
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_secs(self.global.timeout)
     }

@@ -59,6 +59,7 @@ impl Told {
                 }
             }
             Failure::Unadmitted { help } => now = plantao_text::faults::help(lang, failure.code(), help),
+            Failure::WrongPaper => (why, now) = (Some(failure.to_string()), plantao_text::install::wrong_paper(lang)),
             Failure::NeedsConfirmation { flag } => now = lang.say(&Say::AddFlag { flag }),
             Failure::BadValue { field, why: clause } => {
                 what = format!("{what}: {field}");
@@ -111,6 +112,7 @@ impl Told {
             Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
             Failure::NoArchive
+            | Failure::KeptOther
             | Failure::InvitationOver
             | Failure::Declined
             | Failure::NeedsReason

@@ -55,12 +55,12 @@ impl CertificateSay {
             Self::NoneDue { next } => format!("Nenhum nó precisa de certificado novo antes de {next}."),
             Self::OutsideWindow { window } => format!("Fora do horário {window}: nada foi feito."),
             Self::RootAdded { bundle } => format!(
-                "Todos os nós já aceitam também a nova raiz. Troque o ca.crt de todos os que usam a rede por {bundle} e só \
-                 então → plantao pki rotate-ca switch"
+                "Todos os nós já aceitam também a nova raiz. As páginas a recebem sozinhas. Troque o ca.crt dos programas e dos outros \
+                 operadores por {bundle} e só então → plantao pki rotate-ca switch"
             ),
             Self::Switches { nodes, others } => format!(
-                "A nova raiz passa a assinar, e estes nós recebem certificados novos, um por vez: {}. Outros certificados que \
-                 continuam valendo com a raiz antiga até a renovação: {others}.",
+                "A nova raiz passa a assinar, e estes nós recebem certificados novos, um por vez: {}. Páginas, pessoas e \
+                 programas que continuam com a raiz antiga até a renovação: {others}.",
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
@@ -92,8 +92,8 @@ impl CertificateSay {
             Self::NoneDue { next } => format!("No node needs a new certificate before {next}."),
             Self::OutsideWindow { window } => format!("Outside the window {window}: nothing was done."),
             Self::RootAdded { bundle } => format!(
-                "All nodes trust the new root as well. Take {bundle} to everybody who uses the network, in place of their \
-                 ca.crt, and only then → plantao pki rotate-ca switch"
+                "All nodes trust the new root as well. Pages take it by themselves. Give {bundle} to programs and other \
+                 operators in place of their ca.crt, and only then → plantao pki rotate-ca switch"
             ),
             Self::Switches { nodes, others } => format!(
                 "The new root signs from now on, and these nodes get a certificate of it, one after the other: {}. {others} \

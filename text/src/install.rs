@@ -10,8 +10,17 @@ crate::sentences::sentences! {
         "Anote a senha de papel e guarde-a longe dos computadores. Ela não aparece de novo:\n    {phrase}",
         "Write down the paper passphrase and keep it away from the machines. It is not shown again:\n    {phrase}";
     keys_beside_data(directory) =
-        "Atenção: as chaves ficam em {directory}, no disco dos dados. Criptografe esse disco.",
-        "Warning: the keys are in {directory}, on the data disk. Encrypt that disk.";
+        "Atenção: as chaves ficam em {directory}, no mesmo disco dos dados. Quem levar esse disco lê o que as chaves abrem. \
+         Criptografe esse disco.",
+        "Warning: the keys are in {directory}, on the same disk as the data. A thief of that disk can read all that the keys \
+         open. Encrypt that disk.";
+    keys_on_system_disk(directory) =
+        "Atenção: as chaves ficam em {directory}, no disco do sistema. Quem levar o computador leva as chaves e os dados. \
+         Criptografe os discos.",
+        "Warning: the keys are in {directory}, on the system disk. A thief of this computer gets the keys and the data. \
+         Encrypt its disks.";
+    resuming(name) = "A instalação de {name} ficou incompleta. Continuando de onde parou…", "The installation of {name} is unfinished. Continuing where it stopped…";
+    finished(name) = "A instalação de {name} está concluída → plantao status", "The installation of {name} is finished → plantao status";
     service_enabled() = "Serviço plantaod ativado.", "Service plantaod enabled.";
     runs_without_systemd(process, log) =
         "O nó roda como processo {process}, sem systemd, e não volta sozinho após reiniciar. Log: {log}",
@@ -41,6 +50,12 @@ crate::sentences::sentences! {
         "With fewer than three voters, no machine may fail → plantao member add NAME";
 
     access_ready(network) = "Acesso à rede {network} pronto → plantao status", "Access to {network} is ready → plantao status";
+    access_named(name) =
+        "O certificado deste computador se chama operator/{name}. Se o computador se perder: plantao pki revoke operator/{name}",
+        "This computer's certificate is named operator/{name}. If the computer is lost: plantao pki revoke operator/{name}";
+    wrong_paper() =
+        "digite de novo, conferindo cada grupo com o papel; veja também se o papel e o pendrive são da mesma rede",
+        "type it again and compare each group with the paper; also check that paper and stick belong to the same network";
     access_for_a_month() =
         "A rede não confirmou, então este acesso vale 30 dias. Repita o comando quando ela voltar a gravar.",
         "The network did not confirm, so this access lasts 30 days. Repeat the command when it writes again.";
@@ -54,9 +69,10 @@ crate::sentences::sentences! {
     lease_left(days) = "válido; sem uso, mais {days} dias", "valid; {days} more days without use";
     lease_lapsed() = "suspenso por falta de uso", "lapsed for lack of use";
     lease_expired() = "vencido", "expired";
-    lease_replaced(state) = "{state}; já substituído", "{state}; replaced already";
+    lease_provisional(state) = "{state} (provisório; existe outro sem prazo)", "{state} (temporary; a lasting one exists)";
     lease_revoked() = "revogado", "revoked";
     page_at(address) = "Página da unidade: http://{address}", "The unit's page: http://{address}";
+    page_also_at(address) = "Na rede local deste computador: http://{address}", "In this computer's local network: http://{address}";
     page_process(process, log) = "A página roda com o PID {process}, com log em {log}.", "The page runs with PID {process} and logs to {log}.";
     page_missing() = "Sem página: falta o programa plantao-web ao lado deste.", "No page: plantao-web is missing beside this program.";
 }

@@ -31,7 +31,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Call => "quando ligar",
         Word::Cancelled => "cancelado",
         Word::Certificate => "certificado",
-        Word::CertificateLeft => "cert.",
+        Word::CertificateLeft => "certificado",
         Word::Chain => "cadeia",
         Word::Chunks => "blocos",
         Word::ClinicalImages => "imagens clínicas",

@@ -7,6 +7,10 @@ crate::sentences::sentences! {
         "Warning: probably a duplicate of {name}. If so: plantao patient merge {new} --into {known}";
     merged_into(main) = "Este cadastro foi unificado com {main}.", "This registration was merged into {main}.";
     merge(duplicate, main) = "{duplicate} e {main} são a mesma pessoa? [s/N]", "Are {duplicate} and {main} the same person? [y/N]";
+    no_lag() = "nenhum", "none";
+    lag(entries) = "{entries} alterações", "{entries} entries";
+    days(days) = "{days} dias", "{days} days";
+    years(years) = "{years} anos", "{years} years";
     outage() = "parada", "outage";
     whole_network() = "toda a rede", "whole network";
     only_node(node) = "só {node}", "only {node}";
@@ -19,6 +23,31 @@ crate::sentences::sentences! {
     page_retired(node, address) = "{node} não espera mais a página em {address}. Se ela voltar, será monitorada de novo.", "{node} has stopped expecting the page at {address}. If it comes back, it is watched again.";
     asserted(name) = "{name} (segundo o programa)", "{name} (asserted)";
     invitation(link) = "Entregue este link só a essa pessoa; ele vale três dias:\n{link}", "Give this link to that person alone; it lasts three days:\n{link}";
+    other_address() =
+        "Se a unidade abre a página por outro endereço, troque só o começo do link, até a porta.",
+        "If the unit opens its page at another address, change only the start of the link, up to the port.";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
     end_person(name) = "Encerrar em definitivo o acesso de {name}? [s/N]", "End the access of {name} for good? [y/N]";
+}
+
+/// How many changes a node lacks.
+#[must_use]
+pub fn lacking(lang: crate::Lang, entries: u64) -> String {
+    match (entries, lang) {
+        (0, _) => no_lag(lang),
+        (1, crate::Lang::PtBr) => "1 alteração".to_owned(),
+        (1, crate::Lang::En) => "1 entry".to_owned(),
+        _ => lag(lang, entries),
+    }
+}
+
+/// How long a certificate still lasts.
+#[must_use]
+pub fn life_left(lang: crate::Lang, count: i64) -> String {
+    match (count, lang) {
+        (730.., _) => years(lang, (count + 182) / 365),
+        (1, crate::Lang::PtBr) => "1 dia".to_owned(),
+        (1, crate::Lang::En) => "1 day".to_owned(),
+        _ => days(lang, count),
+    }
 }

@@ -7,6 +7,7 @@ use anyhow::{Context as _, ensure};
 use futures_util::future::join_all;
 use plantao_client::config::Ports;
 use plantao_client::identity::Kind;
+use plantao_client::pki::RootFollower;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, TlsVersions};
 use plantao_client::{Cluster, ConnectOptions};
@@ -24,6 +25,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(2);
 const RELOAD_EVERY: Duration = Duration::from_secs(60);
 /// While its node does not answer, a new certificate may be the cure.
 const RELOAD_UNHEARD_EVERY: Duration = Duration::from_secs(5);
+const FOLLOW_ROOT_EVERY: Duration = Duration::from_secs(2);
 const OTHERS_MAX: usize = 4;
 
 /// What pages know of the network.
@@ -123,17 +125,38 @@ impl Monitor {
     }
 
     pub(crate) async fn run(mut self) {
+        let (mut follower, mut followed) = (RootFollower::new(self.credentials.clone()), Instant::now());
         loop {
-            let began = Instant::now();
+            let (began, mut unfollowed) = (Instant::now(), None);
             while began.elapsed() < if self.fault.is_some() { RELOAD_UNHEARD_EVERY } else { RELOAD_EVERY } {
                 tokio::time::sleep(ASK_EVERY).await;
                 self.look().await;
+                if followed.elapsed() >= FOLLOW_ROOT_EVERY {
+                    unfollowed = self.follow_root(&mut follower).await.err();
+                    followed = Instant::now();
+                }
+            }
+            if let Some(error) = unfollowed {
+                crate::log(format_args!("warning: the page cannot follow a change of the root: {error:#}"));
             }
             match load(&self.credentials) {
                 Ok(credentials) => self.tls.replace(credentials),
                 Err(error) => crate::log(format_args!("warning: {error:#}")),
             }
         }
+    }
+
+    /// Takes new roots and a new certificate from the unit's node. A node that is silent or older has none.
+    async fn follow_root(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
+        let current = self.tls.credentials();
+        let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
+        if let Some(credentials) = follower.take(&current, &answer, SystemTime::now())? {
+            crate::log(format_args!("the root changes: certificate {} is in use", credentials.leaf().serial));
+            self.tls.replace(Arc::new(credentials));
+            // Open connections would go on showing the old certificate.
+            self.publish_remembered();
+        }
+        Ok(())
     }
 
     async fn look(&mut self) {
@@ -184,16 +207,17 @@ impl Monitor {
     }
 
     async fn ask(&self, at: usize) -> anyhow::Result<GetConditionResponse> {
+        let page_address = if at == 0 && self.is_watched { self.address.clone() } else { String::new() };
+        Ok(self.node(at)?.get_condition(GetConditionRequest { changes_after: self.index, page_address }).await?)
+    }
+
+    fn node(&self, at: usize) -> anyhow::Result<Cluster> {
         let nodes = self.sight.borrow().nodes.clone();
         // No deadline means one try.
         let once =
             RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: ANSWER_TIME_MAX, ..RetryPolicy::default() };
         let node = nodes.addresses().get(at).and_then(|address| nodes.only(address)).context("no such node")?;
-        let page_address = if at == 0 && self.is_watched { self.address.clone() } else { String::new() };
-        Ok(node
-            .with_policy(once)
-            .get_condition(GetConditionRequest { changes_after: self.index, page_address })
-            .await?)
+        Ok(node.with_policy(once))
     }
 
     fn publish(&self, at: usize, answer: &GetConditionResponse) {

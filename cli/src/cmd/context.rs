@@ -1,5 +1,6 @@
 //! `plantao context list|use|setup|add|rm|show`: the networks that this tool knows. Files hold paths, never keys.
 
+use crate::access::computer_name;
 use crate::authority::AuthorityArgs;
 use crate::context::follow_members;
 use crate::context::{file_failure, path};
@@ -54,9 +55,9 @@ pub(crate) struct SetupArgs {
     /// Its port for programs
     #[arg(long, value_name = "N", default_value_t = Ports::FIRST)]
     port: u16,
-    /// Name of this computer in the certificate
-    #[arg(long, default_value = "escritorio")]
-    name: Slug,
+    /// Name of this computer in the certificate (default: its host name)
+    #[arg(long)]
+    name: Option<Slug>,
     #[command(flatten)]
     authority: AuthorityArgs,
 }
@@ -127,7 +128,11 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
     let (authority, lang) = (args.authority.open(session)?, session.out.lang);
     let node = Ports { host: args.host.to_string(), first: args.port };
-    match (OperatorAccess { name: args.name, node, contexts, options: session.options() }).grant(&authority).await {
+    let name = match args.name {
+        Some(name) => name,
+        None => computer_name(&authority, &contexts.with_file_name(authority.cluster().as_str()))?,
+    };
+    match (OperatorAccess { name: name.clone(), node, contexts, options: session.options() }).grant(&authority).await {
         Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
@@ -137,6 +142,7 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
         Err(error) => return Err(Failure::Authority { why: chain(&error) }),
     }
     follow_members(&session.global).await;
+    session.out.remark(&install::access_named(lang, name));
     session.out.remark(&install::access_ready(lang, authority.cluster()));
     let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
     if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }

@@ -138,6 +138,7 @@ async fn view(people: &[Person], token: Option<String>, calls: &ClusterCalls, se
         .iter()
         .flat_map(|link| remarks::invitation(lang, link).lines().map(str::to_owned).collect::<Vec<_>>())
         .collect();
+    footer.extend(link.is_some().then(|| remarks::other_address(lang)));
     footer.extend(
         (link.is_some() && people.iter().any(|one| one.state() == PersonState::Unconfirmed))
             .then(|| remarks::needs_second(lang)),

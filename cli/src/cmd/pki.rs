@@ -4,6 +4,7 @@
 mod issue;
 mod leases;
 mod nodes;
+mod pages;
 mod renew;
 mod revoke;
 mod rotate;

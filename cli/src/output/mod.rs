@@ -196,3 +196,8 @@ pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
     text.push_str(&format!("\n  {then}: {now}"));
     text
 }
+
+/// The context's label in a title, unless it only repeats the network's name.
+pub(crate) fn label_beside(network: &str, label: &str) -> String {
+    if label == network { String::new() } else { format!(" · {label}") }
+}

@@ -1,5 +1,6 @@
 //! A network that was installed as the manual says, and what happens to it afterwards.
 
+mod bad_days;
 pub(crate) mod site;
 
 use crate::machine::{FAKETIME, skip};
@@ -40,7 +41,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     site.stop("jardins", Signal::KILL);
     site.until(OFFICE, "plantao member list", 0, "");
     site.follow(BURNED);
-    site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
+    site.until(OFFICE, "plantao pki list | grep node/2 | grep jardins", 0, "revogado");
 
     site.stop("centro", Signal::KILL);
     site.stop("novo", Signal::KILL);
@@ -54,6 +55,8 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
     site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
+    site.until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
+    site.run("reserva", "! plantao pki list | grep integration/software | grep válido");
     site.join(site.spawn("reserva", "plantao member add moema"), "moema", "");
 }
 
@@ -94,7 +97,7 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
     site.until("centro", "plantaod setup", 1, "já tem um nó");
     site.until("moema", "plantaod join", 2, "not provided:\n  <INVITATION>\n");
-    site.until("centro", "plantao pki list | grep -c 'já substituído'", 0, "2");
+    site.until("centro", "plantao pki list | grep -c 'provisório'", 0, "2");
     site.until("centro", "plantao notice show", 0, "plantao notice set");
     site.until(OFFICE, "plantao member add jardins", 2, "plantao member replace jardins --invite");
 

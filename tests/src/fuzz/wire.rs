@@ -67,7 +67,8 @@ requests! {
         GetHealthRequest DiagnoseRequest WatchEventsRequest GetHistoryRequest SetLeadPolicyRequest StandForElectionRequest
         GetMembersRequest ChangeMembersRequest StageMembersRequest PlanReplacementRequest ProveRequest ListCopiesRequest
         RecoverQuorumRequest GetUpgradeRequest FinalizeUpgradeRequest;
-    public: ResolvePatientLabelsRequest;
+    public: ResolvePatientLabelsRequest FollowRootRequest;
+    admin: ListPagesRequest InstallPageCertificateRequest;
 }
 
 /// Every request of the public and the admin plane, its number first: what is accepted has nothing that this version does not

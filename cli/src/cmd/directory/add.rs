@@ -62,9 +62,10 @@ pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Fail
         return Err(Failure::BadValue { field: "UNIT", why: "in certificates this name means all units".to_owned() });
     }
     let (id, header) = (ids::direct(Word::Unit, LabelKind::Unit, args.slug.as_str())?, session.header(&args.write)?);
+    let shown = format!("{} ({})", args.name, args.slug);
     let unit = Some(v1::Unit { id: id.to_wire(), slug: args.slug.to_string(), name: args.name, ..Default::default() });
     let written = session.cluster()?.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
-    session.written(Change { action: "unit.add", object: id }, &header, written)
+    session.added((Word::Unit, &shown), Change { action: "unit.add", object: id }, &header, written)
 }
 
 pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
@@ -73,19 +74,21 @@ pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<
         ids::direct(Word::Practitioner, LabelKind::Practitioner, &label)?,
         ids::unit(&cluster, &unit).await?.to_wire(),
     );
+    let shown = format!("{name} ({label})");
     let practitioner = Some(v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() });
     let header = session.header(&write)?;
     let written =
         cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
-    session.written(Change { action: "practitioner.add", object: id }, &header, written)
+    session.added((Word::Practitioner, &shown), Change { action: "practitioner.add", object: id }, &header, written)
 }
 
 pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
     let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
     let (id, unit_id) =
         (ids::direct(Word::Room, LabelKind::Room, &label)?, ids::unit(&cluster, &unit).await?.to_wire());
+    let shown = format!("{name} ({label})");
     let room = Some(v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() });
     let header = session.header(&write)?;
     let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
-    session.written(Change { action: "room.add", object: id }, &header, written)
+    session.added((Word::Room, &shown), Change { action: "room.add", object: id }, &header, written)
 }

@@ -3,6 +3,7 @@
 use super::{find, leader, rank};
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
@@ -68,7 +69,7 @@ pub(super) async fn to(args: ChangeArgs, to: Standing, session: &Session) -> Res
     tell_plan(session, node, to);
     forecast(&cluster, session, &request).await?;
     session.confirm(args.yes, &Say::Ask { label })?;
-    decide(&cluster, session, request).await
+    decide(&cluster, session, request, &MachineKeys::default()).await
 }
 
 /// Removes a node.
@@ -85,8 +86,17 @@ pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, 
     };
     tell_plan(session, node, Standing::Removed);
     forecast(&cluster, session, &request).await?;
+    let keys = leaving(session, vec![node.clone()]).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
-    decide(&cluster, session, request).await
+    decide(&cluster, session, request, &keys).await
+}
+
+/// Finds and names the certificates that leave with these nodes.
+pub(super) async fn leaving(session: &Session, nodes: Vec<NodeStanding>) -> Result<MachineKeys, Failure> {
+    let keys = MachineKeys::find(session, nodes, None).await?;
+    keys.announce(session);
+    warn_of_own(session, &keys.certificates);
+    Ok(keys)
 }
 
 fn tell_plan(session: &Session, node: &NodeStanding, to: Standing) {
@@ -112,15 +122,18 @@ pub(super) async fn forecast(
 }
 
 /// Decides, and follows the steps until they are done or the patience is over.
+/// It revokes `keys` last, because a node that leaves may have to vote on its own removal.
 pub(super) async fn decide(
     cluster: &Cluster,
     session: &Session,
     request: ChangeMembersRequest,
+    keys: &MachineKeys,
 ) -> Result<Exit, Failure> {
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let decided = leader.change_members(request).await.map_err(Failure::of_order)?;
     session.out.note(&Say::Members(MembersSay::Accepted { version: decided.layout_version }));
-    let members = follow(cluster, session, decided.layout_version).await?;
+    let members = follow(cluster, session, decided.layout_version).await.inspect_err(|_| keys.advise(session))?;
+    keys.revoke(session).await?;
     session.out.report(&done(session, &decided, &members))?;
     Ok(Exit::Done)
 }

@@ -5,8 +5,8 @@
 //! ```
 
 use super::join::plain;
-use super::leader;
-use crate::authority::{AuthorityArgs, LEASES_LEVEL, admit};
+use super::{answers, leader};
+use crate::authority::{LEASES_LEVEL, admit};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
@@ -28,8 +28,7 @@ const ASK_EVERY: Duration = Duration::from_millis(300);
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// After the confirmation, the machine may be silent this long.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
-/// A node answers if the leader heard it within this time, and has caught up if it lacks no more entries than this.
-const ANSWERS_MS: u64 = 2_000;
+/// A node has caught up if it lacks no more entries than this.
 const LAG_MAX: u64 = 100;
 
 /// What the machine joins as.
@@ -43,7 +42,7 @@ struct Inviting<'a> {
     cluster: Cluster,
     /// The node that passes the messages.
     host: AdminNode,
-    authority: Authority,
+    authority: &'a Authority,
     name: Slug,
     place: Place,
     /// What [`Self::keep_open`] sends, and the latest answer to it.
@@ -54,19 +53,12 @@ struct Inviting<'a> {
 pub(super) async fn run(
     name: Slug,
     place: Place,
-    authority: &AuthorityArgs,
+    authority: &Authority,
     hours: u64,
     session: &Session,
 ) -> Result<Exit, Failure> {
     let ((cluster, _), lang) = (session.admin()?, session.out.lang);
     let (host, members) = leader(&cluster).await?;
-    if matches!(place, Place::New { .. }) && machines(&members).any(|node| node.name == name.as_str()) {
-        let why = format!(
-            "a node has this name; to replace its machine: plantao member replace {name} --invite --reason troca"
-        );
-        return Err(Failure::BadValue { field: "NAME", why });
-    }
-    let authority = authority.open(session)?;
     let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
     if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
         return Err(Failure::BadValue { field: "--dir", why: "this authority belongs to another network".to_owned() });
@@ -190,21 +182,15 @@ impl Inviting<'_> {
         made.map_err(Failure::of_order)
     }
 
-    /// Waits for the node, fills the number of voters, and ends the certificates of a replaced node.
+    /// Waits for the node, and fills the number of voters.
     async fn settle(&self, node: u64) -> Result<GetMembersResponse, Failure> {
         let (leader, members) = self.caught_up(node).await?;
-        if let Place::Of { node_id, .. } = self.place {
-            if leader.get_status().await?.format_level >= LEASES_LEVEL {
-                let old = [self.identity(node_id), Request::of_page(self.authority.cluster(), node_id).identity]
-                    .map(|identity| identity.to_string());
-                let issued = self.authority.list()?;
-                let ended = issued.iter().filter(|record| old.contains(&record.identity)).map(Into::into).collect();
-                self.session.admin()?.0.revoke(ended).await.map_err(Failure::of_order)?;
-            }
+        if matches!(self.place, Place::Of { .. }) {
             return Ok(members);
         }
         let lacking = voters_among(machines(&members).count()).saturating_sub(decided_voters(&members));
-        let learners = machines(&members).filter(|node| node.standing() == Standing::Learner && answers(node));
+        let learners =
+            machines(&members).filter(|node| node.standing() == Standing::Learner && answers(&members, node));
         let promote = |node: &NodeStanding| v1::MemberChange { node_id: node.node_id, to: Standing::Voter.into() };
         let changes: Vec<_> = learners.take(lacking).map(promote).collect();
         if changes.is_empty() {
@@ -223,7 +209,7 @@ impl Inviting<'_> {
             sleep(ASK_EVERY).await;
             context::follow_members(&self.session.global).await;
             let Ok((leader, members)) = leader(&self.session.admin()?.0).await else { continue };
-            let node = machines(&members).find(|node| node.node_id == id && (answers(node) || id == members.node_id));
+            let node = machines(&members).find(|node| node.node_id == id && answers(&members, node));
             let lag = node.and_then(|node| node.lag_entries);
             let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
             if lag.is_some_and(|lag| lag <= LAG_MAX) && !is_busy {
@@ -275,10 +261,6 @@ fn machines(members: &GetMembersResponse) -> impl Iterator<Item = &NodeStanding>
 
 fn decided_voters(members: &GetMembersResponse) -> usize {
     machines(members).filter(|node| node.standing() == Standing::Voter).count()
-}
-
-fn answers(node: &NodeStanding) -> bool {
-    node.last_contact_ms.is_some_and(|silent| silent <= ANSWERS_MS)
 }
 
 fn silent(node: u64) -> Failure {

@@ -2,20 +2,23 @@
 //! output alone, and a command that somebody runs on the new computer.
 
 use super::invite::{self, Place};
-use super::{change, find, leader};
+use super::{answers, change, find, leader};
 use crate::authority::AuthorityArgs;
+use crate::cause::MAJORITY_WAIT;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use crate::when;
+use crate::{access, when};
 use clap::Args;
 use plantao_client::identity::Slug;
 use plantao_proto::admin::v1::{
-    ChangeMembersRequest, CreateJoinTokenRequest, GetMembersResponse, MemberChange, PlanReplacementRequest, Standing,
+    ChangeMembersRequest, CreateJoinTokenRequest, GetMembersResponse, MemberChange, NodeStanding,
+    PlanReplacementRequest, Standing,
 };
 use plantao_text::members::MembersSay;
-use plantao_text::{Named, Say, Word};
+use plantao_text::{Named, Say, Word, install, machines};
 use serde_json::{Map, json};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -60,7 +63,7 @@ pub(crate) struct ReplaceArgs {
     /// Do not ask: the name of the node that goes once more
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
-    /// Invite a new machine with the same name, and revoke the old one's certificate
+    /// Invite a new machine with the same name, and revoke the old one's certificates
     #[arg(long, conflicts_with = "with")]
     invite: bool,
     #[command(flatten)]
@@ -87,7 +90,15 @@ pub(crate) struct ReinitArgs {
 /// A token for a node.
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name {
-        return invite::run(name, Place::New { keyed: !args.off_site }, &args.authority, args.hours, session).await;
+        let (_, members) = leader(&session.admin()?.0).await?;
+        if members.nodes.iter().any(|node| node.standing() != Standing::Removed && node.name == name.as_str()) {
+            let why = format!(
+                "a node has this name; to replace its machine: plantao member replace {name} --invite --reason troca"
+            );
+            return Err(Failure::BadValue { field: "NAME", why });
+        }
+        let (place, authority) = (Place::New { keyed: !args.off_site }, args.authority.open(session)?);
+        return invite::run(name, place, &authority, args.hours, session).await;
     }
     let (cluster, label) = session.admin()?;
     session.confirm(args.yes, &Say::Ask { label })?;
@@ -105,21 +116,17 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
 
 /// A learner, or a node that is still to come, takes the place of another.
 pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
-    if args.invite {
-        let (cluster, label) = session.admin()?;
-        let old = find(&leader(&cluster).await?.1, &args.old)?.clone();
-        session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
-        let name = old.name.parse().map_err(|_| Failure::BadId { what: Word::Node, text: old.name.clone() })?;
-        let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason };
-        return invite::run(name, place, &args.authority, args.hours, session).await;
-    }
-    let Some(with) = args.with else {
-        let reinit = ReinitArgs { node: args.old, reason: args.reason, hours: args.hours, confirm: args.confirm };
-        return self::reinit(reinit, session).await;
-    };
     let (cluster, label) = session.admin()?;
     let (_, members) = leader(&cluster).await?;
-    let (old, new) = (find(&members, &args.old)?, find(&members, &with)?);
+    let Some(with) = &args.with else {
+        let old = find(&members, &args.old)?;
+        return if args.invite {
+            by_invitation(args, old, &label, session).await
+        } else {
+            by_token(args, old, !answers(&members, old), session).await
+        };
+    };
+    let (old, new) = (find(&members, &args.old)?, find(&members, with)?);
     let takes = |node_id, to: Standing| MemberChange { node_id, to: to.into() };
     let request = ChangeMembersRequest {
         changes: vec![takes(new.node_id, old.standing()), takes(old.node_id, Standing::Removed)],
@@ -130,8 +137,67 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
     };
     session.out.note(&Say::Members(MembersSay::PlanReplace { old: old.name.clone(), new: new.name.clone() }));
     change::forecast(&cluster, session, &request).await?;
+    let keys = change::leaving(session, vec![old.clone()]).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
-    change::decide(&cluster, session, request).await
+    change::decide(&cluster, session, request, &keys).await
+}
+
+async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, session: &Session) -> Result<Exit, Failure> {
+    let (lang, listed) = (session.out.lang, args.authority.listed());
+    let keys = MachineKeys::find(session, vec![old.clone()], listed.as_ref()).await?;
+    keys.announce(session);
+    // If the old node answers, this may be its machine, and no new key may stay behind on it.
+    let is_exchanged = keys.include_own(session) && !is_reached(session, old.node_id).await?;
+    let exchanged = access::managed(session).filter(|_| is_exchanged);
+    match exchanged {
+        Some(_) => session.out.line(&machines::own_is_exchanged(lang, &old.name)),
+        None => warn_of_own(session, &keys.certificates),
+    }
+    session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
+    let name = old.name.parse().map_err(|_| Failure::BadId { what: Word::Node, text: old.name.clone() })?;
+    let authority = args.authority.open(session)?;
+    let replaced = async {
+        let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason };
+        invite::run(name, place, &authority, args.hours, session).await?;
+        if let Some(context) = &exchanged {
+            let name = access::computer_name(&authority, access::directory(context))?;
+            access::renew(session, &authority, context, &name).await?;
+            session.out.remark(&install::access_named(lang, name));
+        }
+        Ok::<(), Failure>(())
+    };
+    replaced.await.inspect_err(|_| keys.advise(session))?;
+    keys.revoke(session).await?;
+    if old.keyed {
+        session.out.remark(&machines::browsers_trust_anew(lang, &old.name));
+    }
+    Ok(Exit::Done)
+}
+
+/// Asks the node itself: the leader may have heard it a moment before it was switched off.
+async fn is_reached(session: &Session, node: u64) -> Result<bool, Failure> {
+    let (cluster, _) = session.admin()?;
+    let asked = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
+    let statuses = futures_util::future::join_all(asked).await;
+    Ok(statuses.into_iter().flatten().flatten().any(|status| status.node_id == node))
+}
+
+/// The command ends before the new node comes. A machine that still works keeps its certificates until then, and so does the
+/// caller, who has more to do.
+async fn by_token(args: ReplaceArgs, old: &NodeStanding, is_silent: bool, session: &Session) -> Result<Exit, Failure> {
+    let keys = MachineKeys::find(session, vec![old.clone()], args.authority.listed().as_ref()).await?;
+    let at_once = is_silent && !keys.include_own(session);
+    if at_once {
+        keys.announce(session);
+    }
+    reinit(ReinitArgs { node: args.old, reason: args.reason, hours: args.hours, confirm: args.confirm }, session)
+        .await?;
+    if at_once {
+        keys.revoke(session).await?;
+    } else {
+        keys.advise(session);
+    }
+    Ok(Exit::Done)
 }
 
 /// A token for a node that takes the place of this one once it has caught up.

@@ -27,6 +27,9 @@ use plantao_text::members::Rank;
 use std::collections::BTreeMap;
 use view::{Picture, View};
 
+/// A node answers if the leader heard it within this time.
+const ANSWERS_MS: u64 = 2_000;
+
 /// Who is a member.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberCommand {
@@ -160,6 +163,34 @@ fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStand
             matches: many.iter().take(5).map(|node| format!("{} ({})", node.name, node.node_id)).collect(),
         }),
     }
+}
+
+/// Whether the leader has just heard this node.
+fn answers(members: &GetMembersResponse, node: &NodeStanding) -> bool {
+    node.node_id == members.leader_id || node.last_contact_ms.is_some_and(|silent| silent <= ANSWERS_MS)
+}
+
+/// The nodes of this name or number whose machines are gone: they were removed, or are silent.
+pub(crate) async fn gone(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
+    let (_, members) = leader(&session.admin()?.0).await?;
+    let found =
+        find(&members, text).or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
+    let is_meant = |node: &&NodeStanding| match text.parse::<u64>() {
+        Ok(_) => node.node_id == found.node_id,
+        Err(_) => node.name == found.name,
+    };
+    let gone: Vec<NodeStanding> = members
+        .nodes
+        .iter()
+        .filter(is_meant)
+        .filter(|node| !(node.member && answers(&members, node)))
+        .cloned()
+        .collect();
+    if gone.is_empty() {
+        let why = format!("this node works; to take it out of the network: plantao member remove {text} --reason TEXT");
+        return Err(Failure::BadValue { field: "--machine", why });
+    }
+    Ok(gone)
 }
 
 fn rank(standing: Standing) -> Rank {

@@ -91,8 +91,12 @@ pub(super) async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Fa
         dry_run: false,
     };
     change::forecast(&cluster, session, &request).await?;
+    let (_, members) = leader(&cluster).await?;
+    let removed = members.staged.iter().filter(|change| change.to() == Standing::Removed);
+    let removed = removed.filter_map(|change| members.nodes.iter().find(|node| node.node_id == change.node_id));
+    let keys = change::leaving(session, removed.cloned().collect()).await?;
     session.confirm(args.yes, &Say::Ask { label })?;
-    change::decide(&cluster, session, request).await
+    change::decide(&cluster, session, request, &keys).await
 }
 
 /// Takes everything back.

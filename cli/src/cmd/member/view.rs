@@ -6,6 +6,7 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
 use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
 use plantao_text::members::{MembersSay, Rank, Waits};
+use plantao_text::remarks::lacking;
 use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -118,7 +119,7 @@ impl Picture {
             (Word::Id, node.node_id.to_string().into()),
             (Word::Role, self.role(&node, lang).into()),
             (Word::State, Cell { text: state, tone }),
-            (Word::Lag, self.lag(&node).into()),
+            (Word::Lag, self.lag(&node, lang).into()),
             (Word::Contact, contact(&node).into()),
             (Word::Site, node.site.as_str().into()),
             (Word::Country, node.country.as_str().into()),
@@ -226,11 +227,11 @@ impl Picture {
 
     fn title(&self, view: &View<'_>) -> String {
         format!(
-            "{}: {} ({}) · {} · {}",
+            "{}: {} ({}){} · {}",
             view.lang.word(Word::Cluster),
             self.members.cluster_name,
             ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
-            view.label,
+            crate::output::label_beside(&self.members.cluster_name, view.label),
             view.zone.second(view.now_ms, view.lang),
         )
     }
@@ -351,11 +352,11 @@ impl Picture {
         }
     }
 
-    fn lag(&self, node: &NodeStanding) -> String {
+    fn lag(&self, node: &NodeStanding, lang: Lang) -> String {
         match (node.lag_entries, node.lag_ms) {
             _ if node.node_id == self.members.leader_id => "–".to_owned(),
-            (Some(entries), Some(ms)) => format!("{entries} / {} s", ms / 1_000),
-            (Some(entries), None) => entries.to_string(),
+            (Some(entries @ 1..), Some(ms @ 1_000..)) => format!("{}, {} s", lacking(lang, entries), ms / 1_000),
+            (Some(entries), _) => lacking(lang, entries),
             (None, _) => "–".to_owned(),
         }
     }
@@ -376,7 +377,7 @@ impl Picture {
             Cell { text: format!("{mark} {}", node.name), tone },
             self.role(node, view.lang).into(),
             state.into(),
-            self.lag(node).into(),
+            self.lag(node, view.lang).into(),
             contact(node).into(),
             node.site.as_str().into(),
             node.medium.as_str().into(),

@@ -2,14 +2,18 @@
 
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::machine_keys::identities;
 use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
 use crate::when::{self, Zone};
 use clap::Args;
-use plantao_client::Cluster;
-use plantao_proto::admin::v1::{Certificate, KnownCertificate};
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_client::{AdminNode, Cluster};
+use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding};
 use plantao_text::{Lang, Word, install};
 use serde_json::{Map, json};
+use std::collections::BTreeMap;
 
 /// `--due` shows what ends within this time.
 const DUE_DAYS: u32 = 10;
@@ -32,7 +36,7 @@ pub(super) async fn list(only_due: bool, session: &Session) -> Result<Exit, Fail
         let served: Vec<String> = all.iter().filter(lasts).map(|known| of(known).identity).collect();
         all.retain(|known| !served.contains(&of(known).identity));
     }
-    session.list(&view(session.out.lang, &session.zone, all))
+    show(session, all).await
 }
 
 pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
@@ -48,7 +52,7 @@ pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, F
     }
     let certificate = found.last().map(of).unwrap_or_default();
     network.admit(certificate.clone()).await.map_err(Failure::of_order)?;
-    session.list(&view(session.out.lang, &session.zone, find(&network, &certificate.serial).await?))
+    show(session, find(&network, &certificate.serial).await?).await
 }
 
 /// All certificates of one identity, or the one with this serial number.
@@ -74,7 +78,32 @@ pub(super) fn of(known: &KnownCertificate) -> Certificate {
     known.certificate.clone().unwrap_or_default()
 }
 
-pub(super) fn view(lang: Lang, zone: &Zone, mut all: Vec<KnownCertificate>) -> Report {
+async fn show(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit, Failure> {
+    session.list(&view(session.out.lang, &session.zone, all, &machines(&session.admin()?.0).await))
+}
+
+/// The name of the node on whose machine each identity is. Empty if no node answers.
+pub(super) async fn machines(network: &Cluster) -> BTreeMap<String, String> {
+    let mut asked: FuturesUnordered<_> = network.admin_nodes().iter().map(AdminNode::get_members).collect();
+    while let Some(answer) = asked.next().await {
+        if let Ok(members) = answer
+            && let Ok(cluster) = members.cluster_name.parse()
+        {
+            let named = |node: &NodeStanding| {
+                identities(&cluster, node).into_iter().map(|one| (one, node.name.clone())).collect::<Vec<_>>()
+            };
+            return members.nodes.iter().flat_map(named).collect();
+        }
+    }
+    BTreeMap::new()
+}
+
+pub(super) fn view(
+    lang: Lang,
+    zone: &Zone,
+    mut all: Vec<KnownCertificate>,
+    machines: &BTreeMap<String, String>,
+) -> Report {
     all.sort_by_cached_key(|known| of(known).identity);
     let is_lasting =
         |known: &&KnownCertificate| of(known).leased && known.revoked_ms.is_none() && known.lease_days_left != Some(0);
@@ -92,15 +121,26 @@ pub(super) fn view(lang: Lang, zone: &Zone, mut all: Vec<KnownCertificate>) -> R
             };
             // `setup` leaves one such certificate: it admitted the operator's leased one.
             let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
-            let told = if is_replaced { install::lease_replaced(lang, told) } else { told };
+            let told = if is_replaced { install::lease_provisional(lang, told) } else { told };
+            let machine = machines.get(&identity);
             let item = json!({
                 "serial": serial, "identity": identity, "state": state, "leased": leased,
-                "not_after": when::rfc3339(not_after_ms), "lease_days_left": known.lease_days_left,
+                "not_after": when::rfc3339(not_after_ms), "lease_days_left": known.lease_days_left, "node": machine,
             });
-            (item, vec![identity.into(), told.into(), zone.minute(not_after_ms, lang).into(), serial.into()])
+            let machine = machine.map_or("–", String::as_str);
+            (
+                item,
+                vec![
+                    identity.into(),
+                    machine.into(),
+                    told.into(),
+                    zone.minute(not_after_ms, lang).into(),
+                    serial.into(),
+                ],
+            )
         })
         .unzip();
-    let columns = [Word::Identity, Word::State, Word::NotAfter, Word::Serial].map(Column::of).into();
+    let columns = [Word::Identity, Word::Node, Word::State, Word::NotAfter, Word::Serial].map(Column::of).into();
     Report {
         kind: "lease_list",
         head: Map::new(),

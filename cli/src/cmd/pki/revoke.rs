@@ -5,15 +5,17 @@ use super::nodes::{Nodes, report};
 use super::parse;
 use crate::authority::AuthorityArgs;
 use crate::authority::LEASES_LEVEL;
+use crate::cmd::member;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::machine_keys::{self, MachineKeys};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
 use plantao_client::identity::Identity;
 use plantao_client::pki::{Authority, IssuedRecord, RevocationReason, SignedLists};
-use plantao_proto::admin::v1::Certificate;
+use plantao_proto::admin::v1::{Certificate, KnownCertificate};
 use plantao_text::{CertificateSay, Say, Word};
 use serde_json::{Map, json};
 use std::path::PathBuf;
@@ -28,6 +30,9 @@ pub(crate) struct RevokeArgs {
     authority: AuthorityArgs,
     /// Beginning of a serial number (8 digits or more), or an identity: every certificate of it
     whom: String,
+    /// WHOM is a node that is lost or removed: revoke every certificate of its machine
+    #[arg(long, conflicts_with_all = ["dir", "push"])]
+    machine: bool,
     /// Why
     #[arg(long, value_name = "REASON", default_value = "key-compromise", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
         "affiliation-changed", "privilege-withdrawn"])]
@@ -62,6 +67,9 @@ pub(crate) struct CrlArgs {
 
 /// Takes back.
 pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.machine {
+        return revoke_machine(&args, session).await;
+    }
     if args.authority.dir.is_none() {
         return revoke_in_network(&args, session).await;
     }
@@ -92,11 +100,27 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
 async fn revoke_in_network(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
     let (network, label) = session.admin()?;
     let mut found = leases::find(&network, &args.whom).await?;
-    let certificates: Vec<Certificate> = found.iter().map(leases::of).collect();
+    let (certificates, machines): (Vec<Certificate>, _) =
+        (found.iter().map(leases::of).collect(), leases::machines(&network).await);
     confirm(&certificates, args.yes, label, session)?;
-    network.revoke(certificates).await.map_err(Failure::of_order)?;
+    machine_keys::revoke(session, certificates).await?;
     found.iter_mut().for_each(|known| known.revoked_ms = Some(when::now_ms()));
-    session.list(&leases::view(session.out.lang, &session.zone, found))
+    session.list(&leases::view(session.out.lang, &session.zone, found, &machines))
+}
+
+async fn revoke_machine(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (network, label) = session.admin()?;
+    let keys = MachineKeys::find(session, member::gone(session, &args.whom).await?, None).await?;
+    let machines = leases::machines(&network).await;
+    confirm(&keys.certificates, args.yes, label, session)?;
+    keys.revoke(session).await?;
+    let revoked = |certificate| KnownCertificate {
+        certificate: Some(certificate),
+        lease_days_left: None,
+        revoked_ms: Some(when::now_ms()),
+    };
+    let found = keys.certificates.into_iter().map(revoked).collect();
+    session.list(&leases::view(session.out.lang, &session.zone, found, &machines))
 }
 
 fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Session) -> Result<(), Failure> {
@@ -105,6 +129,7 @@ fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Ses
         let node = identity.parse::<Identity>().is_ok_and(|identity| identity.is_node());
         session.out.note(&Say::Certificates(CertificateSay::Revokes { identity, serial, until, node }));
     }
+    machine_keys::warn_of_own(session, certificates);
     session.confirm(yes, &Say::Ask { label })
 }
 
@@ -158,7 +183,7 @@ fn head_of(lists: &SignedLists) -> Map<String, serde_json::Value> {
 }
 
 /// Whole or not at all: a node may be reading it.
-fn write(file: &std::path::Path, text: &str) -> Result<(), Failure> {
+pub(super) fn write(file: &std::path::Path, text: &str) -> Result<(), Failure> {
     let mut temporary = file.as_os_str().to_owned();
     temporary.push(".new");
     let temporary = PathBuf::from(temporary);

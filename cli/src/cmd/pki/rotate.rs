@@ -2,24 +2,28 @@
 //! refused. Each step checks that the one before is done everywhere, and may be repeated until it is.
 //!
 //! ```text
-//! start   new root beside the old, the bundle of both on every node    (then: the bundle to people and programs)
-//! switch  the new root signs; every node gets a leaf under it          (then: people and programs renew)
+//! start   new root beside the old, the bundle of both on every node and page    (then: the bundle to people and programs)
+//! switch  the new root signs; nodes, pages and the caller get a leaf under it   (then: people and programs renew)
 //! finish  no node shows a leaf under an old root: the bundle of the new one alone on every node
 //! ```
 
 use super::nodes::{Done, Nodes, Seen, report};
+use super::pages;
 use super::renew::renew;
 use crate::authority::AuthorityArgs;
-use crate::context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::machine_keys::short;
 use crate::session::Session;
+use crate::{access, context};
 use clap::{Args, Subcommand};
 use plantao_client::identity::Identity;
-use plantao_client::pki::{Authority, LIST_LIFETIME};
+use plantao_client::pki::{Authority, IssuedRecord, LIST_LIFETIME};
 use plantao_client::transport::{Fingerprint, unix_seconds};
-use plantao_text::{CertificateSay, Say};
+use plantao_proto::admin::v1::{Certificate, KnownCertificate};
+use plantao_text::{CertificateSay, Say, rotation as say};
 use serde_json::{Map, json};
+use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 /// The steps.
@@ -68,6 +72,8 @@ async fn start(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let root = authority.add_root(SystemTime::now())?;
     let done = nodes.push_roots(&authority).await;
     let exit = report(session, "rotation", head("start", &root), &done)?;
+    warn_of_pages(session, &nodes, &authority, &root).await?;
+    take_roots(session, &authority)?;
     let bundle = authority.directory().join("ca.crt").display().to_string();
     session.out.note(&Say::Certificates(CertificateSay::RootAdded { bundle }));
     Ok(exit)
@@ -84,11 +90,15 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     }
     trusted_here(session, &root)?;
     let old: Vec<&Seen> = nodes.seen.iter().filter(|one| !is(&one.certificate.root, &root)).collect();
-    if old.is_empty() && authority.next_root().is_none() {
+    let is_begun = plantao_client::pki::roots_in(authority.roots_pem().as_bytes())?.len() > 1;
+    if is_begun {
+        warn_of_pages(session, &nodes, &authority, &root).await?;
+    }
+    if old.is_empty() && authority.next_root().is_none() && !is_begun {
         let why = "every node has a certificate under the root that signs: begin with plantao pki rotate-ca start";
         return Err(Failure::NotThisStep { why: why.to_owned() });
     }
-    let others = others(&authority, &root)?;
+    let others = left(session, &nodes, &authority, &root).await?.len();
     let names = old.iter().map(|one| one.status.node_name.clone()).collect();
     session.out.note(&Say::Certificates(CertificateSay::Switches { nodes: names, others }));
     session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
@@ -96,9 +106,13 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let mut done = renew(session, &authority, &old, None).await;
     if done.iter().all(|one| one.outcome.is_ok()) {
         done.extend(lists(&authority, &nodes).await?);
+        done.extend(pages::renew(session, &nodes, &authority).await?);
     }
     let exit = report(session, "rotation", head("switch", &root), &done)?;
-    session.out.note(&Say::Certificates(CertificateSay::Switched { others }));
+    renew_own(session, &authority).await?;
+    let left = left(session, &nodes, &authority, &root).await?;
+    name_left(session, &left);
+    session.out.note(&Say::Certificates(CertificateSay::Switched { others: left.len() }));
     Ok(exit)
 }
 
@@ -114,14 +128,18 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
         let why = format!("{name} shows a certificate under an old root: plantao pki rotate-ca switch");
         return Err(Failure::NotThisStep { why });
     }
-    let others = others(&authority, &root)?;
+    let left = left(session, &nodes, &authority, &root).await?;
+    let others = left.len();
     if others > 0 && !args.leave_behind {
+        let names = left.join(", ");
         let why = format!(
-            "{others} certificates of people and programs are under an old root: renew or revoke them, or add --leave-behind"
+            "{others} certificates of people and programs are under an old root ({names}): renew or revoke them, or add \
+             --leave-behind"
         );
         return Err(Failure::NotThisStep { why });
     }
     trusted_here(session, &root)?;
+    name_left(session, &left);
     session.out.note(&Say::Certificates(CertificateSay::Finishes { others }));
     session.confirm(args.step.yes, &Say::Ask { label: nodes.label.clone() })?;
     authority.retire_old_roots()?;
@@ -130,8 +148,11 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
         done.extend(lists(&authority, &nodes).await?);
     }
     let exit = report(session, "rotation", head("finish", &root), &done)?;
+    take_roots(session, &authority)?;
+    revoke_old(session, &authority).await?;
     let bundle = authority.directory().join("ca.crt").display().to_string();
     session.out.note(&Say::Certificates(CertificateSay::Finished { bundle }));
+    session.out.remark(&say::copy_stick(session.out.lang));
     Ok(exit)
 }
 
@@ -163,12 +184,100 @@ fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
     Err(Failure::NotThisStep { why })
 }
 
-/// Certificates of people and programs that are good and under another root.
-fn others(authority: &Authority, root: &Fingerprint) -> Result<usize, Failure> {
-    let (now, root) = (unix_seconds(SystemTime::now()), root.to_string());
-    let issued = authority.list()?;
-    let old = issued.iter().filter(|record| record.is_live(now) && record.root.as_ref() != Some(&root));
-    Ok(old.filter(|record| record.identity.parse::<Identity>().is_ok_and(|identity| !identity.is_node())).count())
+/// Gives the authority's roots to a context that `setup` made. The files of any other context are its owner's business.
+fn take_roots(session: &Session, authority: &Authority) -> Result<(), Failure> {
+    if let Some(context) = access::managed(session) {
+        super::revoke::write(&context.ca, authority.roots_pem())?;
+        session.out.remark(&say::own_roots(session.out.lang));
+    }
+    Ok(())
+}
+
+async fn renew_own(session: &Session, authority: &Authority) -> Result<(), Failure> {
+    let (Some(context), Some(own)) = (access::managed(session), access::own(session)) else { return Ok(()) };
+    let root = Some(authority.root().to_string());
+    let is_new = authority.list()?.iter().any(|record| record.serial == own.serial && record.root == root);
+    if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
+        access::renew(session, authority, &context, name).await?;
+        session.out.remark(&say::own_renewed(session.out.lang));
+    }
+    Ok(())
+}
+
+async fn warn_of_pages(
+    session: &Session,
+    nodes: &Nodes,
+    authority: &Authority,
+    root: &Fingerprint,
+) -> Result<(), Failure> {
+    let behind = pages::await_trust(nodes, authority, &known(session).await?, root).await;
+    if !behind.is_empty() {
+        session.out.line(&say::pages_behind(session.out.lang, behind.join(", ")));
+    }
+    Ok(())
+}
+
+/// Nodes of the first release list no certificates.
+async fn known(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
+    match session.admin()?.0.certificates().await {
+        Err(plantao_client::Error::Invalid(_)) => Ok(Vec::new()),
+        known => Ok(known?),
+    }
+}
+
+/// Who would lose access with the old root, as `pki revoke` takes their names.
+async fn left(
+    session: &Session,
+    nodes: &Nodes,
+    authority: &Authority,
+    root: &Fingerprint,
+) -> Result<Vec<String>, Failure> {
+    let (issued, known) = (authority.list()?, known(session).await?);
+    let mut left = not_renewed(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
+    // A certificate that was signed for a page helps only once the page uses it.
+    left.extend(pages::under_old_root(nodes, authority, root).await?.into_iter().map(|(.., record)| record.identity));
+    let is_unique = |name: &str| left.iter().filter(|other| short(other) == name).count() == 1;
+    Ok(left.iter().map(|one| if is_unique(short(one)) { short(one) } else { one.as_str() }.to_owned()).collect())
+}
+
+/// The people and programs that have a working certificate, but none under `root`.
+///
+/// Either side may have revoked one. The network may also know one that was signed with another copy of the authority.
+fn not_renewed(issued: &[IssuedRecord], known: &[KnownCertificate], root: &str, now: i64) -> BTreeSet<String> {
+    let rows = || known.iter().filter_map(|known| Some((known, known.certificate.as_ref()?)));
+    let runs = |known: &KnownCertificate| known.revoked_ms.is_none() && known.lease_days_left != Some(0);
+    let works = |record: &&IssuedRecord| {
+        let row = rows().find(|(_, row)| row.serial == record.serial);
+        record.is_live(now) && row.map_or(!record.marks().leased, |(known, _)| runs(known))
+    };
+    let (new, old): (Vec<&IssuedRecord>, Vec<&IssuedRecord>) =
+        issued.iter().filter(works).partition(|record| record.root.as_deref() == Some(root));
+    let foreign = rows().filter(|(known, row)| {
+        runs(known) && row.not_after_ms / 1_000 >= now && issued.iter().all(|record| record.serial != row.serial)
+    });
+    let all = old.iter().map(|record| &record.identity).chain(foreign.map(|(_, row)| &row.identity));
+    all.filter(|identity| identity.parse::<Identity>().is_ok_and(|identity| !identity.is_node()))
+        .filter(|identity| new.iter().all(|record| record.identity != **identity))
+        .cloned()
+        .collect()
+}
+
+fn name_left(session: &Session, left: &[String]) {
+    if !left.is_empty() {
+        session.out.remark(&say::left(session.out.lang, left.join(", ")));
+    }
+}
+
+/// No node accepts them any more, so `pki list` must not call them valid. A caller who was left behind cannot do it.
+async fn revoke_old(session: &Session, authority: &Authority) -> Result<(), Failure> {
+    let (issued, root) = (authority.list()?, Some(authority.root().to_string()));
+    let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
+    if access::own(session).is_none_or(|own| is_old(&own.serial)) {
+        return Ok(());
+    }
+    let open = known(session).await?.into_iter().filter(|known| known.revoked_ms.is_none());
+    let old: Vec<Certificate> = open.filter_map(|known| known.certificate).filter(|one| is_old(&one.serial)).collect();
+    session.admin()?.0.revoke(old).await.map_err(Failure::of_order)
 }
 
 fn is(bytes: &[u8], root: &Fingerprint) -> bool {
@@ -180,4 +289,42 @@ fn head(step: &str, root: &Fingerprint) -> Map<String, serde_json::Value> {
     head.insert("step".to_owned(), json!(step));
     head.insert("root".to_owned(), json!(root.to_string()));
     head
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_those_are_left_who_work_under_the_old_root_alone() {
+        let record = |serial: &str, name: &str, root: &str, marks: &str| IssuedRecord {
+            serial: serial.into(),
+            identity: format!("spiffe://clinica/unit/rede/integration/{name}"),
+            names: Vec::new(),
+            not_before: 0,
+            not_after: 100,
+            fingerprint: String::new(),
+            root: Some(root.into()),
+            revoked: None,
+            marks: marks.into(),
+        };
+        let leased = |serial, name, root| record(serial, name, root, "plantao leased");
+        let issued = [
+            leased("0", "renewed", "old"),
+            leased("1", "renewed", "new"),
+            leased("2", "twice", "old"),
+            leased("3", "twice", "old"),
+            leased("4", "revoked", "old"),
+            leased("5", "lapsed", "old"),
+            leased("6", "never-admitted", "old"),
+            record("7", "never-used", "old", ""),
+            IssuedRecord { not_after: 9, ..record("8", "expired", "old", "") },
+        ];
+        let row = |record: &IssuedRecord| KnownCertificate { certificate: Some(record.into()), ..Default::default() };
+        let mut known: Vec<_> = issued[..6].iter().chain([&leased("9", "spare-stick", "old")]).map(row).collect();
+        (known[4].revoked_ms, known[5].lease_days_left) = (Some(1), Some(0));
+        let left = not_renewed(&issued, &known, "new", 10);
+        let names: Vec<&str> = left.iter().map(|one| short(one)).collect();
+        assert_eq!(names, ["integration/never-used", "integration/spare-stick", "integration/twice"]);
+    }
 }

@@ -2,11 +2,11 @@
 
 use super::{BEHIND_ENTRIES, Node, Status};
 use crate::exit::Exit;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Items, Report, Table, Tone, label_beside};
 use crate::when::{self, Zone};
 use plantao_proto::admin::v1::{GetStatusResponse, LeadPause, Link, NodeCopies, NodeRole};
 use plantao_text::see::SeeWord;
-use plantao_text::{Lang, Say, Word, span};
+use plantao_text::{Lang, Say, Word, remarks, span};
 use serde_json::{Map, Value, json};
 
 /// How a status is shown.
@@ -37,11 +37,11 @@ impl Status {
         };
         let situation = Say::Situation { word, voters: self.voters, alive: self.alive, spare: self.spare() };
         let title = format!(
-            "{}: {} ({}) · {} · {}",
+            "{}: {} ({}){} · {}",
             view.lang.word(Word::Cluster),
             self.cluster_name,
             self.cluster_id,
-            view.label,
+            label_beside(&self.cluster_name, view.label),
             view.zone.second(view.now_ms, view.lang),
         );
         let copies: Vec<_> = self.copies_told().collect();
@@ -226,12 +226,7 @@ impl Node {
         let number = |of: fn(&GetStatusResponse) -> u64| own.map_or_else(dash, |own| of(own).to_string());
         let is_leader = self.role(status) == NodeRole::Leader;
         let behind = self.member.behind_ms.map(span);
-        let lag = match (self.lag, &behind) {
-            _ if is_leader => dash(),
-            (Some(lag), Some(behind)) => format!("{lag} / {behind}"),
-            (Some(lag), None) => lag.to_string(),
-            (None, _) => dash(),
-        };
+        let lag = self.lag.filter(|_| !is_leader).map_or_else(dash, |lag| remarks::lacking(view.lang, lag));
         let images = status.copies.get(&self.member.node_id).and_then(|copies| share(copies, view.lang));
         let clock = self.member.clock_offset_ms.map(|offset| format!("{offset:+} ms"));
         let contact = match self.member.last_contact_ms {
@@ -246,7 +241,7 @@ impl Node {
             behind.unwrap_or_else(dash).into(),
             images.unwrap_or_else(dash).into(),
             clock.unwrap_or_else(dash).into(),
-            self.certificate_days(view.now_ms).map_or_else(dash, |days| format!("{days} d")).into(),
+            self.certificate_days(view.now_ms).map_or_else(dash, |days| remarks::life_left(view.lang, days)).into(),
             self.member.site.as_str().into(),
             self.member.country.as_str().into(),
             self.member.medium.as_str().into(),

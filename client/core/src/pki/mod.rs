@@ -18,6 +18,7 @@
 
 mod browser;
 mod error;
+mod follow;
 mod index;
 mod invitation;
 mod operator;
@@ -30,6 +31,7 @@ mod vault;
 
 pub use browser::BrowserCertificates;
 pub use error::Error;
+pub use follow::{FollowError, RootFollower};
 pub use index::IssuedRecord;
 pub use invitation::{Invitation, confirmation_code};
 pub use operator::{AccessError, OperatorAccess};
@@ -154,6 +156,14 @@ impl Request {
     pub fn of_page(cluster: &Slug, node: u64) -> Self {
         let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
         let identity = Identity::Unit { cluster: cluster.clone(), unit: Scope::Network, kind: Kind::Web, name };
+        Self { identity, names: Vec::new(), terms: Terms::leased() }
+    }
+
+    /// The certificate of an operator's computer. `plantaod setup` gives it the name of the first node.
+    #[must_use]
+    pub fn of_operator(cluster: &Slug, name: &Slug) -> Self {
+        let identity =
+            Identity::Unit { cluster: cluster.clone(), unit: Scope::Network, kind: Kind::Operator, name: name.clone() };
         Self { identity, names: Vec::new(), terms: Terms::leased() }
     }
 

@@ -2,10 +2,10 @@
 //!
 //! Only an operator can admit a leased certificate. So a certificate that expires comes first, and admits the leased one.
 
-use super::{Authority, Error, Request, Terms};
+use super::{Authority, Error, Request, Terms, Unwritten};
 use crate::config::{self, Context, Contexts, Ports};
 use crate::connect::OpenError;
-use crate::identity::{Identity, Kind, Scope, Slug};
+use crate::identity::Slug;
 use crate::transport::CredentialsPaths;
 use crate::{Cluster, ConnectOptions};
 use std::path::Path;
@@ -45,15 +45,9 @@ impl OperatorAccess<'_> {
         let cluster = authority.cluster();
         let mut contexts = Contexts::load_or_empty(self.contexts)?;
         let directory = self.contexts.with_file_name(cluster.as_str());
-        let identity = Identity::Unit {
-            cluster: cluster.clone(),
-            unit: Scope::Network,
-            kind: Kind::Operator,
-            name: self.name.clone(),
-        };
         super::check_file_name(&self.name)?;
         let issue = |terms| {
-            let request = Request { identity: identity.clone(), names: Vec::new(), terms };
+            let request = Request { terms, ..Request::of_operator(cluster, &self.name) };
             authority.prepare_over(&request, &directory, &self.name, SystemTime::now())?.write()
         };
         issue(Terms::default())?;
@@ -79,5 +73,13 @@ impl OperatorAccess<'_> {
             return Err(AccessError::NotAdmitted(error));
         }
         Ok(network)
+    }
+}
+
+impl Authority {
+    /// A new key and a leased certificate for an operator, which replace the files of that name in `directory`.
+    pub fn prepare_operator(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<Unwritten, Error> {
+        super::check_file_name(name)?;
+        self.prepare_over(&Request::of_operator(self.cluster(), name), directory, name, now)
     }
 }

@@ -37,14 +37,22 @@ impl KeyRequest {
     /// # Errors
     /// The system gives no randomness.
     pub fn new(identity: Option<&Identity>) -> Result<Self, Error> {
-        let key = KeyPair::generate().map_err(Error::Sign)?;
+        Self::with(&KeyPair::generate().map_err(Error::Sign)?, identity)
+    }
+
+    /// Asks for another certificate for a key that is in use.
+    pub(super) fn of_key(key_pem: &str) -> Result<Self, Error> {
+        Self::with(&KeyPair::from_pem(key_pem).map_err(Error::Sign)?, None)
+    }
+
+    fn with(key: &KeyPair, identity: Option<&Identity>) -> Result<Self, Error> {
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
         if let Some(identity) = identity {
             let uri = Ia5String::try_from(identity.to_string()).map_err(Error::Sign)?;
             params.subject_alt_names.push(SanType::URI(uri));
         }
-        let request = params.serialize_request(&key).map_err(Error::Sign)?;
+        let request = params.serialize_request(key).map_err(Error::Sign)?;
         let request_pem = request.pem().map_err(Error::Sign)?;
         Ok(Self { key_pem: Zeroizing::new(key.serialize_pem()), request_pem })
     }

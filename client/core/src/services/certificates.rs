@@ -11,6 +11,8 @@ use std::time::Duration;
 
 /// An installation waits for a few synced writes on a disk that may be slow.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// The limit of one request.
+const REVOKED_AT_ONCE: usize = 100;
 
 admin_calls! {
     CertificateServiceClient:
@@ -24,6 +26,10 @@ admin_calls! {
     install_roots(InstallRootsRequest) -> InstallRootsResponse, INSTALL_TIMEOUT;
     /// Gives this node newer revocation lists.
     install_revocations(InstallRevocationsRequest) -> InstallRevocationsResponse, INSTALL_TIMEOUT;
+    /// The pages that call this node.
+    list_pages{ListPagesRequest} -> ListPagesResponse;
+    /// Gives this node the answer to a page's request.
+    install_page_certificate(InstallPageCertificateRequest) -> InstallPageCertificateResponse;
 }
 
 impl Cluster {
@@ -41,11 +47,14 @@ impl Cluster {
     /// Ends certificates on every node. Waits for a leader.
     pub fn revoke(&self, certificates: Vec<v1::Certificate>) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
-            let request = &v1::RevokeCertificatesRequest { certificates };
-            let call = |channel, _| async move {
-                CertificateServiceClient::new(channel).revoke_certificates(request.clone()).await
-            };
-            self.admin_plane()?.read(call).await.map(drop)
+            for batch in certificates.chunks(REVOKED_AT_ONCE) {
+                let request = &v1::RevokeCertificatesRequest { certificates: batch.to_vec() };
+                let call = |channel, _| async move {
+                    CertificateServiceClient::new(channel).revoke_certificates(request.clone()).await
+                };
+                self.admin_plane()?.read(call).await?;
+            }
+            Ok(())
         })
     }
 

@@ -12,6 +12,7 @@ use plantao_proto::public::v1::consent_service_client::ConsentServiceClient;
 use plantao_proto::public::v1::directory_service_client::DirectoryServiceClient;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
+use plantao_proto::public::v1::page_service_client::PageServiceClient;
 use plantao_proto::public::v1::patient_service_client::PatientServiceClient;
 use plantao_proto::public::v1::people_service_client::PeopleServiceClient;
 use plantao_proto::public::v1::record_service_client::RecordServiceClient;
@@ -119,6 +120,8 @@ writes! {
 reads! {
     /// Whether a node can work.
     get_condition(ConditionServiceClient, GetConditionRequest) -> v1::GetConditionResponse;
+    /// The roots that a node trusts, and a new certificate for the page that calls.
+    follow_root(PageServiceClient, FollowRootRequest) -> v1::FollowRootResponse;
     /// One page of units.
     list_units(DirectoryServiceClient, ListUnitsRequest) -> v1::ListUnitsResponse;
     /// One page of professionals.

@@ -55,6 +55,7 @@ use plantao_proto::public::v1::consent_service_server::ConsentServiceServer;
 use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
+use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
 use plantao_proto::public::v1::record_service_server::RecordServiceServer;
@@ -83,8 +84,10 @@ impl App {
             Invitations::new(Arc::clone(&self.core.tls)),
         );
         let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
-        let notices = self.serve_admin(survivors, join.clone(), outages.clone(), config, started)?;
-        let public = self.serve_public(health, &notices)?;
+        let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
+        let notices =
+            self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, started)?;
+        let public = self.serve_public(health, &notices, certificates)?;
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
         self.serve_peer(public, join);
@@ -92,7 +95,12 @@ impl App {
     }
 
     /// Gives the services too: other nodes bring requests of their programs.
-    fn serve_public(&mut self, health: HealthReporter, notices: &Notices) -> anyhow::Result<Routes> {
+    fn serve_public(
+        &mut self,
+        health: HealthReporter,
+        notices: &Notices,
+        certificates: CertificateServices,
+    ) -> anyhow::Result<Routes> {
         let services = PublicServices::new(self.requests.clone()).until(self.stopping.clone());
         let condition = ConditionServices {
             requests: self.requests.clone(),
@@ -107,6 +115,7 @@ impl App {
         let routes = about
             .routes()
             .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
+            .add_service(PageServiceServer::new(certificates))
             .add_service(PeopleServiceServer::new(services.clone()))
             .add_service(SessionServiceServer::new(services.clone()))
             .add_service(DirectoryServiceServer::new(services.clone()))
@@ -129,6 +138,7 @@ impl App {
         &mut self,
         survivors: Survivors,
         join: JoinServer,
+        certificates: CertificateServices,
         outages: Outages,
         config: &Config,
         started: std::time::Instant,
@@ -163,7 +173,6 @@ impl App {
             after: config.notices.after,
             file: self.core.data.incident(),
         };
-        let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let members =
             MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
         let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());

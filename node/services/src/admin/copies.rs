@@ -17,7 +17,10 @@ fn warning(code: u32, message: String, help: String) -> Warning {
 /// Tells the operator how to bring the node `old` back into the network. The node `keep` has the entries that it lacks.
 fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     if is_led {
-        format!("it comes back as a new member: plantao member reinit {old} --reason \"old copy\" --confirm {old}")
+        format!(
+            "it comes back as a new member: plantao member replace {old} --invite --reason \"old copy\" --confirm {old}; \
+             or with a token: plantao member reinit {old} --reason \"old copy\" --confirm {old}"
+        )
     } else {
         format!(
             "start the nodes that are switched off; if no other can come back, the network goes on with {keep}: \

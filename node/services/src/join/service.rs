@@ -142,7 +142,8 @@ impl v1::join_service_server::JoinService for JoinServer {
             convert::redeem(node, level)?;
         }
         let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
-        Ok(Response::new(v1::ApplyResponse { needs_paper: answer.keyed && self.lacks_root_key(), ..answer }))
+        let (needs_paper, now_ms) = (answer.keyed && self.lacks_root_key(), self.requests.clock().now().millis());
+        Ok(Response::new(v1::ApplyResponse { needs_paper, now_ms, ..answer }))
     }
 
     async fn fetch_root_key(

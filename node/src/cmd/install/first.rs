@@ -1,7 +1,7 @@
 //! `plantaod setup`: the first machine of a new or restored network.
 
-use super::machine::{Machine, MachineArguments, Purpose};
-use super::{defaults, service};
+use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
+use super::{defaults, invited, service};
 use crate::app::Platform;
 use crate::cmd::archived::{ArchiveArguments, past_time};
 use crate::cmd::console::Console;
@@ -11,12 +11,12 @@ use crate::cmd::{ConfigArguments, date, init, restore};
 use crate::config::Config;
 use crate::crypto::recovery_phrase::RecoveryPhrase;
 use crate::entropy::SystemEntropy;
-use anyhow::{Context as _, ensure};
-use plantao_client::ConnectOptions;
+use anyhow::{Context as _, bail, ensure};
 use plantao_client::config::{Contexts, Ports};
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
+use plantao_client::{Cluster, ConnectOptions};
 use plantao_text::install as say;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -59,6 +59,18 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let lang = console.lang;
     let mut machine = arguments.machine.inspect(&arguments.config, console)?;
     let contexts = Contexts::default_path()?;
+    match machine.unfinished.clone() {
+        Some(Unfinished::Setup { authority }) => {
+            let config = machine.resume()?;
+            let why = "the authority is encrypted and needs the paper passphrase: add --recovery-file FILE";
+            let phrase = invited::paper(arguments.recovery_file.as_deref().filter(|file| file.exists()), why, console)?;
+            let medium = std::path::absolute(arguments.authority.as_ref().unwrap_or(&authority))?;
+            let authority = Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?;
+            return runtime.block_on(start(&machine, &config, &authority, &contexts, console)).context(NOT_FINISHED);
+        }
+        Some(Unfinished::Join) => bail!("this machine has an unfinished installation: repeat `plantaod join`"),
+        None => {}
+    }
     let network =
         console.ask(("--network", arguments.network.clone()), &say::ask_network(lang), Some("clinica".into()))?;
     let name = console.ask(("--name", arguments.name.clone()), &say::ask_name(lang), defaults::host_name())?;
@@ -91,29 +103,48 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         None => {
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;
             match &arguments.recovery_file {
-                Some(file) => init::write_phrase(file, &phrase)?,
+                Some(file) => {
+                    init::write_phrase(file, &phrase)?;
+                    if file.as_os_str() != "-" {
+                        machine.undo_on_failure(file.clone());
+                    }
+                }
                 None => console.say(say::paper(lang, phrase.to_text().as_str())),
             }
         }
     }
-    machine.finish(Purpose::Unit)?;
+    machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
+    runtime.block_on(start(&machine, &config, &authority, &contexts, console)).context(NOT_FINISHED)
+}
 
-    let node = Ports { host: service::local(config.listen.admin).ip().to_string(), ..ports };
-    let access = OperatorAccess { name, node, contexts: &contexts, options: ConnectOptions::default() };
-    runtime.block_on(machine.start(&config))?;
-    let cluster = runtime.block_on(access.grant(&authority)).with_context(|| {
-        format!(
-            "the node runs, but your access is missing: run plantao context setup {} --dir {}",
-            access.node.host,
-            medium.display()
-        )
-    })?;
-    let key = KeyRequest::new(None)?;
-    let page = authority.answer(key.request_pem(), &Request::of_page(&network, 1), SystemTime::now())?;
-    runtime.block_on(cluster.admit((&page.record).into()))?;
-    machine.page(&config, &ports).install(&key, &page.certificate_pem, authority.roots_pem())?;
-    console.say(say::network_ready(lang, network, medium.display()));
+/// The steps after the configuration is in place. Each may be repeated.
+async fn start(
+    machine: &Machine<'_>,
+    config: &Config,
+    authority: &Authority,
+    contexts: &Path,
+    console: Console,
+) -> anyhow::Result<()> {
+    machine.start(config).await?;
+    let node = Ports { host: service::local(config.listen.admin).ip().to_string(), first: config.listen.public.port() };
+    let access = OperatorAccess { name: config.node.name.parse()?, node, contexts, options: ConnectOptions::default() };
+    let cluster = access.grant(authority).await.context("the node runs, but your access is missing")?;
+    let page = Request::of_page(authority.cluster(), 1).identity.to_string();
+    for record in authority.list()?.iter().filter(|record| record.identity == page) {
+        cluster.admit(record.into()).await?;
+    }
+    revoke_earlier_certificates(&cluster, authority).await?;
+    machine.finish(Purpose::Unit).await?;
+    console.say(say::network_ready(console.lang, authority.cluster(), authority.directory().display()));
     Ok(())
+}
+
+/// A restored network lists the certificates of its former authority, which no node accepts.
+async fn revoke_earlier_certificates(cluster: &Cluster, authority: &Authority) -> anyhow::Result<()> {
+    let issued = authority.list()?;
+    let known = cluster.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_none());
+    let known = known.filter_map(|known| known.certificate);
+    Ok(cluster.revoke(known.filter(|one| issued.iter().all(|record| record.serial != one.serial)).collect()).await?)
 }
 
 impl Setup {
@@ -129,7 +160,7 @@ impl Setup {
     }
 }
 
-/// Creates the authority on its medium, and the certificate of node 1.
+/// Creates the authority on its medium, and the certificates of node 1 and of its page.
 fn certify(
     machine: &mut Machine<'_>,
     config: &Config,
@@ -149,5 +180,8 @@ fn certify(
     let wanted = Request { identity, names: machine.hosts.clone(), terms: Terms::leased() };
     let signed = authority.answer(key.request_pem(), &wanted, now)?;
     machine.write_certificate(config, &key, &signed.certificate_pem, authority.roots_pem())?;
+    let key = KeyRequest::new(None)?;
+    let page = authority.answer(key.request_pem(), &Request::of_page(network, 1), now)?;
+    machine.write_page(config, &key, &page.certificate_pem, authority.roots_pem())?;
     Ok(authority)
 }

@@ -1,10 +1,11 @@
 //! `plantaod join INVITATION`: a further machine. `join::invitations` shows the messages.
 
-use super::machine::{Machine, Purpose};
+use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use crate::app::Platform;
 use crate::cmd::console::Console;
 use crate::cmd::join::make_directory;
 use crate::cmd::unseal::read_phrase;
+use crate::config::Config;
 use crate::crypto::recovery_phrase::RecoveryPhrase;
 use crate::entropy::SystemEntropy;
 use crate::join::call_back::{self, Found};
@@ -12,13 +13,14 @@ use crate::join::convert;
 use crate::storage::fs::DataDir;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use plantao_client::pki::{Invitation, KeyRequest, confirmation_code};
-use plantao_client::transport::{ChannelOptions, channel};
+use plantao_client::time::format_rfc3339;
+use plantao_client::transport::{ChannelOptions, channel, unix_seconds};
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use plantao_text::install as say;
 use std::io::IsTerminal as _;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
 use zeroize::Zeroizing;
@@ -26,6 +28,8 @@ use zeroize::Zeroizing;
 const ASK_EVERY: Duration = Duration::from_millis(300);
 /// A line may be down this long while the machine waits for the operator.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// Beyond this a clock is wrong, not merely unsynchronised. `plantao doctor` reports smaller differences.
+const CLOCKS_APART_SECONDS_MAX: u64 = 300;
 
 pub(in crate::cmd) async fn join(
     invitation: &Invitation,
@@ -33,6 +37,21 @@ pub(in crate::cmd) async fn join(
     recovery_file: Option<&Path>,
     console: Console,
 ) -> anyhow::Result<()> {
+    if let Some(unfinished) = &machine.unfinished {
+        ensure!(
+            *unfinished == Unfinished::Join,
+            "this machine has an unfinished installation: repeat `plantaod setup`"
+        );
+        let config = machine.resume()?;
+        let name = &config.node.name;
+        ensure!(
+            *name == invitation.name.as_str(),
+            "this machine has joined as {name}: repeat the command with that name"
+        );
+        start(&machine, &config).await?;
+        console.say(say::finished(console.lang, name));
+        return Ok(());
+    }
     let (tls, target, lang) = (invitation.tls()?, invitation.target(), console.lang);
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
@@ -47,9 +66,11 @@ pub(in crate::cmd) async fn join(
             )
         })?
         .into_inner();
+    compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
     let purpose = if offer.keyed { Purpose::Unit } else { Purpose::OffSite };
     let ports = machine.ask_address()?;
-    let phrase = offer.needs_paper.then(|| paper(recovery_file, console)).transpose()?;
+    let why = "no unit is left to hand over the root key: add --recovery-file FILE";
+    let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
     if let Found::NoName { why } | Found::NotUs { why } =
         call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, "", &SystemEntropy).await
@@ -80,13 +101,32 @@ pub(in crate::cmd) async fn join(
     machine.write_certificate(&config, &key, &answer.certificate_pem, &answer.roots_pem)?;
     DataDir::new(&config.node.data_dir).create()?;
     let joined = make_directory(&config, answer.joined.unwrap_or_default(), phrase, &Platform::default())?;
-    machine.finish(purpose)?;
-    machine.start(&config).await?;
     if !answer.page_certificate_pem.is_empty() {
-        machine.page(&config, &ports).install(&page_key, &answer.page_certificate_pem, &answer.roots_pem)?;
+        machine.write_page(&config, &page_key, &answer.page_certificate_pem, &answer.roots_pem)?;
     }
+    machine.commit(purpose, &Unfinished::Join)?;
+    start(&machine, &config).await?;
     console.say(say::joined(lang, &invitation.name, joined.identity.cluster_name));
     joined.rooted.context("the paper passphrase did not open the root key: stop the node and run `plantaod unseal`")
+}
+
+async fn start(machine: &Machine<'_>, config: &Config) -> anyhow::Result<()> {
+    let purpose = if config.slots.root.is_some() { Purpose::Unit } else { Purpose::OffSite };
+    machine.start(config).await.context(NOT_FINISHED)?;
+    machine.finish(purpose).await.context(NOT_FINISHED)
+}
+
+/// With a wrong clock the node would refuse its own certificate, after the network has given it a number.
+fn compare_clocks(own_seconds: i64, network_ms: i64) -> anyhow::Result<()> {
+    let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
+    ensure!(
+        network_ms == 0 || own_seconds.abs_diff(network_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX,
+        "the clock of this computer says {}, and that of the network says {}: set the wrong one with timedatectl, and \
+         repeat this command",
+        moment(own_seconds),
+        moment(network_ms / 1_000)
+    );
+    Ok(())
 }
 
 /// Ends with the invitation at the latest, which the operator's command closes after its hour.
@@ -112,11 +152,12 @@ fn failure(status: tonic::Status) -> anyhow::Error {
     anyhow!(cause.map_or_else(|| status.message().to_owned(), ToString::to_string))
 }
 
-fn paper(file: Option<&Path>, console: Console) -> anyhow::Result<RecoveryPhrase> {
+/// `why` is the error if there is neither a file nor a terminal.
+pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) -> anyhow::Result<RecoveryPhrase> {
     if let Some(file) = file {
         return read_phrase(file);
     }
-    ensure!(std::io::stdin().is_terminal(), "no unit is left to hand over the root key: add --recovery-file FILE");
+    ensure!(std::io::stdin().is_terminal(), why);
     let typed = Zeroizing::new(rpassword::prompt_password(say::ask_paper(console.lang))?);
     RecoveryPhrase::parse(typed.trim()).context("this is no paper passphrase")
 }

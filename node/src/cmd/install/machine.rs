@@ -8,6 +8,7 @@ use crate::cmd::console::Console;
 use crate::config::{Config, LoadError};
 use crate::entropy::{SystemEntropy, random};
 use crate::storage::fs::{create_dir_durably, rename_durably, write_durably};
+use crate::transport::REVOKED_FILE;
 use anyhow::{Context as _, ensure};
 use plantao_client::config::Ports;
 use plantao_client::identity::Slug;
@@ -20,6 +21,9 @@ use zeroize::Zeroizing;
 
 /// The `StateDirectory` of the package's unit.
 const DATA_DIR: &str = "/var/lib/plantao";
+
+/// What stands before each failure after [`Machine::commit`].
+pub(super) const NOT_FINISHED: &str = "the installation is not finished: correct the cause, and repeat this command";
 
 /// What `setup` and `join INVITATION` both take.
 #[derive(Debug, clap::Args)]
@@ -48,7 +52,33 @@ pub(super) enum Purpose {
     OffSite,
 }
 
-/// A machine without a node. Dropping it before [`Machine::finish`] removes what was written.
+/// Which command began an installation that has its configuration in place and is not finished.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Unfinished {
+    Setup { authority: PathBuf },
+    Join,
+}
+
+impl Unfinished {
+    /// The file holds the authority's directory, or nothing after `join`.
+    fn file(config_file: &Path) -> PathBuf {
+        config_file.with_extension("unfinished")
+    }
+
+    fn read(config_file: &Path) -> Option<Self> {
+        let text = fs::read_to_string(Self::file(config_file)).ok().filter(|_| config_file.exists())?;
+        Some(if text.is_empty() { Self::Join } else { Self::Setup { authority: text.into() } })
+    }
+
+    fn text(&self) -> String {
+        match self {
+            Self::Setup { authority } => authority.display().to_string(),
+            Self::Join => String::new(),
+        }
+    }
+}
+
+/// A machine without a working node. Dropping it before [`Machine::commit`] removes what was written.
 pub(in crate::cmd) struct Machine<'a> {
     arguments: &'a MachineArguments,
     settings: &'a [String],
@@ -59,6 +89,7 @@ pub(in crate::cmd) struct Machine<'a> {
     service: Service,
     /// For the certificate; other nodes call the first.
     pub(super) hosts: Vec<SubjectName>,
+    pub(super) unfinished: Option<Unfinished>,
     /// Only paths that held nothing before.
     written: Vec<PathBuf>,
     /// Without it, a forgotten `join` would remove the keys and data of a later one.
@@ -77,9 +108,12 @@ impl MachineArguments {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),
             None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package("plantao")?),
         };
-        ensure!(!file.exists(), "this machine has a node already: {} exists", file.display());
-        let is_empty = fs::read_dir(&data).map_or(true, |mut entries| entries.next().is_none());
-        ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
+        let unfinished = Unfinished::read(&file);
+        if unfinished.is_none() {
+            ensure!(!file.exists(), "this machine has a node already: {} exists", file.display());
+            let is_empty = contents(&data).next().is_none();
+            ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
+        }
         let has_medium =
             self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
         let keys = match &self.keys {
@@ -97,6 +131,7 @@ impl MachineArguments {
             keys,
             service,
             hosts,
+            unfinished,
             written,
             lock: None,
         })
@@ -132,6 +167,8 @@ impl Machine<'_> {
     /// Writes keys and a draft of the configuration, and checks that the ports are free.
     pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<Config> {
         self.reserve()?;
+        // Another one may have finished while this one asked its questions.
+        ensure!(!self.file.exists(), "this machine has a node already: {} exists", self.file.display());
         create_dir_durably(&self.keys)?;
         for key in self.key_files(purpose).into_iter().filter(|key| !key.exists()) {
             write_durably(&key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
@@ -160,6 +197,11 @@ impl Machine<'_> {
     ) -> anyhow::Result<()> {
         create_dir_durably(&self.file.with_file_name("tls"))?;
         let tls = &config.tls;
+        // A machine that served another network may still have that network's list.
+        let list = tls.roots.with_file_name(REVOKED_FILE);
+        if list.exists() {
+            fs::remove_file(&list).with_context(|| format!("cannot write {}", list.display()))?;
+        }
         for (path, text) in [(&tls.key, key.key_pem().as_str()), (&tls.certificate, certificate), (&tls.roots, roots)] {
             self.written.push(path.clone());
             write_durably(path, text.as_bytes())?;
@@ -167,34 +209,59 @@ impl Machine<'_> {
         Ok(())
     }
 
+    pub(super) fn write_page(
+        &mut self,
+        config: &Config,
+        key: &KeyRequest,
+        certificate: &str,
+        roots: &str,
+    ) -> anyhow::Result<()> {
+        self.written.push(self.page().settings_file());
+        self.page().write(config.listen.public, &self.hosts, key, certificate, roots)
+    }
+
     /// Hands the files to the service's user and puts the configuration in place. From here on nothing is undone.
-    pub(super) fn finish(&mut self, purpose: Purpose) -> anyhow::Result<()> {
+    pub(super) fn commit(&mut self, purpose: Purpose, by: &Unfinished) -> anyhow::Result<()> {
         for path in [self.data.clone(), self.file.with_file_name("tls")].into_iter().chain(self.key_files(purpose)) {
             self.service.give(&path)?;
         }
         self.service.let_read(&self.keys)?;
         self.service.let_read(&self.draft())?;
+        self.written.push(Unfinished::file(&self.file));
+        write_durably(&Unfinished::file(&self.file), by.text().as_bytes())?;
         rename_durably(&self.draft(), &self.file)?;
         self.written.clear();
-        if !self.is_trial() && defaults::device(&self.keys) == defaults::device(&self.data) {
-            self.console.say(say::keys_beside_data(self.console.lang, self.keys.display()));
+        let (keys, lang) = (defaults::device(&self.keys), self.console.lang);
+        if keys == defaults::device(&self.data) {
+            self.console.say(say::keys_beside_data(lang, self.keys.display()));
+        } else if [Path::new("/"), &self.file].into_iter().any(|system| defaults::device(system) == keys) {
+            self.console.say(say::keys_on_system_disk(lang, self.keys.display()));
         }
         Ok(())
+    }
+
+    /// The configuration that an unfinished installation has put in place.
+    pub(super) fn resume(&mut self) -> anyhow::Result<Config> {
+        self.reserve()?;
+        let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        self.console.say(say::resuming(self.console.lang, &config.node.name));
+        Ok(config)
     }
 
     pub(super) async fn start(&self, config: &Config) -> anyhow::Result<()> {
         self.service.start(&self.file, config, self.console).await
     }
 
-    pub(super) fn page<'a>(&'a self, config: &Config, ports: &'a Ports) -> Page<'a> {
-        Page {
-            config_file: &self.file,
-            node: config.listen.public,
-            ports,
-            hosts: &self.hosts,
-            is_trial: self.is_trial(),
-            console: self.console,
+    /// Starts the page, if this machine has one, and ends the installation.
+    pub(super) async fn finish(&self, purpose: Purpose) -> anyhow::Result<()> {
+        if purpose == Purpose::Unit && self.page().settings_file().exists() {
+            self.page().start().await?;
         }
+        Ok(fs::remove_file(Unfinished::file(&self.file))?)
+    }
+
+    fn page(&self) -> Page<'_> {
+        Page { config_file: &self.file, is_trial: self.is_trial(), console: self.console }
     }
 
     fn reserve(&mut self) -> anyhow::Result<()> {
@@ -202,8 +269,6 @@ impl Machine<'_> {
         fs::create_dir_all(directory)?;
         let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();
         ensure!(is_free, "another setup or join is running on this machine: end it first");
-        // Another one may have finished while this one asked its questions.
-        ensure!(!self.file.exists(), "this machine has a node already: {} exists", self.file.display());
         Ok(())
     }
 
@@ -272,9 +337,21 @@ impl Drop for Machine<'_> {
     fn drop(&mut self) {
         for path in &self.written {
             // The failure that led here is the one to report.
-            let _ = fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
+            let remove = |path: &Path| fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
+            if *path == self.data {
+                contents(path).for_each(|entry| drop(remove(&entry)));
+                let _ = fs::remove_dir(path);
+            } else {
+                let _ = remove(path);
+            }
         }
     }
+}
+
+/// What a directory holds, without the `lost+found` of a fresh file system.
+fn contents(directory: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    entries.filter(|entry| entry.file_name() != "lost+found").map(|entry| entry.path())
 }
 
 fn sections(values: &[(&str, toml::Value)]) -> String {

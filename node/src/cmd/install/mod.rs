@@ -1,9 +1,10 @@
 //! One command for each machine: `plantaod setup` on the first, `plantaod join INVITATION` on the others.
 //!
 //! ```text
-//! questions ─► checks ─► keys ─► draft of the configuration ─► certificate ─► data directory ─► configuration ─► service
+//! questions ─► checks ─► keys ─► draft of the configuration ─► certificates ─► data directory ─► configuration ─► services
 //! ```
 //! A failure before the configuration is in place removes what the command wrote, so the same command can run again.
+//! A later failure leaves the file `plantaod.unfinished`, and the same command then does the remaining steps.
 
 mod defaults;
 mod first;

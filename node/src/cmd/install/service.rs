@@ -2,19 +2,24 @@
 
 use crate::cmd::console::Console;
 use crate::config::Config;
-use anyhow::{Context as _, ensure};
+use crate::storage::fs::DataDir;
+use anyhow::{Context as _, bail, ensure};
 use plantao_text::install as say;
 use std::fs::{self, File, Permissions};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::io::{Read as _, Seek as _, SeekFrom};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::os::unix::fs::{PermissionsExt as _, lchown};
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
-use std::process::{Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep};
 
 const START_TIME_MAX: Duration = Duration::from_secs(60);
+/// An error and its causes fit into this much of a log.
+const LAST_LINES: usize = 5;
+const LAST_BYTES: u64 = 4_096;
 /// The file that the package's unit reads.
 const UNIT_CONFIG: &str = "/etc/plantao/plantaod.toml";
 
@@ -59,35 +64,109 @@ impl Service {
 
     /// Starts the node, through systemd if that runs here, and waits for its port.
     pub(super) async fn start(&self, file: &Path, config: &Config, console: Console) -> anyhow::Result<()> {
-        let log = if is_under_systemd(file) {
-            ensure!(enable("plantaod")?, "the node is installed but does not start: see journalctl -u plantaod");
-            console.say(say::service_enabled(console.lang));
-            "journalctl -u plantaod".to_owned()
+        let mut started = if is_under_systemd(file) {
+            Started::unit("plantaod")?
+        } else if runs(config) {
+            return Ok(());
         } else {
+            check_free(&[config.listen.public, config.listen.admin, config.listen.peer])?;
             let log =
                 if matches!(self, Self::Trial) { file.with_extension("log") } else { "/var/log/plantaod.log".into() };
             let process =
                 self.spawn(Command::new(std::env::current_exe()?).args(["run", "--config"]).arg(file), &log)?;
-            console.say(say::runs_without_systemd(console.lang, process, log.display()));
-            log.display().to_string()
+            console.say(say::runs_without_systemd(console.lang, process.id(), log.display()));
+            Started::Process { process, log }
         };
-        let until = Instant::now() + START_TIME_MAX;
-        while TcpStream::connect(local(config.listen.admin)).await.is_err() {
-            ensure!(Instant::now() < until, "the node is installed but does not start: see {log}");
-            sleep(Duration::from_millis(100)).await;
+        let listens = started.wait_for(config.listen.admin).await;
+        listens.with_context(|| format!("the node is installed but does not start: see {}", started.log()))?;
+        if is_under_systemd(file) {
+            console.say(say::service_enabled(console.lang));
         }
         Ok(())
     }
 
-    pub(super) fn spawn(&self, command: &mut Command, log: &Path) -> anyhow::Result<u32> {
+    pub(super) fn spawn(&self, command: &mut Command, log: &Path) -> anyhow::Result<Child> {
         let log = File::options().create(true).append(true).open(log)?;
         command.current_dir("/").process_group(0);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         if let Self::Package { user, group } = *self {
             command.uid(user).gid(group);
         }
-        Ok(command.spawn()?.id())
+        Ok(command.spawn()?)
     }
+}
+
+/// A program that was told to start.
+pub(super) enum Started {
+    Unit { name: &'static str, has_failed: bool },
+    Process { process: Child, log: PathBuf },
+}
+
+impl Started {
+    pub(super) fn unit(name: &'static str) -> std::io::Result<Self> {
+        let status = Command::new("systemctl").args(["enable", "--now", "--quiet", name]).status()?;
+        Ok(Self::Unit { name, has_failed: !status.success() })
+    }
+
+    /// Fails with the program's own last words.
+    pub(super) async fn wait_for(&mut self, listener: SocketAddr) -> anyhow::Result<()> {
+        let until = Instant::now() + START_TIME_MAX;
+        while !self.has_ended() && Instant::now() < until {
+            if TcpStream::connect(local(listener)).await.is_ok() {
+                return Ok(());
+            }
+            sleep(Duration::from_millis(100)).await;
+        }
+        let text = String::from_utf8_lossy(&self.end_of_log().unwrap_or_default()).into_owned();
+        let lines: Vec<&str> = text.lines().collect();
+        ensure!(!lines.is_empty(), "its log is empty");
+        bail!("its log ends with:\n{}", lines[lines.len().saturating_sub(LAST_LINES)..].join("\n"))
+    }
+
+    /// Where a person reads its log.
+    pub(super) fn log(&self) -> String {
+        match self {
+            Self::Unit { name, .. } => format!("journalctl -u {name}"),
+            Self::Process { log, .. } => log.display().to_string(),
+        }
+    }
+
+    fn has_ended(&mut self) -> bool {
+        match self {
+            Self::Unit { has_failed, .. } => *has_failed,
+            Self::Process { process, .. } => process.try_wait().is_ok_and(|status| status.is_some()),
+        }
+    }
+
+    fn end_of_log(&self) -> std::io::Result<Vec<u8>> {
+        match self {
+            Self::Unit { name, .. } => {
+                let (lines, mut journal) = (LAST_LINES.to_string(), Command::new("journalctl"));
+                let unit = format!("_SYSTEMD_UNIT={name}.service");
+                Ok(journal.args(["--quiet", "--output", "cat", "--lines", &lines, &unit]).output()?.stdout)
+            }
+            Self::Process { log, .. } => {
+                let (mut file, mut end) = (File::open(log)?, Vec::new());
+                file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(LAST_BYTES)))?;
+                file.take(LAST_BYTES).read_to_end(&mut end)?;
+                Ok(end)
+            }
+        }
+    }
+}
+
+/// Whether a node holds the data directory. Its lock file must not be made here, because root would own it.
+fn runs(config: &Config) -> bool {
+    config.node.data_dir.join("lock").exists() && DataDir::new(&config.node.data_dir).lock().is_err()
+}
+
+/// Another program's listener would look like a successful start.
+pub(super) fn check_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
+    for address in listeners {
+        TcpListener::bind(address)
+            .with_context(|| format!("{address} cannot be opened: end the program that uses it"))?;
+    }
+    Ok(())
 }
 
 /// Where this machine reaches its own listener.
@@ -97,9 +176,4 @@ pub(super) fn local(listener: SocketAddr) -> SocketAddr {
 
 pub(super) fn is_under_systemd(config_file: &Path) -> bool {
     config_file == Path::new(UNIT_CONFIG) && Path::new("/run/systemd/system").exists()
-}
-
-/// Whether the unit started.
-pub(super) fn enable(unit: &str) -> std::io::Result<bool> {
-    Ok(Command::new("systemctl").args(["enable", "--now", "--quiet", unit]).status()?.success())
 }

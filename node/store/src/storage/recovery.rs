@@ -106,7 +106,7 @@ impl MarkError {
         match self {
             Self::Superseded { .. } => {
                 "set this data directory aside, keep it until everything is found again, and join as a new node: \
-                 `plantao token create`, `plantaod join`"
+                 `plantao member add NAME`, `plantaod join`"
             }
             Self::Unfinished => "repeat the same `plantaod quorum recover`: it goes on where it stopped",
             Self::Damaged { .. } => "set this data directory aside and join as a new node",

@@ -3,6 +3,7 @@
 //! `transport` validates and installs certificates; this module reads no file.
 
 mod convert;
+mod pages;
 
 use super::convert::order;
 use crate::api::convert::{error_status, status as status_of};
@@ -30,12 +31,13 @@ pub struct CertificateServices {
     tls: Arc<TlsReloader>,
     /// The request that is open. Its key is on no disk until it has a certificate.
     open: Arc<Mutex<Option<OpenRequest>>>,
+    pages: pages::Mailboxes,
 }
 
 impl CertificateServices {
     /// With the credentials of this node.
     pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
-        Self { requests, tls, open: Arc::default() }
+        Self { requests, tls, open: Arc::default(), pages: pages::Mailboxes::default() }
     }
 
     #[allow(clippy::result_large_err, reason = "as all of tonic's")]
@@ -195,6 +197,23 @@ impl v1::certificate_service_server::CertificateService for CertificateServices 
     ) -> Result<Response<v1::RevokeCertificatesResponse>, Status> {
         order(&self.requests, &request, convert::revoke).await?;
         Ok(Response::new(v1::RevokeCertificatesResponse {}))
+    }
+
+    async fn list_pages(
+        &self,
+        request: Request<v1::ListPagesRequest>,
+    ) -> Result<Response<v1::ListPagesResponse>, Status> {
+        self.operator(&request)?;
+        Ok(Response::new(v1::ListPagesResponse { pages: self.pages.pages() }))
+    }
+
+    async fn install_page_certificate(
+        &self,
+        request: Request<v1::InstallPageCertificateRequest>,
+    ) -> Result<Response<v1::InstallPageCertificateResponse>, Status> {
+        self.operator(&request)?;
+        self.pages.deliver(request.into_inner())?;
+        Ok(Response::new(v1::InstallPageCertificateResponse {}))
     }
 }
 

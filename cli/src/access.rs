@@ -1,0 +1,107 @@
+//! This computer's own certificate: its name, and how a command replaces it before it ends.
+
+use crate::authority::admit;
+use crate::context::{self, file_failure};
+use crate::failure::Failure;
+use crate::session::Session;
+use plantao_client::config::{Context, Contexts};
+use plantao_client::identity::Slug;
+use plantao_client::pki::{Authority, Request};
+use plantao_client::transport::{Credentials, CredentialsPaths, Leaf, unix_seconds};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+/// The name that the first releases gave to every computer. One that has it keeps it, with its files.
+const FORMER_NAME: &str = "escritorio";
+/// Leaves room for a number.
+const NAME_CHARS_MAX: usize = 56;
+
+/// The certificate with which this run calls the admin plane.
+pub(crate) fn own(session: &Session) -> Option<Leaf> {
+    let Context { ca, cert, key, admin_cert, admin_key, .. } = context::resolve(&session.global).ok()?.context;
+    let paths = CredentialsPaths { certificate: admin_cert.unwrap_or(cert), key: admin_key.unwrap_or(key), roots: ca };
+    Some(Credentials::load(&paths, SystemTime::now()).ok()?.leaf().clone())
+}
+
+/// The context in use, if `setup` or `context setup` made its files and no flag replaces them.
+pub(crate) fn managed(session: &Session) -> Option<Context> {
+    let global = &session.global;
+    let is_given = global.ca.is_some() || global.cert.is_some() || global.key.is_some();
+    let context = context::resolve(global).ok()?.context;
+    (!is_given && context.authority.is_some() && context.admin_cert.is_none()).then_some(context)
+}
+
+/// A name that no other computer has. `directory` holds this computer's keys.
+///
+/// On a node's machine it is the node's name, so that the key is revoked with that machine.
+pub(crate) fn computer_name(authority: &Authority, directory: &Path) -> Result<Slug, Failure> {
+    let is_here = |name: &str| directory.join(format!("{name}.key")).exists();
+    let (issued, now) = (authority.list()?, unix_seconds(SystemTime::now()));
+    let is_free = |name: &Slug| {
+        let identity = Request::of_operator(authority.cluster(), name).identity.to_string();
+        is_here(name.as_str()) || !issued.iter().any(|record| record.identity == identity && record.is_live(now))
+    };
+    let fixed = node_name().or_else(|| is_here(FORMER_NAME).then(|| FORMER_NAME.to_owned()));
+    let host = slug_of(&fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default());
+    let numbered = (2..issued.len() + 3).map(|number| format!("{host}-{number}"));
+    let mut names = std::iter::once(host.clone()).chain(numbered).filter_map(|name| name.parse().ok());
+    let name = fixed.and_then(|name| name.parse().ok()).or_else(|| names.find(is_free));
+    Ok(name.expect("there are more names than certificates"))
+}
+
+/// Gives a managed context a new key and certificate of this name.
+pub(crate) async fn renew(
+    session: &Session,
+    authority: &Authority,
+    context: &Context,
+    name: &Slug,
+) -> Result<(), Failure> {
+    let leaf = authority.prepare_operator(name, directory(context), SystemTime::now())?;
+    admit(&session.admin()?.0, leaf.record()).await?;
+    leaf.write()?;
+    let path = context::path(&session.global)?;
+    let mut contexts = Contexts::load(&path).map_err(|error| file_failure(&error))?;
+    let (used, _) = contexts.get(session.global.context.as_deref(), &path).map_err(|error| file_failure(&error))?;
+    if let Some(kept) = contexts.contexts.get_mut(&used) {
+        kept.key = kept.cert.with_file_name(format!("{name}.key"));
+        kept.cert.set_file_name(format!("{name}.crt"));
+    }
+    contexts.save(&path).map_err(|error| file_failure(&error))
+}
+
+/// Where a managed context has its files.
+pub(crate) fn directory(context: &Context) -> &Path {
+    context.cert.parent().unwrap_or(Path::new("."))
+}
+
+fn node_name() -> Option<String> {
+    let file = std::env::var_os("PLANTAO_CONFIG_FILE").map_or("/etc/plantao/plantaod.toml".into(), PathBuf::from);
+    let text = fs::read_to_string(file).ok()?;
+    let section = text.split_once("[node]")?.1.lines().take_while(|line| !line.starts_with('['));
+    let (_, value) = section.filter_map(|line| line.split_once('=')).find(|(key, _)| key.trim() == "name")?;
+    Some(value.split('"').nth(1)?.to_owned())
+}
+
+/// The authority keeps `ca` and `root-…` for its own files.
+fn slug_of(host: &str) -> String {
+    let label = host.trim().split('.').next().unwrap_or_default().to_lowercase();
+    let letters = label.chars().map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '-' });
+    let name: String = letters.take(NAME_CHARS_MAX).collect();
+    match name.trim_matches('-') {
+        name if matches!(name, "" | "ca" | "root") || name.starts_with("root-") => "computador".to_owned(),
+        name => name.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_host_name_gives_a_name_for_a_certificate() {
+        let names = ["Notebook_TI.clinica.local\n", "", "root-1", "ca"].map(slug_of);
+        assert_eq!(names, ["notebook-ti", "computador", "computador", "computador"]);
+        assert!(format!("{}-100000", slug_of(&"x".repeat(253))).parse::<Slug>().is_ok());
+    }
+}

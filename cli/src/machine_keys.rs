@@ -1,0 +1,162 @@
+//! The certificates whose keys lie on a node's machine, and their revocation when that machine leaves.
+//!
+//! ```text
+//! find ─► announce ─► the operator confirms, the node leaves ─► revoke: the caller's own last
+//! ```
+//! Their names tell which they are, so this also works for machines that an earlier release installed.
+//! The list is made before a new machine of the same name gets its certificates.
+
+use crate::authority::LEASES_LEVEL;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::{access, context};
+use plantao_client::Cluster;
+use plantao_client::identity::{Identity, Slug};
+use plantao_client::pki::{Authority, IssuedRecord, Request};
+use plantao_client::transport::{Distrust, unix_seconds};
+use plantao_proto::admin::v1::{Certificate, NodeStanding, Standing};
+use plantao_text::machines as say;
+use std::collections::BTreeSet;
+use std::time::SystemTime;
+
+/// What leaves with some machines.
+#[derive(Default)]
+pub(crate) struct MachineKeys {
+    nodes: Vec<NodeStanding>,
+    /// Not revoked yet.
+    pub(crate) certificates: Vec<Certificate>,
+    /// Nodes whose own certificate the network cannot revoke, because it does not know it.
+    unknown: Vec<u64>,
+}
+
+/// The identities that an installation puts on this node's machine.
+pub(crate) fn identities(cluster: &Slug, node: &NodeStanding) -> Vec<String> {
+    let own = Identity::Node { cluster: cluster.clone(), id: node.node_id };
+    let operator = node.name.parse().ok().map(|name| Request::of_operator(cluster, &name).identity);
+    [own, Request::of_page(cluster, node.node_id).identity].iter().chain(&operator).map(ToString::to_string).collect()
+}
+
+/// `operator/centro` or `node/2`, as `pki revoke` takes it.
+pub(crate) fn short(identity: &str) -> &str {
+    identity.rmatch_indices('/').nth(1).map_or(identity, |(at, _)| &identity[at + 1..])
+}
+
+impl MachineKeys {
+    /// Asks the network, and reads the authority's list too if its stick is at hand: that has certificates never used yet.
+    pub(crate) async fn find(
+        session: &Session,
+        nodes: Vec<NodeStanding>,
+        authority: Option<&Authority>,
+    ) -> Result<Self, Failure> {
+        let mut keys =
+            Self { unknown: nodes.iter().map(|node| node.node_id).collect(), nodes, certificates: Vec::new() };
+        if keys.nodes.is_empty() {
+            return Ok(keys);
+        }
+        let (network, _) = session.admin()?;
+        let (leader, _) = network.leader().await.ok_or(Failure::NoLeader)?;
+        let status = leader.get_status().await?;
+        let (Ok(cluster), true) = (status.cluster_name.parse::<Slug>(), status.format_level >= LEASES_LEVEL) else {
+            return Ok(keys);
+        };
+        // A machine whose node came back under a new number still has the page's certificate of the old number.
+        let members = leader.get_members().await?.nodes;
+        let earlier = members.iter().filter(|earlier| {
+            earlier.standing() == Standing::Removed
+                && !earlier.member
+                && keys.nodes.iter().any(|node| node.name == earlier.name)
+        });
+        let wanted: Vec<String> =
+            keys.nodes.iter().chain(earlier).flat_map(|node| identities(&cluster, node)).collect();
+        let known = network.certificates().await?.into_iter();
+        let mut all: Vec<_> =
+            known.filter_map(|known| Some((known.certificate?, known.revoked_ms.is_some()))).collect();
+        let now = unix_seconds(SystemTime::now());
+        for record in issued(session, authority).iter().filter(|record| record.not_after >= now) {
+            if wanted.contains(&record.identity) && all.iter().all(|(known, _)| known.serial != record.serial) {
+                all.push((record.into(), false));
+            }
+        }
+        keys.unknown.retain(|id| {
+            let identity = Identity::Node { cluster: cluster.clone(), id: *id }.to_string();
+            all.iter().all(|(known, _)| known.identity != identity)
+        });
+        let open = all.into_iter().filter(|(known, is_revoked)| !is_revoked && wanted.contains(&known.identity));
+        keys.certificates = open.map(|(known, _)| known).collect();
+        Ok(keys)
+    }
+
+    /// Names them, before the operator confirms.
+    pub(crate) fn announce(&self, session: &Session) {
+        if !self.certificates.is_empty() {
+            session.out.remark(&say::will_revoke(session.out.lang, names(&self.certificates)));
+        }
+    }
+
+    /// Whether this run calls with one of them.
+    pub(crate) fn include_own(&self, session: &Session) -> bool {
+        own_among(session, &self.certificates).is_some()
+    }
+
+    /// Ends them on every node, and says what remains valid.
+    pub(crate) async fn revoke(&self, session: &Session) -> Result<(), Failure> {
+        let lang = session.out.lang;
+        if !self.certificates.is_empty() {
+            context::follow_members(&session.global).await;
+            revoke(session, self.certificates.clone()).await.inspect_err(|_| self.advise(session))?;
+            session.out.remark(&say::revoked(lang, names(&self.certificates)));
+        }
+        self.unknown.iter().for_each(|node| session.out.line(&say::not_known(lang, node)));
+        for node in self.nodes.iter().filter(|node| node.keyed) {
+            session.out.line(&say::root_key_stays(lang, &node.name));
+        }
+        Ok(())
+    }
+
+    /// For a command that ends before it can revoke them.
+    pub(crate) fn advise(&self, session: &Session) {
+        for node in self.nodes.iter().filter(|_| !self.certificates.is_empty()) {
+            session.out.line(&say::revoke_later(session.out.lang, &node.name, node.node_id));
+        }
+    }
+}
+
+/// Warns, also with `--quiet`, if this run calls with one of these.
+pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
+    if let Some(own) = own_among(session, certificates) {
+        session.out.line(&say::own_is_revoked(session.out.lang, short(&own.identity)));
+    }
+}
+
+/// Revokes in the network. The caller's own certificate comes last, because nothing works after it.
+pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
+    let (network, own) = (session.admin()?.0, own_among(session, &certificates).cloned());
+    certificates.retain(|one| Some(one) != own.as_ref());
+    network.revoke(certificates).await.map_err(Failure::of_order)?;
+    match network.revoke(own.into_iter().collect()).await {
+        // The node may close the connection before it answers.
+        Err(error) if !is_revoked(&network).await => Err(Failure::of_order(error)),
+        _ => Ok(()),
+    }
+}
+
+async fn is_revoked(network: &Cluster) -> bool {
+    let asked = network.admin_nodes().iter().map(|node| network.distrust_at(node.address()));
+    futures_util::future::join_all(asked).await.into_iter().any(|found| matches!(found, Some(Distrust::Revoked)))
+}
+
+fn own_among<'a>(session: &Session, certificates: &'a [Certificate]) -> Option<&'a Certificate> {
+    let own = access::own(session)?;
+    certificates.iter().find(|one| one.serial == own.serial)
+}
+
+/// An authority lists without its passphrase.
+fn issued(session: &Session, authority: Option<&Authority>) -> Vec<IssuedRecord> {
+    let mounted = || Authority::open(&context::resolve(&session.global).ok()?.context.authority?).ok()?.list().ok();
+    authority.map_or_else(mounted, |authority| authority.list().ok()).unwrap_or_default()
+}
+
+fn names(certificates: &[Certificate]) -> String {
+    let names: BTreeSet<&str> = certificates.iter().map(|one| short(&one.identity)).collect();
+    Vec::from_iter(names).join(", ")
+}

@@ -1,0 +1,136 @@
+//! Keeps the files of a page in step with a change of the root: it trusts what its node trusts, and asks for a certificate
+//! under the root that signed its node's.
+//!
+//! The page keeps its key. So each step replaces one file, and no crash leaves a key without its certificate.
+
+use super::{BUNDLE_BYTES_MAX, Error, KeyRequest};
+use crate::files::{self, Readers};
+use crate::transport::{Credentials, CredentialsError, CredentialsPaths, Fingerprint};
+use data_encoding::BASE64;
+use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::SystemTime;
+use zeroize::Zeroizing;
+
+/// Why the files stay as they are.
+#[derive(Debug, thiserror::Error)]
+pub enum FollowError {
+    /// A file or the key.
+    #[error(transparent)]
+    Files(#[from] Error),
+    /// What the node sent would not work.
+    #[error(transparent)]
+    Credentials(#[from] CredentialsError),
+}
+
+/// The files of one page, and what its node answered last.
+#[derive(Debug)]
+pub struct RootFollower {
+    paths: CredentialsPaths,
+    node_root: Option<Fingerprint>,
+}
+
+impl RootFollower {
+    /// For the credentials in these files.
+    #[must_use]
+    pub const fn new(paths: CredentialsPaths) -> Self {
+        Self { paths, node_root: None }
+    }
+
+    /// What to send to the node next.
+    pub fn request(&self, current: &Credentials) -> Result<FollowRootRequest, FollowError> {
+        let trusted_roots = trusted(current).iter().map(|root| root.as_bytes().to_vec().into()).collect();
+        let mut request = FollowRootRequest { trusted_roots, request_pem: String::new() };
+        if self.node_root.is_some_and(|root| current.issuing_root().is_some_and(|own| own != root)) {
+            let key = read(&self.paths.key)?;
+            let key = std::str::from_utf8(&key).map_err(|_| CredentialsError::UnsupportedKey)?;
+            request.request_pem = KeyRequest::of_key(key)?.request_pem().to_owned();
+        }
+        Ok(request)
+    }
+
+    /// Writes what is new in the answer, if the files work with it. Returns the new credentials.
+    pub fn take(
+        &mut self,
+        current: &Credentials,
+        answer: &FollowRootResponse,
+        now: SystemTime,
+    ) -> Result<Option<Credentials>, FollowError> {
+        self.node_root = Fingerprint::from_bytes(&answer.root);
+        let offered: BTreeSet<Fingerprint> = answer.roots.iter().map(|root| Fingerprint::of(root)).collect();
+        let CredentialsPaths { certificate, key, roots } = &self.paths;
+        let (path, text) = if offered != trusted(current) {
+            (roots, answer.roots.iter().map(|root| pem(root)).collect::<String>())
+        } else if answer.certificate_pem.is_empty() {
+            return Ok(None);
+        } else {
+            (certificate, answer.certificate_pem.clone())
+        };
+        let after = |file: &Path| if file == path { Ok(Zeroizing::new(text.as_bytes().to_vec())) } else { read(file) };
+        let credentials = Credentials::from_pem(&after(certificate)?, &read(key)?, &after(roots)?, now)?;
+        if credentials.leaf().identity != current.leaf().identity {
+            return Err(Error::Request.into());
+        }
+        files::write(path, text.as_bytes(), Readers::Everybody).map_err(Error::write(path))?;
+        Ok(Some(credentials))
+    }
+}
+
+fn trusted(credentials: &Credentials) -> BTreeSet<Fingerprint> {
+    credentials.root_certificates().iter().map(|root| Fingerprint::of(root)).collect()
+}
+
+fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, Error> {
+    files::read(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
+}
+
+/// 48 bytes are the 64 characters of a line.
+fn pem(der: &[u8]) -> String {
+    let lines: String = der.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
+    format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::super::{Authority, Request, roots_of};
+    use super::*;
+
+    #[test]
+    fn a_page_takes_only_roots_and_certificates_that_work_with_its_key() {
+        let (directory, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
+        let cluster = "clinica".parse().unwrap();
+        let mut authority = Authority::create(&cluster, &directory.path().join("authority"), now).unwrap();
+        let wanted = Request::of_page(&cluster, 1);
+        authority.issue(&wanted, directory.path(), &"web".parse().unwrap(), now).unwrap();
+        let paths = CredentialsPaths::in_directory(directory.path(), "web");
+        let (mut follower, load) = (RootFollower::new(paths.clone()), || Credentials::load(&paths, now).unwrap());
+        let answer = |authority: &Authority, certificate_pem: String| FollowRootResponse {
+            roots: roots_of(authority.roots_pem().as_bytes()).unwrap().iter().map(|der| der.to_vec().into()).collect(),
+            root: authority.root().as_bytes().to_vec().into(),
+            certificate_pem,
+        };
+        assert!(follower.take(&load(), &answer(&authority, String::new()), now).unwrap().is_none());
+        assert_eq!(follower.request(&load()).unwrap().request_pem, "");
+
+        authority.rotate_root(now).unwrap();
+        follower.take(&load(), &answer(&authority, String::new()), now).unwrap().unwrap();
+        let (before, request) = (load(), follower.request(&load()).unwrap());
+        assert_eq!(request.trusted_roots.len(), 2);
+        let sign = |pem: &str, wanted: &Request| {
+            answer(&authority, authority.answer(pem, wanted, now).unwrap().certificate_pem)
+        };
+        let (good, other_page) = (sign(&request.request_pem, &wanted), Request::of_page(&cluster, 2));
+        let mut only_new_root = answer(&authority, String::new());
+        only_new_root.roots.truncate(1);
+        let other_key = KeyRequest::new(None).unwrap();
+        for bad in [&sign(other_key.request_pem(), &wanted), &sign(&request.request_pem, &other_page), &only_new_root] {
+            assert!(follower.take(&before, bad, now).is_err());
+            assert_eq!((load().leaf(), load().roots_digest()), (before.leaf(), before.roots_digest()));
+        }
+        follower.take(&before, &good, now).unwrap().unwrap();
+        follower.take(&load(), &only_new_root, now).unwrap().unwrap();
+        assert_eq!((load().issuing_root(), load().root_certificates().len()), (Some(authority.root()), 1));
+    }
+}

@@ -1,0 +1,100 @@
+//! A mailbox between the pages that call this node and the operator's tool, for a change of the root.
+//!
+//! ```text
+//! page: FollowRoot ─► the node's roots            page: FollowRoot(request) ─►│◄─ tool: ListPages
+//!                                                 page: FollowRoot ◄─ certificate ─│◄─ tool: InstallPageCertificate
+//! ```
+//! Nothing is stored. The tool decides which requests it signs, and the page checks what it receives.
+
+use super::CertificateServices;
+use crate::api::convert::status;
+use plantao_client_core::identity::Kind;
+use plantao_client_core::transport::{Fingerprint, Leaf};
+use plantao_node_data::requests::Error;
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::admin::v1::{CallingPage, InstallPageCertificateRequest};
+use plantao_proto::public::v1::{self, FollowRootRequest, FollowRootResponse};
+use prost::Message as _;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+use tonic::{Request, Response, Status};
+
+/// A page calls every two seconds.
+const KEPT_FOR: Duration = Duration::from_secs(10);
+/// A node usually has one.
+const PAGES_MAX: usize = 64;
+/// A request and a certificate are each below one KiB.
+const MESSAGE_BYTES_MAX: usize = 16 << 10;
+
+/// By public key, which a page keeps when it gets another certificate.
+#[derive(Clone, Default)]
+pub(super) struct Mailboxes(Arc<Mutex<BTreeMap<Fingerprint, Mailbox>>>);
+
+struct Mailbox {
+    until: Instant,
+    page: CallingPage,
+    certificate_pem: String,
+}
+
+impl Mailboxes {
+    pub(super) fn pages(&self) -> Vec<CallingPage> {
+        self.open().values().map(|mailbox| mailbox.page.clone()).collect()
+    }
+
+    pub(super) fn deliver(&self, answer: InstallPageCertificateRequest) -> Result<(), Status> {
+        check_size(answer.encoded_len())?;
+        let mut all = self.open();
+        let mailbox = all.values_mut().find(|mailbox| mailbox.page.fingerprint == answer.fingerprint);
+        mailbox.ok_or_else(|| Status::not_found("no page calls with this certificate"))?.certificate_pem =
+            answer.certificate_pem;
+        Ok(())
+    }
+
+    /// Notes the call, and returns the certificate that waits for this page.
+    fn call(&self, leaf: &Leaf, request: FollowRootRequest) -> Result<String, Status> {
+        check_size(request.encoded_len())?;
+        let page = CallingPage {
+            identity: leaf.identity.to_string(),
+            fingerprint: leaf.fingerprint.as_bytes().to_vec().into(),
+            trusted_roots: request.trusted_roots,
+            request_pem: request.request_pem,
+        };
+        let mut all = self.open();
+        let before = all.remove(&leaf.key).filter(|before| before.page.fingerprint == page.fingerprint);
+        if all.len() >= PAGES_MAX {
+            return Err(Status::resource_exhausted("too many pages call this node"));
+        }
+        let certificate_pem = before.map(|before| before.certificate_pem).unwrap_or_default();
+        let until = Instant::now() + KEPT_FOR;
+        all.insert(leaf.key, Mailbox { until, page, certificate_pem: certificate_pem.clone() });
+        Ok(certificate_pem)
+    }
+
+    fn open(&self) -> MutexGuard<'_, BTreeMap<Fingerprint, Mailbox>> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|_, mailbox| mailbox.until > Instant::now());
+        all
+    }
+}
+
+fn check_size(bytes: usize) -> Result<(), Status> {
+    if bytes > MESSAGE_BYTES_MAX { Err(Status::invalid_argument("the message is larger than 16 KiB")) } else { Ok(()) }
+}
+
+#[tonic::async_trait]
+impl v1::page_service_server::PageService for CertificateServices {
+    async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
+        let leaf = Arc::clone(&peer_identity(&request)?.leaf);
+        if leaf.identity.kind() != Some(Kind::Web) {
+            return Err(status(&Error::Denied));
+        }
+        let credentials = self.tls.client().credentials();
+        Ok(Response::new(FollowRootResponse {
+            certificate_pem: self.pages.call(&leaf, request.into_inner())?,
+            roots: credentials.root_certificates().iter().map(|root| root.to_vec().into()).collect(),
+            root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
+        }))
+    }
+}

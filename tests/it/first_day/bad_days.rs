@@ -1,0 +1,148 @@
+//! Days that must end completely: an installation that fails, a change of the root, and machines that leave.
+
+use super::site::{Site, eventually};
+use super::{OFFICE, program};
+use crate::machine::FAKETIME;
+use plantao_client::transport::{Credentials, CredentialsPaths};
+use rustix::process::Signal;
+use std::fs;
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::time::SystemTime;
+
+/// The states of the certificates whose identity ends like this.
+fn states(site: &Site, name: &str) -> Vec<String> {
+    let list = site.json(OFFICE, "plantao pki list");
+    let all = list["certificates"].as_array().unwrap().iter();
+    let named = all.filter(|one| one["identity"].as_str().unwrap().ends_with(name));
+    let mut states: Vec<String> = named.map(|one| one["state"].as_str().unwrap().to_owned()).collect();
+    states.sort();
+    states.dedup();
+    states
+}
+
+fn page_works(site: &mut Site, machine: &str) {
+    let address = format!("{}:7480", site.address(machine));
+    eventually(|| {
+        let (mut stream, mut text) = (TcpStream::connect(&address).unwrap(), String::new());
+        write!(stream, "GET / HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").unwrap();
+        stream.read_to_string(&mut text).unwrap();
+        if text.to_uppercase().contains("PODE TRABALHAR") { Ok(()) } else { Err(text) }
+    });
+}
+
+#[test]
+fn installations_are_finished_the_root_is_changed_and_machines_leave_with_their_keys() {
+    let mut site = Site::new();
+    setup_is_finished_by_repeating_it(&mut site);
+    join_is_finished_by_repeating_it(&mut site);
+    site.join(site.spawn("centro", "plantao member add cofre --off-site"), "cofre", "");
+    computers_of_one_host_name_get_two_identities(&site);
+    the_pages_follow_the_root(&mut site);
+    machines_leave_with_their_keys(&mut site);
+}
+
+fn setup_is_finished_by_repeating_it(site: &mut Site) {
+    let address = site.address("centro");
+    let setup = format!(
+        "plantaod setup --network clinica --name centro --host {address} --authority /media/autoridade --recovery-file papel.txt"
+    );
+    site.run("centro", "mkdir -p data/lost+found tls && echo 'of another network' >tls/revoked.pem");
+    let taken = TcpListener::bind(format!("{address}:7443")).unwrap();
+    let mut first = site.spawn("centro", &setup);
+    site.nodes.insert("centro".to_owned(), first.word_after("processo").parse().unwrap());
+    let (code, text) = first.end();
+    assert!(code == 1 && text.contains("repita este comando") && text.contains(":7443"), "{text}");
+    assert!(text.contains("no mesmo disco dos dados") && !text.contains("pronta"), "{text}");
+    drop(taken);
+    let mut second = site.spawn("centro", &setup);
+    site.pages.push(second.word_after("PID").parse().unwrap());
+    assert!(second.succeed().contains("Rede clinica pronta"));
+    page_works(site, "centro");
+    assert!(!site.path("centro/tls/revoked.pem").exists());
+    site.until("centro", &setup, 1, "já tem um nó");
+}
+
+fn join_is_finished_by_repeating_it(site: &mut Site) {
+    let mut inviting = site.spawn("centro", "plantao member add jardins");
+    let address = site.address("jardins");
+    let join = format!("plantaod join {} --host {address}", inviting.word_after("plantaod join"));
+    if fs::exists(FAKETIME).unwrap() {
+        let slow = format!("LD_PRELOAD={FAKETIME} FAKETIME=-1d DONT_FAKE_MONOTONIC=1 {join}");
+        site.until("jardins", &slow, 1, "o relógio deste computador");
+        assert_eq!(site.run("jardins", "find . -type f"), "");
+    }
+    let mut first = site.spawn("jardins", &join);
+    let code = first.word_after("Código");
+    let taken = TcpListener::bind(format!("{address}:7401")).unwrap();
+    inviting.answer(&code);
+    let (code, text) = first.end();
+    assert!(code == 1 && text.contains("repita este comando") && text.contains(":7401"), "{text}");
+    drop(taken);
+    site.run("jardins", "chmod 644 tls/node.key");
+    site.until("jardins", &join, 1, "node.key");
+    site.run("jardins", "chmod 600 tls/node.key");
+    let mut last = site.spawn("jardins", &join);
+    site.nodes.insert("jardins".to_owned(), last.word_after("processo").parse().unwrap());
+    site.pages.push(last.word_after("PID").parse().unwrap());
+    last.succeed();
+    inviting.succeed();
+    page_works(site, "jardins");
+}
+
+fn computers_of_one_host_name_get_two_identities(site: &Site) {
+    let setup = "plantao context setup 10.0.0.2 --dir /media/autoridade";
+    let name = |machine| site.run(machine, setup).lines().find(|line| line.contains("operator/")).unwrap().to_owned();
+    let (office, laptop) = (name(OFFICE), name("notebook"));
+    assert!(office != laptop && name("notebook") == laptop, "{office}\n{laptop}");
+    let revoke = format!("plantao pki revoke {} --yes -q", laptop.rsplit(' ').next().unwrap());
+    assert!(site.run("notebook", &revoke).contains("o seu próprio certificado"));
+    site.until("notebook", "plantao status", 12, "PLT-9042");
+    let (code, text) = site.spawn(OFFICE, &format!("echo 0000 >errada; {setup} --recovery-file errada")).end();
+    assert!(code == 1 && text.contains("digite de novo"), "{text}");
+}
+
+fn the_pages_follow_the_root(site: &mut Site) {
+    let software = program(site, "software", "--role integration");
+    assert!(!site.run(OFFICE, "plantao pki rotate-ca start --yes").contains("Atenção"));
+    site.run(OFFICE, "plantao pki rotate-ca switch --yes");
+    site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 2 (integration/software, operator/centro)");
+    site.run(OFFICE, "plantao pki renew --now --out . software");
+    site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 1 (operator/centro)");
+    site.run("centro", "plantao context setup 10.0.0.1 --dir /media/autoridade");
+    site.run(OFFICE, &format!("plantao pki rotate-ca finish --yes && {software} unit list"));
+    for machine in ["centro", "jardins"] {
+        let paths = CredentialsPaths::in_directory(&site.path(machine).join("web"), "web");
+        // The page learns from its node that one root is left, so it reaches that node under the new root.
+        eventually(|| match Credentials::load(&paths, SystemTime::now()).unwrap().root_certificates().len() {
+            1 => Ok(()),
+            roots => Err(format!("{machine} trusts {roots} roots")),
+        });
+        page_works(site, machine);
+    }
+    assert_eq!(states(site, "/software"), ["revoked", "valid"]);
+}
+
+fn machines_leave_with_their_keys(site: &mut Site) {
+    site.until(OFFICE, "plantao pki revoke centro --machine --yes", 2, "plantao member remove centro");
+    // The operator works with a copy of the first machine's key.
+    site.run("copia", "cp -r ../centro/contexts.toml ../centro/clinica .");
+    site.until("copia", "plantao status --check", 0, "");
+    site.stop("centro", Signal::KILL);
+    site.until("copia", "plantao member list", 0, "");
+    let replace = site.spawn("copia", "plantao member replace centro --invite --reason furto --confirm centro");
+    let text = site.join(replace, "novo", "");
+    assert!(text.contains("o seu próprio certificado") && text.contains("continua válida"), "{text}");
+    for name in ["/node/1", "/web/node-1", "/operator/centro"] {
+        eventually(|| Some(states(site, name)).filter(|states| *states == ["revoked"]).ok_or(name.to_owned()));
+    }
+    site.until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 12, "PLT-9042");
+    site.until("copia", "plantao status --check", 0, "");
+
+    let text = site.run(OFFICE, "plantao member remove jardins --reason fechou --confirm jardins --allow-fewer-voters");
+    assert!(text.contains("continua válida") && !text.contains("próprio"), "{text}");
+    for name in ["/node/2", "/web/node-2"] {
+        eventually(|| Some(states(site, name)).filter(|states| *states == ["revoked"]).ok_or(name.to_owned()));
+    }
+    assert_eq!(states(site, "/web/node-4"), ["valid"]);
+}

@@ -1,0 +1,18 @@
+//! Sentences about pages and the operator's own files during a change of the root.
+
+crate::sentences::sentences! {
+    page_of(node) = "página de {node}", "page of {node}";
+    pages_behind(nodes) =
+        "Atenção: a página destes nós não confirmou a nova raiz: {nodes}. Ela está parada ou é de uma versão anterior, e perde o \
+         acesso no passo switch. Inicie-a antes, ou copie o ca.crt da autoridade certificadora para /var/lib/plantao-web, \
+         reinicie-a e repita o switch.",
+        "Warning: the page of these nodes has not confirmed the new root: {nodes}. It is stopped or of an earlier version, and \
+         loses its access at the step switch. Start it before, or copy the authority's ca.crt to /var/lib/plantao-web, \
+         restart it and repeat switch.";
+    own_roots() = "O contexto deste computador já tem o novo ca.crt.", "This computer's context has the new ca.crt already.";
+    own_renewed() = "O certificado deste computador foi renovado.", "This computer's certificate is renewed.";
+    left(names) = "Ainda na raiz antiga: {names}.", "Still under the old root: {names}.";
+    copy_stick() =
+        "Copie o pendrive de novo para o pendrive reserva: a rede recusa a cópia antiga.",
+        "Copy the stick to your spare stick again: the network refuses the old copy.";
+}
