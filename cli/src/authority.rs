@@ -49,7 +49,7 @@ impl AuthorityArgs {
             return Ok(authority);
         }
         let typed = match &self.recovery_file {
-            Some(file) => String::from_utf8_lossy(&input::file(file, PHRASE_BYTES_MAX)?).into_owned(),
+            Some(file) => input::text_file(file, PHRASE_BYTES_MAX)?,
             None if session.may_ask() => input::secret(&install::ask_paper(session.out.lang))?,
             None => return Err(Failure::BadValue { field: "--recovery-file", why: pki::Error::Locked.to_string() }),
         };

@@ -27,6 +27,13 @@ pub(crate) fn file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
     Ok(bytes)
 }
 
+/// As [`file`], for a text in any encoding that Notepad writes.
+pub(crate) fn text_file(path: &Path, bytes_max: u64) -> Result<String, Failure> {
+    let bytes = file(path, bytes_max)?;
+    let text = plantao_client::text_file::decode(&bytes);
+    Ok(text.map_or_else(|| String::from_utf8_lossy(&bytes).into_owned(), |text| text.to_string()))
+}
+
 /// A value given as a flag; `-` takes the first line of the standard input, so that it need not stand in the shell's
 /// history and in the list of processes.
 pub(crate) fn value(flag: String) -> Result<String, Failure> {

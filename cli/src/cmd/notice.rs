@@ -144,10 +144,8 @@ fn request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> 
 }
 
 fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
-    let read = |path: &Path| {
-        input::file(path, FILE_BYTES_MAX)
-            .map(|bytes| String::from_utf8_lossy(&bytes).trim_end_matches(['\r', '\n']).to_owned())
-    };
+    let read =
+        |path: &Path| input::text_file(path, FILE_BYTES_MAX).map(|text| text.trim_end_matches(['\r', '\n']).to_owned());
     let password = match (&args.user, &args.password_file) {
         (None, _) => String::new(),
         (_, Some(file)) => read(file)?,

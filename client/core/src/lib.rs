@@ -19,6 +19,7 @@ mod network_clock;
 pub mod pki;
 pub mod retry;
 pub mod services;
+pub mod text_file;
 pub mod time;
 pub mod transport;
 pub mod words;

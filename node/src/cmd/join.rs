@@ -85,7 +85,9 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
         key: arguments.key.clone().unwrap_or_else(|| config.tls.key.clone()),
         roots: config.tls.roots.clone(),
     };
-    let text = String::from_utf8(read_bounded(token_file, 4096)?).context("the token is no text")?;
+    let text = plantao_client::text_file::decode(&read_bounded(token_file, 4096)?)
+        .context("the token is no text")?
+        .to_string();
     let phrase = arguments.recovery_file.as_deref().map(read_phrase).transpose()?;
     if !arguments.call_later {
         check_reached(&config, &paths, peer, find_token(&text)?).await?;

@@ -12,6 +12,7 @@ use crate::storage::identity::NodeIdentity;
 use crate::storage::rebuild::{self, Options as StateOptions};
 use crate::storage::snapshot::Snapshots;
 use anyhow::{Context, ensure};
+use plantao_client::text_file;
 use plantao_domain::rows;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -38,7 +39,7 @@ pub struct Unseal {
 /// It cannot be read, or is none.
 pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
     let bytes = Zeroizing::new(read_bounded(path, PHRASE_BYTES_MAX)?);
-    let text = Zeroizing::new(String::from_utf8(bytes.to_vec()).context("the paper passphrase is no text")?);
+    let text = text_file::decode(&bytes).context("the paper passphrase is no text")?;
     RecoveryPhrase::parse(text.trim()).context("this is no paper passphrase")
 }
 

@@ -151,8 +151,8 @@ fn credential_path(name: &str, rules: SourceRules<'_>) -> Result<PathBuf, Source
 fn read_passphrase(path: &Path, rules: SourceRules<'_>) -> Result<SlotSecret, SourceError> {
     let bytes = read_secret(path, rules, 0o077)?;
     let refused = || SourceError::NotAPassphrase { path: path.to_owned() };
-    let text = std::str::from_utf8(&bytes).map_err(|_| refused())?;
-    let line = text.strip_suffix('\n').unwrap_or(text);
+    let text = plantao_client_core::text_file::decode(&bytes).ok_or_else(refused)?;
+    let line = text.strip_suffix('\n').unwrap_or(&text);
     let line = line.strip_suffix('\r').unwrap_or(line);
     if line.chars().count() < PASSPHRASE_CHARACTERS_MIN || line.chars().any(char::is_control) {
         return Err(refused());

@@ -154,6 +154,7 @@ fn a_passphrase_is_one_line_of_twelve_characters_or_more() {
     for (content, expected) in [
         ("senha comprida e boa\n", "senha comprida e boa"),
         ("ação não é ção\r\n", "ação não é ção"),
+        ("\u{feff}salva no Bloco de Notas\r\n", "salva no Bloco de Notas"),
         ("  spaces count  ", "  spaces count  "),
     ] {
         let path = media.file("phrase", content.as_bytes(), 0o600);

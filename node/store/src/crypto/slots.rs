@@ -383,6 +383,17 @@ impl Slot {
     }
 
     fn open(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+        match self.open_exactly(secret) {
+            // Programs up to format level 4 took the byte order mark of a file for a part of its passphrase.
+            Err(SlotError::WrongSecret) if secret.kind == SecretKind::Passphrase => {
+                let marked = Zeroizing::new(["\u{feff}".as_bytes(), secret.bytes].concat());
+                self.open_exactly(Secret { bytes: &marked, ..secret })
+            }
+            opened => opened,
+        }
+    }
+
+    fn open_exactly(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
         if secret.kind != self.head.secret {
             return Err(SlotError::OtherSecretKind { expected: self.head.secret, given: secret.kind });
         }

@@ -45,6 +45,14 @@ fn each_slot_opens_with_its_own_secret() {
 
 /// What a person must do differs: type again, or fetch the second copy.
 #[test]
+fn a_slot_that_was_sealed_with_a_byte_order_mark_opens_without_it() {
+    let root = RootKey::generate(ENTROPY);
+    let slot = root_slot(&root, &passphrase("\u{feff}salva no Bloco de Notas"));
+    assert!(slot.open(Secret::of(&passphrase("salva no Bloco de Notas"))).is_ok());
+    assert!(matches!(slot.open(Secret::of(&passphrase("outra senha comprida"))), Err(SlotError::WrongSecret)));
+}
+
+#[test]
 fn a_wrong_secret_and_a_damaged_slot_are_told_apart() {
     let root = RootKey::generate(ENTROPY);
     let right = passphrase("correct horse battery");
