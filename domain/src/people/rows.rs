@@ -149,6 +149,13 @@ impl PersonRow {
     pub fn is_review_due(&self, now: ClusterTime) -> bool {
         self.ended_at.is_none() && now.millis() - self.reviewed_at.millis() > REVIEW_EVERY_MS
     }
+
+    /// Whether any review is due: the quarterly one, or the one after the network's last restore. An archive does not know
+    /// who left after it was written.
+    #[must_use]
+    pub fn needs_review(&self, now: ClusterTime, restored_at: Option<ClusterTime>) -> bool {
+        self.is_review_due(now) || (self.ended_at.is_none() && restored_at.is_some_and(|at| self.reviewed_at <= at))
+    }
 }
 
 /// Key of a person's row.

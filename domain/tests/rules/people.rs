@@ -117,6 +117,9 @@ fn codes_work_once_and_ten_failures_lock_for_fifteen_minutes() {
     world.now += 92 * 24 * HOUR;
     let is_due = |world: &World| rows::person(&world.rows, person(1)).unwrap().unwrap().is_review_due(time(world.now));
     assert!(is_due(&world) && code(world.send(manage(1, Change::Keep))) == 0 && !is_due(&world));
+    let row = rows::person(&world.rows, person(1)).unwrap().unwrap();
+    let after_restore = |at_ms| row.needs_review(time(world.now), Some(time(at_ms)));
+    assert!(after_restore(world.now + 1) && !after_restore(world.now - HOUR));
 }
 
 #[test]

@@ -46,11 +46,11 @@ impl Protection {
             stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
         let within =
             whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
-        let everybody = rows::people(view)?;
+        let (everybody, restored_at) = (rows::people(view)?, plantao_domain::archive::restored_at(view)?);
         let people = People {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
             locked: everybody.iter().filter(|one| one.is_locked(now)).count(),
-            reviews_due: everybody.iter().filter(|one| one.is_review_due(now)).count(),
+            reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
             emergencies: self.requests.unreviewed_emergencies()?.len(),
         };
         Ok(Facts {

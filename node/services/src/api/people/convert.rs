@@ -8,7 +8,7 @@ use plantao_client_core::words::compose;
 use plantao_domain::command::Tag;
 use plantao_domain::people::{Change, Invite, Manage, ReviewEmergency, is_staff};
 use plantao_domain::rows::{self, PersonRow};
-use plantao_domain::{Actor, ActorId, ClusterTime, Command, Outcome, Role, Sealed};
+use plantao_domain::{Actor, ActorId, Command, Outcome, Role, Sealed};
 use plantao_node_data::requests::caller::Named;
 use plantao_node_data::requests::people::{OpenEmergency, Profile};
 use plantao_node_data::requests::sessions::{Attempt, Claim, Enrolment, Token};
@@ -152,7 +152,12 @@ pub(super) fn signed_in(request: &v1::SignInRequest, written: Written, id: Actor
     v1::SignInResponse { outcome: outcome(written), token }
 }
 
-pub(super) fn person(row: &PersonRow, Profile { login, name }: Profile, now: ClusterTime) -> v1::Person {
+pub(super) fn person(
+    row: &PersonRow,
+    Profile { login, name }: Profile,
+    requests: &Requests,
+) -> Result<v1::Person, Error> {
+    let now = requests.consensus().time();
     let state = match row {
         PersonRow { ended_at: Some(_), .. } => PersonState::Ended,
         PersonRow { awaits_second_to: Some(_), .. } => PersonState::Unconfirmed,
@@ -160,7 +165,7 @@ pub(super) fn person(row: &PersonRow, Profile { login, name }: Profile, now: Clu
         _ if row.is_locked(now) => PersonState::Locked,
         _ => PersonState::Active,
     };
-    v1::Person {
+    Ok(v1::Person {
         id: wire(row.id.as_bytes()),
         login,
         name,
@@ -168,13 +173,13 @@ pub(super) fn person(row: &PersonRow, Profile { login, name }: Profile, now: Clu
         unit_ids: row.units.iter().map(|unit| wire(unit.as_bytes())).collect(),
         state: state.into(),
         reviewed_ms: row.reviewed_at.millis(),
-        review_due: row.is_review_due(now),
-    }
+        review_due: row.needs_review(now, plantao_domain::archive::restored_at(&**requests.state())?),
+    })
 }
 
 pub(super) fn invitation(requests: &Requests, row: &PersonRow) -> Result<v1::GetInvitationResponse, Error> {
     Ok(v1::GetInvitationResponse {
-        person: Some(person(row, requests.profile(row)?, requests.consensus().time())),
+        person: Some(person(row, requests.profile(row)?, requests)?),
         needs_second_factor: !is_staff(row.role),
     })
 }
@@ -195,7 +200,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
     Ok(v1::GetSessionResponse {
         units: units.collect::<Result<_, Error>>()?,
         has_second_factor: ticket.has_second_factor,
-        person: Some(person(&row, requests.profile(&row)?, requests.consensus().time())),
+        person: Some(person(&row, requests.profile(&row)?, requests)?),
     })
 }
 

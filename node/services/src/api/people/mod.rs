@@ -21,8 +21,9 @@ writes! {
         request: Request<v1::ListPeopleRequest>,
     ) -> Result<Response<v1::ListPeopleResponse>, Status> {
         let (actor, _) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let (found, now) = (self.0.people(&actor).await.map_err(refuse)?, self.0.consensus().time());
-        let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, now)).collect();
+        let found = self.0.people(&actor).await.map_err(refuse)?;
+        let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, &self.0));
+        let people = people.collect::<Result<_, _>>().map_err(refuse)?;
         Ok(Response::new(v1::ListPeopleResponse { people }))
     }
 
