@@ -128,10 +128,10 @@ fn tell(done: &Done, session: &Session) {
 }
 
 /// Codes of lines that this tool itself holds back or compares: their texts say all there is, in both languages.
-const OWN_CODES: RangeInclusive<u32> = 9071..=9079;
+const OWN_CODES: [RangeInclusive<u32>; 2] = [9071..=9079, 9126..=9127];
 
 fn issue_text(lang: Lang, issue: &Issue) -> Say {
-    let own = issue.code.filter(|code| OWN_CODES.contains(code)).and_then(codes::find);
+    let own = issue.code.filter(|code| OWN_CODES.iter().any(|own| own.contains(code))).and_then(codes::find);
     let (mut why, help) = match own {
         Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
         None => (issue.why.clone(), issue.help.clone()),

@@ -9,8 +9,12 @@ use plantao_proto::public::v1;
 use serde::Deserialize;
 use serde_json::Value;
 
+/// The code system of the network's own purposes: `treatment`, `clinical-images`, `sharing`, `research` and `marketing`.
+pub const PURPOSE_SYSTEM: &str = "urn:plantao:consent-purpose";
+
 #[derive(Deserialize)]
 struct Coding {
+    system: Option<Value>,
     code: Option<String>,
     display: Option<String>,
 }
@@ -158,10 +162,14 @@ impl Consent {
         let scope = body.scope.map_or(Vec::new(), |scope| scope.coding);
         // What a category says in words only is as good as its code.
         let category = body.category.into_iter().flat_map(|concept| {
-            let text = concept.text.map(|text| Coding { code: Some(text), display: None });
+            let text = concept.text.map(|text| Coding { system: None, code: Some(text), display: None });
             concept.coding.into_iter().chain(text)
         });
-        let codes = scope.into_iter().chain(category).chain(purpose).filter_map(|coding| coding.code);
+        // Purposes of our own system are the whole list: FHIR demands a scope, which must not add one.
+        let is_ours = |coding: &Coding| coding.system.as_ref().is_some_and(|system| system == PURPOSE_SYSTEM);
+        let has_ours = purpose.iter().any(is_ours);
+        let codings = scope.into_iter().chain(category).chain(purpose).filter(|coding| !has_ours || is_ours(coding));
+        let codes = codings.filter_map(|coding| coding.code);
         let mut purposes: Vec<i32> = codes
             .filter_map(|code| match code.as_str() {
                 "treatment" | "patient-privacy" | "TREAT" => Some(v1::Purpose::Treatment as i32),

@@ -8,6 +8,7 @@
 //! | `Practitioner.id` `centro-prof-1` | unit `centro`: the longest unit that the id begins with |
 //! | `Location.managingOrganization` | the room's unit, and that of each booking in it |
 //! | `Patient.managingOrganization` | the patient's unit, and that of each record and consent |
+//! | `Patient.link` | a merge ([`super::merges`]) |
 //! | `Consent.scope`, `category`, `provision.purpose` | purposes; `patient-privacy` and what is not known mean treatment |
 //! | a `Consent` that refuses | no consent, and a line that says so |
 //! | a record's first date that is there | when it was authored; without any: 1900-01-01, shown as "no date" |
@@ -143,7 +144,7 @@ impl<'a> Resource<'a> {
         let head: Head = serde_json::from_str(text).map_err(|error| json_fault(&error, terminated))?;
         let kind = head.resource_type.ok_or(Fault::NotFhir)?;
         let id = head.id.ok_or(Fault::Missing { field: "id" })?;
-        if !is_plain(&id) {
+        if !is_fhir_id(&id) {
             return Err(Fault::BadId);
         }
         Ok(Self { kind, id, line, text, terminated })
@@ -199,16 +200,21 @@ struct Identifier {
 }
 
 impl Identifier {
-    /// RNDS, BR Core and others each have a system of their own for the CPF; all end alike.
     fn is_cpf(&self) -> bool {
-        let system = self.system.as_deref().unwrap_or_default().trim_end_matches('/').to_ascii_lowercase();
-        system == "cpf" || system.ends_with(CPF_OID) || system.ends_with("/cpf") || system.ends_with(":cpf")
+        self.system.as_deref().is_some_and(is_cpf_system)
     }
+}
+
+/// Whether an identifier of this system is a CPF. RNDS, BR Core and others each have a system of their own; all end alike.
+#[must_use]
+pub fn is_cpf_system(system: &str) -> bool {
+    let system = system.trim_end_matches('/').to_ascii_lowercase();
+    system == "cpf" || system.ends_with(CPF_OID) || system.ends_with("/cpf") || system.ends_with(":cpf")
 }
 
 /// `kind/<id>` and `urn:uuid:<id>` as the id; a longer path (`https://…/Patient/<id>`) by its end. Which version of the
 /// target is meant does not matter.
-fn target<'a>(reference: &'a str, kind: &str) -> Option<&'a str> {
+pub(super) fn target<'a>(reference: &'a str, kind: &str) -> Option<&'a str> {
     let reference = reference.split_once("/_history/").map_or(reference, |(target, _)| target);
     let id = match reference.strip_prefix("urn:uuid:") {
         Some(id) => id,
@@ -276,15 +282,17 @@ pub(super) fn patients_named(line: &[u8]) -> Vec<String> {
     }
     let Ok(body) = serde_json::from_slice::<Body>(line) else { return Vec::new() };
     if body.kind.as_deref() == Some("Patient") {
-        return body.id.filter(|id| is_plain(id)).into_iter().collect();
+        return body.id.filter(|id| is_fhir_id(id)).into_iter().collect();
     }
     let actors = body.participant.into_iter().filter_map(|it| it.actor);
     let references = body.subject.into_iter().chain(body.patient).chain(actors).filter_map(|it| it.reference);
     let targets = references.filter_map(|reference| target(&reference, "Patient").map(str::to_owned));
-    targets.filter(|id| is_plain(id)).collect()
+    targets.filter(|id| is_fhir_id(id)).collect()
 }
 
-fn is_plain(id: &str) -> bool {
+/// Whether FHIR allows this as the id of a resource.
+#[must_use]
+pub fn is_fhir_id(id: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'.';
     (1..=64).contains(&id.len()) && id.bytes().all(plain)
 }

@@ -7,6 +7,7 @@
 //! Values may stand in double quotes, with `""` for one of them. A value does not go over several lines.
 
 use super::Fault;
+use super::cells::unguard_cell;
 use super::labels::{Labels, is_uuid};
 use crate::id::{Id, LabelKind};
 use crate::images::{self, IMAGE_BYTES_MAX};
@@ -201,7 +202,7 @@ impl Rows {
         let id = optional(LabelKind::Image, take(7));
         let visit = optional(LabelKind::Appointment, take(8));
         let consent = optional(LabelKind::Consent, take(9));
-        let (name, remarks) = (take(10), take(11));
+        let (name, remarks) = (unguard_cell(&take(10)), unguard_cell(&take(11)));
         let outside = |part: &str| part.is_empty() || part == "." || part == ".." || part.contains(['\\', ':']);
         if path.split('/').any(outside) {
             return Err(ImageFault::Outside);
@@ -324,6 +325,8 @@ mod tests {
         let mut other = Rows::new(head.as_bytes(), true, Labels::default()).unwrap();
         let same = other.row(format!("\"a, \"\"b\"\"\",,{}", good()).as_bytes(), 2, true).unwrap();
         assert_eq!((same.id, same.remarks.as_str(), same.consent), (row.id, "a, \"b\"", None));
+        let mut guarded = Rows::new(head.as_bytes(), true, Labels::default()).unwrap();
+        assert_eq!(guarded.row(format!("\"'=1+1\",,{}", good()).as_bytes(), 2, true).unwrap().remarks, "=1+1");
         // Two images that differ in nothing but their file are two.
         let mut both = rows();
         let ids = ["images/0.jpg", "images/1.jpg"]

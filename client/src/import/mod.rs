@@ -2,7 +2,7 @@
 //! nothing a file holds can stop the rest, grow memory beyond bounds, or appear in a message.
 //!
 //! ```text
-//! organizations ─► practitioners ─► locations ─► patients ─► records, consents ─► appointments ─► images
+//! organizations ─► practitioners ─► locations ─► patients ─► records, consents ─► appointments ─► merges ─► images
 //!   one phase after the other; within one, up to 64 requests (4 images) at a time
 //! ```
 //! Ids come from the ids of the files, so a second import finds everything there and changes nothing. What is there with other
@@ -11,6 +11,7 @@
 //! Two sources may both have a patient 1. So the network is asked who has an id before anything that refers to it is sent, and
 //! what belongs to a patient in doubt is held back ([`identity`]).
 
+mod cells;
 mod conflicting;
 mod consent;
 mod dates;
@@ -22,13 +23,17 @@ mod image_rows;
 mod images;
 mod labels;
 mod lines;
+mod merges;
 mod record;
 mod report;
 mod verify;
 
+pub use cells::guard_cell;
 pub use conflicting::{ConflictReport, submit_conflicting, submit_conflicting_of};
+pub use consent::PURPOSE_SYSTEM;
 pub use dates::Zone;
 pub use fault::Fault;
+pub use fhir::{is_cpf_system, is_fhir_id};
 pub use image_rows::ImageFault;
 pub use images::{read_back_images, read_back_images_of};
 pub use lines::LINE_BYTES_MAX;
@@ -47,6 +52,7 @@ use futures_util::{TryStreamExt, pin_mut};
 use identity::{CODE_EXISTS, Persona, Registered};
 use labels::Labels;
 use lines::{Content, Lines};
+use merges::Merges;
 use plantao_proto::public::v1;
 use std::collections::HashMap;
 use std::io;
@@ -198,8 +204,12 @@ impl Importer {
                 lists_patients: is_there(directory, Phase::Patients).await,
                 ..Known::default()
             };
-            let mut run = Run { cluster: &self.cluster, known, report: ImportReport::default() };
+            let mut run =
+                Run { cluster: &self.cluster, known, merges: Merges::default(), report: ImportReport::default() };
             for phase in Phase::ALL {
+                if phase == Phase::Images {
+                    Box::pin(run.merge()).await;
+                }
                 match phase {
                     _ if run.report.stopped.is_some() => {}
                     Phase::Images => Box::pin(run.images(directory, on_progress)).await,
@@ -392,6 +402,7 @@ impl Asked {
 struct Run<'a> {
     cluster: &'a Cluster,
     known: Known,
+    merges: Merges,
     report: ImportReport,
 }
 
@@ -474,6 +485,9 @@ impl Run<'_> {
     /// Counts a line that was sent, and remembers whether what refers to its patient may follow.
     fn sent(&mut self, phase: Phase, line: u64, ask: &Asked, sent: &Result<Registered, Error>) {
         if let Asked::Patient { patient_id, unit_id } = ask {
+            if matches!(sent, Ok(Registered::New)) {
+                self.merges.note_new(patient_id);
+            }
             match sent {
                 Ok(Registered::New | Registered::Unchanged | Registered::Different(_)) => {
                     self.known.accept(patient_id, unit_id)
@@ -569,6 +583,9 @@ impl Run<'_> {
                 });
                 match asked {
                     Ok(ask) => {
+                        if let Ask::Patient(request) = &ask {
+                            self.merges.read(request, line.number, &self.known.labels);
+                        }
                         let asked = Asked::of(&ask);
                         sending.push(async move { (line.number, asked, send(cluster, ask).await) });
                     }

@@ -46,6 +46,7 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
     let day = &plantao_client::time::format_rfc3339(START + DAY).unwrap()[..10];
     clinic.says(0, &format!("{tool} agenda list --unit jardins --day {day} -o json"), &clinic.bookings[0].to_string());
     clinic.says(0, &format!("{tool} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
+    merges_and_purposes_come_back(clinic, other, &tool).await;
 
     // No rows, and a hole in the log that would rebuild them.
     clinic.output(0, "rm -r lacuna/state lacuna/snapshots");
@@ -55,4 +56,45 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
     bytes[200_000..210_000].fill(1);
     std::fs::write(log, bytes).unwrap();
     clinic.says(9, &extract("lacuna"), "of the log");
+}
+
+/// A merge and a consent for images alone are imported, extracted with a paper that Notepad saved, and read again.
+async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool: &str) {
+    let patient = |id: &str, more: &str| {
+        let unit = r#""managingOrganization":{"reference":"Organization/centro"}"#;
+        format!(r#"{{"resourceType":"Patient","id":"{id}","name":[{{"text":"Helena"}}],{unit}{more}}}"#) + "\n"
+    };
+    let link = r#","link":[{"other":{"reference":"Patient/helena"},"type":"replaced-by"}]"#;
+    std::fs::create_dir(clinic.path("unidos")).unwrap();
+    std::fs::write(clinic.path("unidos/patients.ndjson"), patient("de-novo", link) + &patient("helena", "")).unwrap();
+    for _ in 0..2 {
+        clinic.output(0, &format!("{tool} import unidos"));
+    }
+    clinic.says(0, &format!("{tool} restore plan --patient helena --at '2026-01-01 08:00'"), "--undo");
+    clinic.output(0, &format!("{tool} patient merge de-novo --into helena --undo --yes"));
+    clinic.says(3, &format!("{tool} import unidos"), "PLT-9127");
+    clinic.output(0, &format!("{tool} patient merge de-novo --into helena --yes"));
+    let grant =
+        "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document -";
+    clinic.output(0, &format!("echo termo | {tool} {grant}"));
+
+    other.digests_agree().await;
+    other.stop("sul").await;
+    let paper = format!("\u{feff}{}", std::fs::read_to_string(other.recovery()).unwrap());
+    std::fs::write(clinic.path("notepad.txt"), paper.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())
+        .unwrap();
+    let config = other.node("sul").config().to_owned();
+    clinic
+        .output(0, &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()));
+    clinic.output(0, "grep -q '\"replaces\"' de-sul/patients.ndjson && grep -q replaced-by de-sul/patients.ndjson");
+    // Under another id, so that the import makes a second consent of it.
+    clinic.output(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >termo/linha");
+    let mut consent: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(clinic.path("termo/linha")).unwrap()).unwrap();
+    consent["id"] = "copia".into();
+    std::fs::write(clinic.path("termo/records.ndjson"), format!("{consent}\n")).unwrap();
+    other.run_node("sul").await;
+    clinic.desk.asks_until_done(&clinic.world, &format!("{tool} import termo")).await;
+    clinic.output(0, &format!("{tool} consent list --patient helena -o jsonl >termos"));
+    clinic.output(0, "test $(grep -c marketing termos) = 2 && ! grep treatment termos");
 }

@@ -5,6 +5,7 @@
 
 use crate::requests::{DemographicsContent, DirectoryContent};
 use data_encoding::BASE64;
+use plantao_client::import::{PURPOSE_SYSTEM, is_cpf_system};
 use plantao_client::time::format_rfc3339;
 use plantao_domain::command::{AppointmentState, Purpose};
 use plantao_domain::rows::{ConsentRow, RecordRow};
@@ -14,6 +15,17 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
 const CPF_SYSTEM: &str = "urn:oid:2.16.840.1.113883.13.237";
+/// The resources of R4 that name their patient in `patient` and have no `subject`.
+const WITH_PATIENT: [&str; 8] = [
+    "AllergyIntolerance",
+    "BodyStructure",
+    "EpisodeOfCare",
+    "FamilyMemberHistory",
+    "Immunization",
+    "NutritionOrder",
+    "RelatedPerson",
+    "VisionPrescription",
+];
 
 pub(super) fn time(at: ClusterTime) -> String {
     format_rfc3339(at.millis()).unwrap_or_default()
@@ -52,16 +64,47 @@ pub(super) fn location(id: &str, unit: &str, room: &DirectoryContent) -> Value {
     resource("Location", id, &room.document, fields)
 }
 
-pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent) -> Value {
+/// `group` has all registrations of this person, the main one first.
+pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
+    let before = Value::from(stored("Patient", &person.document).unwrap_or_default());
+    // The rows know one name, the CPF, phones, one e-mail address and merges. What else these lists have stays.
+    let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
+        let entries = before[list].as_array().into_iter().flatten();
+        entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
+    };
     let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
-    let phones = person.phones.iter().filter_map(|phone| given("phone", phone));
-    let fields = json!({
-        "name": [{ "text": person.name }],
-        "identifier": Vec::from_iter(given(CPF_SYSTEM, &person.cpf)),
-        "telecom": Vec::from_iter(phones.chain(given("email", &person.email))),
+
+    let other_names = kept("name", "use", &|usage| matches!(usage, "usual" | "nickname" | "maiden" | "old"));
+    let mut name = json!({ "text": person.name });
+    if !other_names.is_empty() {
+        name["use"] = "official".into();
+    }
+    let identifiers = given(CPF_SYSTEM, &person.cpf).into_iter();
+    let identifiers = identifiers.chain(kept("identifier", "system", &|system| !is_cpf_system(system)));
+    let telecom = person.phones.iter().filter_map(|phone| given("phone", phone)).chain(given("email", &person.email));
+    let telecom =
+        telecom.chain(kept("telecom", "system", &|system| matches!(system, "fax" | "pager" | "url" | "other")));
+
+    let link = |kind: &str, other: &PatientId| json!({ "other": reference("Patient", other), "type": kind });
+    let main = group.first().filter(|main| **main != id);
+    let mut links: Vec<Value> = match main {
+        Some(main) => vec![link("replaced-by", main)],
+        None => group.iter().skip(1).map(|duplicate| link("replaces", duplicate)).collect(),
+    };
+    links.extend(kept("link", "type", &|kind| matches!(kind, "seealso" | "refer")));
+
+    let mut fields = json!({
+        "name": ([vec![name], other_names].concat()),
+        "identifier": Vec::from_iter(identifiers),
+        "telecom": Vec::from_iter(telecom),
         "birthDate": person.birth_date,
         "managingOrganization": reference("Organization", unit),
+        "link": links,
     });
+    let was_duplicate = !kept("link", "type", &|kind| kind == "replaced-by").is_empty();
+    if main.is_some() || was_duplicate {
+        fields["active"] = main.is_none().into();
+    }
     resource("Patient", &id.to_string(), &person.document, fields)
 }
 
@@ -73,7 +116,8 @@ pub(super) fn record(id: &str, row: &RecordRow, document: &[u8]) -> String {
     if let Some(found) = stored(&row.kind, document).filter(|_| is_clinical)
         && let Ok(mut fields) = serde_json::from_slice::<BTreeMap<String, Box<RawValue>>>(document)
     {
-        let field = if found.contains_key("patient") && !found.contains_key("subject") { "patient" } else { "subject" };
+        let has_patient = found.contains_key("patient") || WITH_PATIENT.contains(&row.kind.as_str());
+        let field = if has_patient && !found.contains_key("subject") { "patient" } else { "subject" };
         let is_current = found.get("id").is_some_and(|found| found == id)
             && found.get(field).is_some_and(|found| found["reference"] == subject["reference"]);
         fields.extend(
@@ -89,14 +133,32 @@ pub(super) fn record(id: &str, row: &RecordRow, document: &[u8]) -> String {
         // Valid JSON has line breaks between its values only.
         return text.replace(['\n', '\r'], " ");
     }
+    let mut attachment = json!({ "contentType": content_type(document) });
+    if !document.is_empty() {
+        attachment["data"] = BASE64.encode(document).into();
+    }
     let fields = json!({
         "status": "current",
         "type": { "text": row.kind },
         "subject": subject,
         "date": (row.authored_at > ClusterTime::MIN).then(|| time(row.authored_at)),
-        "content": [{ "attachment": { "data": BASE64.encode(document) } }],
+        "content": [{ "attachment": attachment }],
     });
     resource("DocumentReference", id, &[], fields).to_string()
+}
+
+/// FHIR demands one for each attachment, and the rows have none.
+fn content_type(document: &[u8]) -> &'static str {
+    match std::str::from_utf8(document) {
+        _ if document.starts_with(b"%PDF-") => "application/pdf",
+        Ok(text) if serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() => "application/json",
+        Ok(_) => "text/plain; charset=utf-8",
+        Err(_) => "application/octet-stream",
+    }
+}
+
+fn concept(system: &str, code: &str) -> Value {
+    json!({ "coding": [{ "system": system, "code": code }] })
 }
 
 /// From the row alone: the signed document knows nothing of a revocation.
@@ -110,13 +172,20 @@ pub(super) fn consent(id: &str, row: &ConsentRow) -> Value {
     };
     let mut period = json!({ "start": time(row.valid_from) });
     if let Some(end) = row.revoked_at.into_iter().chain(row.valid_until).min() {
-        period["end"] = time(end).into();
+        // A consent may be revoked before it begins, and no period ends before its start.
+        period["end"] = time(end.max(row.valid_from)).into();
     }
-    let purposes: Vec<Value> = row.purposes.iter().map(|purpose| json!({ "code": code(purpose) })).collect();
+    let purposes: Vec<Value> =
+        row.purposes.iter().map(|purpose| json!({ "system": PURPOSE_SYSTEM, "code": code(purpose) })).collect();
+    let scope = [Purpose::Treatment, Purpose::Research].iter().find(|purpose| row.purposes.contains(purpose));
     let fields = json!({
         "status": if row.revoked_at.is_some() { "inactive" } else { "active" },
         "patient": reference("Patient", row.patient),
-        "provision": { "type": "permit", "period": period, "purpose": purposes },
+        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", code)),
+        "category": [concept("http://loinc.org", "59284-0")],
+        // The outermost provision has no type in R4: this rule says that it permits.
+        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
+        "provision": { "period": period, "purpose": purposes },
     });
     resource("Consent", id, &[], fields)
 }
@@ -148,11 +217,14 @@ pub(super) fn appointment(id: &str, booking: &Booking<'_>) -> Value {
         "status": status,
         "start": time(booking.interval.start),
         "end": time(booking.interval.end),
-        "minutesDuration": booking.interval.length_ms() / 60_000,
+        "minutesDuration": Some(booking.interval.length_ms() / 60_000).filter(|minutes| *minutes > 0),
         "participant": actors.map(|actor| json!({ "actor": actor, "status": "accepted" })),
     });
+    if !matches!(booking.state, AppointmentState::Cancelled | AppointmentState::NoShow) {
+        fields["cancelationReason"] = Value::Null;
+    }
     if stored("Appointment", booking.document).is_none() {
-        fields["comment"] = String::from_utf8_lossy(booking.document).into();
+        fields["comment"] = String::from_utf8_lossy(booking.document).trim().into();
     }
     resource("Appointment", id, booking.document, fields)
 }
@@ -178,5 +250,36 @@ mod tests {
         );
         let line = record("r", &row("Consent"), br#"{"resourceType":"Consent","status":"active"}"#);
         assert!(line.contains(r#""resourceType":"DocumentReference""#), "{line}");
+        assert!(line.contains(r#""contentType":"application/json""#), "{line}");
+        let line = record("r", &row("AllergyIntolerance"), br#"{"resourceType":"AllergyIntolerance"}"#);
+        assert!(line.contains(r#""patient":"#) && !line.contains("subject"), "{line}");
+    }
+
+    #[test]
+    fn a_patient_keeps_other_identifiers_and_has_the_merges_of_the_rows() {
+        let [main, duplicate] = [1, 2].map(|byte| PatientId::from_bytes([byte; 16]));
+        let document = json!({
+            "resourceType": "Patient",
+            "active": false,
+            "name": [{ "use": "official", "text": "Antigo" }, { "use": "usual", "text": "Lena" }],
+            "identifier": [{ "system": "cpf", "value": "1" }, { "system": "urn:cns", "value": "7" }, { "value": "PR-4" }],
+            "link": [{ "other": { "reference": "Patient/antigo" }, "type": "replaced-by" }],
+        });
+        let person = DemographicsContent {
+            name: "Helena".into(),
+            cpf: "52998224725".into(),
+            phones: Vec::new(),
+            email: String::new(),
+            birth_date: String::new(),
+            document: document.to_string().into_bytes(),
+        };
+        let link = |kind: &str, other: PatientId| json!([{ "other": reference("Patient", other), "type": kind }]);
+        let first = patient(main, "centro", &person, &[main, duplicate]);
+        assert_eq!([0, 1, 2].map(|at| first["identifier"][at]["value"].clone()), ["52998224725", "7", "PR-4"]);
+        assert_eq!([0, 1].map(|at| first["name"][at]["text"].clone()), ["Helena", "Lena"]);
+        assert_eq!((&first["link"], &first["active"]), (&link("replaces", duplicate), &json!(true)));
+        let second = patient(duplicate, "centro", &person, &[main, duplicate]);
+        assert_eq!((&second["link"], &second["active"]), (&link("replaced-by", main), &json!(false)));
+        assert_eq!(patient(duplicate, "centro", &person, &[duplicate]).get("link"), None);
     }
 }

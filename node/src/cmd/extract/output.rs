@@ -3,6 +3,8 @@
 use crate::storage::fs::create_dir_durably;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use plantao_client::import::guard_cell;
+use plantao_client::time::find_zone;
 use plantao_domain::ClusterTime;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -28,10 +30,10 @@ impl Output {
         let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
         output.list("index.ndjson")?;
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
-        output.line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id")?;
+        output.line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de")?;
         output.line(
             AGENDA_TABLE,
-            "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id",
+            "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso",
         )?;
         output
             .line(IMAGES_TABLE, "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks")?;
@@ -53,12 +55,9 @@ impl Output {
         writeln!(self.list(list)?, "{line}")
     }
 
-    /// A row for a spreadsheet, which must not take a name for a formula.
+    /// A row for a spreadsheet.
     pub(super) fn row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
-        let guarded = |cell: &&str| {
-            if cell.trim_start().starts_with(['=', '+', '-', '@']) { quoted(&format!("'{cell}")) } else { quoted(cell) }
-        };
-        self.line(table, cells.iter().map(guarded).collect::<Vec<_>>().join(";"))
+        self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(";"))
     }
 
     /// A row for `plantao import`.
@@ -66,10 +65,9 @@ impl Output {
         self.line(IMAGES_TABLE, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(","))
     }
 
-    /// As the clock of the clinic shows it, in a form that sorts.
-    pub(super) fn local_time(&self, at: ClusterTime) -> String {
-        let at = Timestamp::from_millisecond(at.millis()).unwrap_or(Timestamp::MAX);
-        self.zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string()
+    /// The zone of a unit, by its name in the rows.
+    pub(super) fn zone(&self, name: Option<&str>) -> TimeZone {
+        name.and_then(|name| find_zone(name).ok()).unwrap_or_else(|| self.zone.clone())
     }
 
     /// Makes all files durable with one call instead of a million.
@@ -79,6 +77,13 @@ impl Output {
     }
 }
 
+/// As the clocks of `zone` show it, in a form that sorts.
+pub(super) fn local_time(at: ClusterTime, zone: &TimeZone) -> String {
+    let at = Timestamp::from_millisecond(at.millis()).unwrap_or(Timestamp::MAX);
+    zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string()
+}
+
+/// No spreadsheet takes it for a formula.
 fn quoted(cell: &str) -> String {
-    format!("\"{}\"", cell.replace('"', "\"\"").replace(['\n', '\r'], " "))
+    format!("\"{}\"", guard_cell(cell).replace('"', "\"\"").replace(['\n', '\r'], " "))
 }

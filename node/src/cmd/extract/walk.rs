@@ -1,7 +1,7 @@
 //! Every item of a state, opened and written out: the directory first, because the others refer to it.
 
 use super::fhir;
-use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE};
+use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE, local_time};
 use crate::archive::chunks_of_image;
 use crate::cmd::archived::Progress;
 use crate::crypto::Kind;
@@ -12,6 +12,7 @@ use anyhow::{Context as _, Result};
 use data_encoding::HEXLOWER;
 use minicbor::Decode;
 use plantao_client::id::{LabelKind, id_for_label};
+use plantao_client::import::is_fhir_id;
 use plantao_domain::command::{AppointmentState, Sealed, Slot};
 use plantao_domain::rows::{
     self, AppointmentRow, ConsentRow, ImageRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
@@ -151,18 +152,21 @@ impl<'a> Walk<'a> {
         let (patient, unit) = (PatientId::from_bytes(id), self.named(prefix::UNIT, row.unit.as_bytes())?);
         let document = Document { folder: "patients", id, patient, kind: "Patient", version: row.version };
         let (person, _) = self.person(patient, row.version)?;
-        let resource = fhir::patient(patient, &unit.fhir_id, &person).to_string();
+        let group = rows::same_person(self.plain.view(), patient)?;
+        let resource = fhir::patient(patient, &unit.fhir_id, &person, &group).to_string();
         self.current(&document, if person.document.is_empty() { resource.as_bytes() } else { &person.document })?;
         self.out.line("patients.ndjson", resource)?;
         let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
-        self.out.row(PATIENTS_TABLE, &[name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id)])?;
+        let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
+        self.out
+            .row(PATIENTS_TABLE, &[name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main])?;
         for version in self.history(row.version) {
             let (person, stored) = self.person(patient, version)?;
             let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
             self.version(
                 &Document { version, ..document },
                 &change,
-                fhir::patient(patient, &unit.fhir_id, &person).to_string().as_bytes(),
+                fhir::patient(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
             )?;
         }
         Ok(())
@@ -189,9 +193,10 @@ impl<'a> Walk<'a> {
         self.out.line("appointments.ndjson", now)?;
         let encaixe =
             row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
-        let cells: [&str; 10] = [
-            &self.out.local_time(slot.interval.start),
-            &self.out.local_time(slot.interval.end),
+        let zone = self.out.zone(rows::unit_zone(view, slot.unit)?.as_deref());
+        let cells: [&str; 11] = [
+            &local_time(slot.interval.start, &zone),
+            &local_time(slot.interval.end, &zone),
             &self.named(prefix::UNIT, slot.unit.as_bytes())?.name,
             &self.named(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.name,
             &self.named(prefix::ROOM, slot.room.as_bytes())?.name,
@@ -200,6 +205,7 @@ impl<'a> Walk<'a> {
             state_in_portuguese(row.state),
             &String::from_utf8_lossy(encaixe.as_deref().map_or(&[], Vec::as_slice)),
             &uuid(id),
+            zone.iana_name().unwrap_or_default(),
         ];
         self.out.row(AGENDA_TABLE, &cells)?;
         for version in self.history(row.version) {
@@ -311,9 +317,9 @@ fn uuid(id: [u8; 16]) -> String {
     plantao_client::Id::from_bytes(id).to_string()
 }
 
-/// The label, if an import derives this id from it.
+/// The label, if FHIR allows it and an import derives this id from it.
 fn label_of(kind: LabelKind, id: [u8; 16], label: &str) -> Option<String> {
-    (*id_for_label(kind, label).as_bytes() == id).then(|| label.to_owned())
+    (is_fhir_id(label) && *id_for_label(kind, label).as_bytes() == id).then(|| label.to_owned())
 }
 
 const fn state_in_portuguese(state: AppointmentState) -> &'static str {
