@@ -46,11 +46,11 @@ use std::process::ExitCode;
 /// Does what the command line says.
 pub fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    let lang = help::language(&arguments);
+    let lang = plantao_text_help::language(&arguments).unwrap_or_default();
     let parse = |arguments: &[OsString]| {
         help::pages(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found))
     };
-    let parsed = parse(&arguments).or_else(|error| match help::asked_for(&arguments, &error) {
+    let parsed = parse(&arguments).or_else(|error| match plantao_text_help::asked_for(&arguments, &error) {
         Some(arguments) => parse(&arguments),
         None => Err(error),
     });

@@ -115,8 +115,10 @@ fn what_reaches_a_person_without_a_number_has_its_portuguese() {
 #[test]
 fn the_offline_tools_have_portuguese_for_every_sentence() {
     let commands = crate_root().join("../node/src/cmd");
-    let mut sources = vec![commands.join("inspect.rs")];
-    ["extract", "quorum"].into_iter().for_each(|tool| files(&commands.join(tool), &mut sources));
+    let mut sources =
+        Vec::from(["inspect.rs", "archived.rs", "../../data/src/archive/error.rs"].map(|file| commands.join(file)));
+    sources.push(commands.join("../../store/src/crypto/recovery_phrase.rs"));
+    ["extract", "quorum", "restore"].into_iter().for_each(|tool| files(&commands.join(tool), &mut sources));
     let mut english = BTreeSet::new();
     for path in sources.iter().filter(|path| !path.ends_with("tests.rs")) {
         // Some files declare their tests above the code.

@@ -22,7 +22,7 @@ use serde_json::{Map, json};
 pub(crate) enum PersonCommand {
     /// Who may do what
     List {
-        /// Only those whose quarterly review is due
+        /// Only those whose review is due: each quarter, and after a restore
         #[arg(long)]
         due: bool,
     },

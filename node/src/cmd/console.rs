@@ -1,6 +1,8 @@
 //! How commands of `plantaod` talk to the person who runs them.
 
 use anyhow::{Context as _, bail};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use plantao_text::{Lang, reasons};
 use std::fmt::Display;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _};
@@ -9,6 +11,9 @@ use std::sync::OnceLock;
 
 /// Of this process; English until [`Console::install`].
 static LANG: OnceLock<Lang> = OnceLock::new();
+
+/// The zone in which this process shows times; without one they stay in UTC.
+static ZONE: OnceLock<TimeZone> = OnceLock::new();
 
 const ANSWER_BYTES_MAX: u64 = 4_096;
 
@@ -25,6 +30,11 @@ impl Console {
         Self { lang: *LANG.get_or_init(|| lang) }
     }
 
+    /// A command that reads `--at` in a zone answers in the same one, also in the errors of the layers below it.
+    pub(super) fn show_times_in(zone: TimeZone) {
+        ZONE.get_or_init(|| zone);
+    }
+
     pub(super) fn current() -> Self {
         Self { lang: LANG.get().copied().unwrap_or(Lang::En) }
     }
@@ -36,9 +46,16 @@ impl Console {
 
     /// An English sentence in the console's language.
     pub(super) fn translate(self, english: impl Display) -> String {
+        let english = english.to_string();
+        let english = ZONE.get().map(|zone| with_local_times(&english, zone, self.lang)).unwrap_or(english);
+        let line = |line: &str| {
+            let text = line.trim_start();
+            let told = reasons::sentence(line);
+            told.unwrap_or_else(|| line[..line.len() - text.len()].to_owned() + &reasons::portuguese(text))
+        };
         match self.lang {
-            Lang::PtBr => english.to_string().lines().map(reasons::portuguese).collect::<Vec<_>>().join("\n"),
-            Lang::En => english.to_string(),
+            Lang::PtBr => english.lines().map(line).collect::<Vec<_>>().join("\n"),
+            Lang::En => english,
         }
     }
 
@@ -71,6 +88,18 @@ impl Console {
     }
 }
 
+/// Writes each word that is a time in UTC (RFC 3339) as the clocks of `zone` show it, in a form that `--at` reads.
+fn with_local_times(text: &str, zone: &TimeZone, lang: Lang) -> String {
+    let format = if lang == Lang::PtBr { "%d/%m/%Y %H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" };
+    let local = |word: &str| {
+        let utc = word.trim_matches(|letter: char| letter.is_whitespace() || "(),.:;".contains(letter));
+        let at = utc.ends_with('Z').then(|| utc.parse::<Timestamp>().ok()).flatten()?;
+        let name = zone.iana_name().unwrap_or("UTC");
+        Some(word.replace(utc, &format!("{} ({name})", zone.to_datetime(at).strftime(format))))
+    };
+    text.split_inclusive(char::is_whitespace).map(|word| local(word).unwrap_or_else(|| word.to_owned())).collect()
+}
+
 /// The standard output for a report that is written in English: it translates each line.
 #[derive(Default)]
 pub(super) struct Translated(Vec<u8>);
@@ -87,5 +116,21 @@ impl std::io::Write for Translated {
 
     fn flush(&mut self) -> std::io::Result<()> {
         std::io::stdout().flush()
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_are_shown_in_the_zone_and_name_it() {
+        let zone = TimeZone::get("America/Manaus").unwrap();
+        let text = "from 2026-12-22T20:54:41.401Z to 2026-12-23T01:00:00Z.\nlog/2026-12-22T20:54:41Z Z";
+        assert_eq!(
+            with_local_times(text, &zone, Lang::PtBr),
+            "from 22/12/2026 16:54:41 (America/Manaus) to 22/12/2026 21:00:00 (America/Manaus).\nlog/2026-12-22T20:54:41Z Z"
+        );
     }
 }

@@ -33,12 +33,14 @@ pub(super) fn question(now: i64, certificate_not_before: i64) -> anyhow::Result<
     let Some(why) = doubt(now, certificate_not_before) else { return Ok(()) };
     let date = format_rfc3339(now.saturating_mul(1_000)).unwrap_or_else(|| now.to_string());
     let mut stderr = std::io::stderr().lock();
-    writeln!(stderr, "the clock of this computer says {date}, but {why}.")?;
-    writeln!(stderr, "The network takes its time from here, and it never goes back: compare with `timedatectl`.")?;
+    let console = super::console::Console::current();
+    writeln!(stderr, "{}", console.translate(format!("the clock of this computer says {date}, but {why}.")))?;
+    let advice = "The network takes its time from here, and it never goes back: compare with `timedatectl`.";
+    writeln!(stderr, "{}", console.translate(advice))?;
     if !std::io::stdin().is_terminal() {
         return Ok(());
     }
-    write!(stderr, "Is the date right? [y/N] ")?;
+    write!(stderr, "{} ", console.translate("Is the date right? [y/N]"))?;
     stderr.flush()?;
     let mut answer = String::new();
     std::io::stdin().lock().read_line(&mut answer)?;

@@ -1,5 +1,5 @@
 //! `plantaod man` and `plantaod completion`: manual pages and completion, made of the tree of the command line, so that neither
-//! can fall behind it. The tool's own are in `cli/src/cmd/man.rs`; it speaks two languages, the daemon English alone.
+//! can fall behind it. The tool's own are in `cli/src/cmd/man.rs`; its pages are in two languages, these in English.
 
 use anyhow::Context as _;
 use clap::Command;

@@ -7,6 +7,7 @@ mod date;
 pub mod demo;
 pub mod examples;
 pub mod extract;
+mod help;
 mod histories;
 pub mod init;
 pub mod inspect;

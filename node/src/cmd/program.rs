@@ -20,7 +20,7 @@ use std::time::Duration;
 struct Arguments {
     #[command(subcommand)]
     command: Command,
-    /// pt-br or en. Without it: Portuguese at a terminal and while installing, else English.
+    /// pt-br or en. Without it: Portuguese in help pages, at a terminal and while installing, else English.
     #[arg(long, global = true, env = "PLANTAO_LANG", value_name = "LANGUAGE", value_parser = language)]
     lang: Option<Lang>,
 }
@@ -94,6 +94,11 @@ impl Arguments {
             }
             _ => false,
         };
+        if matches!(self.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_))
+            && let Ok(zone) = super::archived::zone()
+        {
+            Console::show_times_in(zone);
+        }
         Console::install(self.lang.unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En }))
     }
 }
@@ -109,7 +114,7 @@ const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// Does what the command line says.
 pub fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let arguments: Arguments = super::help::parse();
     let console = arguments.console();
     let report = |error: &anyhow::Error| report(error, console);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(async_threads()).enable_all().build();
@@ -202,6 +207,27 @@ mod tests {
         for below in command.get_subcommands().filter(|below| below.get_name() != "help" && !below.is_hide_set()) {
             walk(below, &format!("{path} {}", below.get_name()), seen);
         }
+    }
+
+    /// The texts of a command and of all below it that `text/src/help.txt` lacks.
+    fn untranslated(command: &clap::Command, found: &mut Vec<String>) {
+        let helps = command.get_arguments().filter_map(clap::Arg::get_help);
+        let mut texts: Vec<String> = command.get_about().into_iter().chain(helps).map(ToString::to_string).collect();
+        let after = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        texts.extend(after.lines().filter(|line| !line.is_empty() && !line.starts_with(' ')).map(str::to_owned));
+        found.extend(texts.into_iter().filter(|text| Lang::PtBr.translated(text).is_none()));
+        command.get_subcommands().filter(|below| !below.is_hide_set()).for_each(|below| untranslated(below, found));
+    }
+
+    #[test]
+    fn every_help_page_has_its_portuguese() {
+        let mut found = Vec::new();
+        untranslated(&Arguments::command(), &mut found);
+        assert!(found.is_empty(), "text/src/help.txt lacks:\n{}", found.join("\n"));
+        let pages = crate::cmd::help::portuguese(Arguments::command());
+        let page = pages.try_get_matches_from(["plantaod", "restore", "--help"]).unwrap_err().to_string();
+        assert!(["Uso: plantaod restore", "senha de papel", "Exemplos:"].iter().all(|it| page.contains(it)), "{page}");
+        assert!(![" the ", "Usage", "Options", "default", "Print"].iter().any(|it| page.contains(it)), "{page}");
     }
 
     #[test]

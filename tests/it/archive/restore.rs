@@ -33,7 +33,12 @@ pub(crate) fn what_cannot_be_restored_is_refused_and_leaves_nothing(clinic: &Cli
     tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(forge));
     for (code, flags, words) in [
         (2, "--from disco --at '2999-01-01 08:00'", "in the future"),
-        (2, "--from disco --at '2020-01-01 08:00:30'", "the archive does not hold 2020-01-01T11:00:30Z"),
+        (
+            2,
+            "--from disco --at '2020-01-01 08:00:30'",
+            "the archive does not hold 2020-01-01 08:00:30 (America/Sao_Paulo)",
+        ),
+        (2, "--from disco --at '2020-01-01 08:00:30' --lang pt-br", "não tem 01/01/2020 08:00:30 (America/Sao_Paulo)"),
         (1, "--from vazio", "no finished archive"),
         (9, "--from forjado --accept-loss", "foreign or was replaced"),
     ] {
