@@ -218,6 +218,17 @@ impl ClusterCalls {
         Ok(self.cluster.list_appointment_versions(request).await?)
     }
 
+    /// Whom a name means, and where a scope lies. `None`: the node is of an earlier version.
+    pub(crate) async fn describe_restore_scope(
+        &self,
+        request: v1::DescribeRestoreScopeRequest,
+    ) -> Result<Option<v1::DescribeRestoreScopeResponse>, Failure> {
+        match self.cluster.describe_restore_scope(request).await {
+            Err(error) if error.is_unknown_method() => Ok(None),
+            answer => answer.map(Some).map_err(Failure::of_order),
+        }
+    }
+
     /// What a restore would do.
     pub(crate) async fn plan_restore(&self, request: v1::PlanRestoreRequest) -> Result<RestorePlan, Failure> {
         self.cluster.plan_restore(request).await.map_err(Failure::of_order)

@@ -90,6 +90,12 @@ pub(crate) enum Failure {
         /// As given.
         text: String,
     },
+    /// No person and no certificate has this name.
+    #[error("the network knows nobody of this name")]
+    UnknownAuthor {
+        /// As given.
+        text: String,
+    },
     /// A node said that there is no such thing.
     #[error("not found")]
     NotThere {
@@ -364,6 +370,7 @@ impl Failure {
             Self::BadId { .. } => 9007,
             Self::AmbiguousId { .. } => 9008,
             Self::NotFound { .. } | Self::NotThere { .. } => 9009,
+            Self::UnknownAuthor { .. } => 9125,
             Self::BadTime { .. } => 9010,
             Self::BadZone { .. } => 9011,
             Self::BadValue { .. } => 9012,

@@ -42,6 +42,7 @@ impl Told {
             }
             Failure::NoContext { missing } => why = Some(lang.say(&Say::NotSet { setting: missing })),
             Failure::UnknownContext { name: text }
+            | Failure::UnknownAuthor { text }
             | Failure::BadTime { text }
             | Failure::BadZone { text }
             | Failure::UnknownCode { text } => what = format!("{what}: “{text}”"),

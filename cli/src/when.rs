@@ -11,6 +11,9 @@ use std::collections::BTreeMap;
 
 pub(crate) use plantao_client::time::ZONE_DEFAULT;
 
+/// The first year that the network knows.
+const YEAR_MIN: i16 = 1900;
+
 /// Where a person's clock stands.
 #[derive(Clone, Debug)]
 pub(crate) struct Zone {
@@ -36,6 +39,13 @@ impl Zone {
         Self { own: self.units.get(unit).unwrap_or(&self.own).clone(), units: BTreeMap::new() }
     }
 
+    /// The zone that all of these units share; this one if they share none.
+    pub(crate) fn shared_by(&self, units: &[impl AsRef<[u8]>]) -> Self {
+        let mut zones = units.iter().map(|unit| self.of_unit(unit.as_ref()));
+        let shared = zones.next().filter(|first| zones.all(|other| other.name() == first.name()));
+        shared.unwrap_or_else(|| self.of_unit(&[]))
+    }
+
     pub(crate) fn name(&self) -> &str {
         self.own.iana_name().unwrap_or_default()
     }
@@ -43,6 +53,16 @@ impl Zone {
     /// `21/11/2026 14:32` (or `2026-11-21 14:32`); a time that no calendar has is shown as its number.
     pub(crate) fn minute(&self, ms: i64, lang: Lang) -> String {
         self.with(ms, if lang == Lang::PtBr { "%d/%m/%Y %H:%M" } else { "%Y-%m-%d %H:%M" })
+    }
+
+    /// As [`Zone::minute`], with the zone's short name: `21/11/2026 14:32 (-04)`.
+    pub(crate) fn minute_named(&self, ms: i64, lang: Lang) -> String {
+        format!("{} ({})", self.minute(ms, lang), self.with(ms, "%Z"))
+    }
+
+    /// The zone's name and its short name at that time: `America/Manaus (-04)`.
+    pub(crate) fn names_at(&self, ms: i64) -> String {
+        format!("{} ({})", self.name(), self.with(ms, "%Z"))
     }
 
     /// As [`Zone::minute`], with seconds and the zone's short name.
@@ -82,8 +102,9 @@ impl Zone {
     /// A whole day on this zone's clock, `[from, to)`: `2026-11-24` or `24/11/2026`.
     pub(crate) fn day(&self, text: &str) -> Result<(i64, i64), Failure> {
         let bad = || Failure::BadTime { text: text.to_owned() };
-        let date =
-            ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok()).ok_or_else(bad)?;
+        let date = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok());
+        // `22/12/26` would be in the year 26.
+        let date = date.filter(|date| date.year() >= YEAR_MIN).ok_or_else(bad)?;
         let start = |date: Date| -> Result<i64, Failure> {
             Ok(date.to_zoned(self.own.clone()).map_err(|_| bad())?.timestamp().as_millisecond())
         };
@@ -172,7 +193,18 @@ mod tests {
         assert_eq!(zone.day("24/11/2026").unwrap(), (from, to));
         let (from, to) = zone.day("2018-11-04").unwrap();
         assert_eq!(to - from, 23 * 3_600_000);
-        assert!(zone.day("2026-13-01").is_err());
+        assert!(zone.day("2026-13-01").is_err() && zone.day("24/11/26").is_err());
+    }
+
+    #[test]
+    fn units_in_one_zone_share_it_and_others_get_the_default() {
+        let manaus = |unit: u8| UnitZone { unit_id: vec![unit].into(), name: "America/Manaus".into() };
+        let zone = Zone::named(ZONE_DEFAULT).unwrap().with_units(&[manaus(1), manaus(2)]);
+        let shared = |units: &[[u8; 1]]| zone.shared_by(units).name().to_owned();
+        assert_eq!(
+            [shared(&[[1], [2]]), shared(&[[1], [3]]), shared(&[])],
+            ["America/Manaus", ZONE_DEFAULT, ZONE_DEFAULT]
+        );
     }
 
     #[test]

@@ -99,7 +99,6 @@ async fn what_was_changed_by_mistake_comes_back() {
     undo::a_restore_that_makes_no_sense_is_refused(&world).await;
     undo::a_slot_that_was_given_away_is_a_conflict(&world).await;
     undo::two_restores_at_once_do_everything_once(&world).await;
-    undo::the_page_for_a_lost_agenda_works_as_printed(&world).await;
     world.network.digests_agree().await;
 }
 

@@ -53,6 +53,15 @@ async fn a_program_names_only_listed_roles_and_the_trail_says_who_asserted() {
     }
     named(&vendor, Kind::Clinician).book(encaixe).await.unwrap();
 
+    let asked = v1::DescribeRestoreScopeRequest { scope: None, changed_by: "17".into() };
+    let scope = v1::RestoreScope {
+        changed_by_id: vendor.describe_restore_scope(asked).await.unwrap().changed_by_ids.remove(0),
+        ..Default::default()
+    };
+    let at_ms = jiff::Timestamp::now().as_millisecond() - 3_600_000;
+    let plan = vendor.plan_restore(v1::PlanRestoreRequest { scope: Some(scope), at_ms }).await.unwrap();
+    assert_eq!((plan.summary.cancels, plan.items[0].changed_by.as_str()), (1, "17"));
+
     site.run(OFFICE, "plantao unit add lapa --name Lapa");
     let visitor = vendor
         .acting_for(&Acting::Asserted { id: "18", role: Kind::Clinician, name: "Rui Dias", unit: "lapa" })

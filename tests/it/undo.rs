@@ -1,7 +1,6 @@
 //! Somebody changed what should have stayed, with a good certificate. It comes back: once, as it was, with what was made since
-//! still there; and the Portuguese page for it works as printed.
+//! still there. `first_day/undo.rs` follows the runbook.
 
-use crate::quorum::commands;
 use crate::world::{DAY, MINUTE, NOON, TOOL, World, appointments, booking, id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
@@ -12,7 +11,6 @@ use serde_json::Value;
 use std::process::{Command, Output};
 use std::time::{Duration, SystemTime};
 
-const RUNBOOK: &str = include_str!("../../docs/operations/desfazer.md");
 const START: i64 = NOON + 300 * DAY;
 /// Who does the damage, and who repairs it.
 const CULPRIT: &str = "rede/integration/descuidado";
@@ -189,7 +187,10 @@ pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
         (&["--unit", "centro", "--at", "2999-01-01 08:00"][..], 2, "PLT-2653"),
         (&["--at", "2026-01-01 08:00"], 2, "PLT-9033"),
         (&["--appointment", &id().to_string(), "--at", "2026-01-01 08:00"], 7, ""),
-        (&["--changed-by", "ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9007"),
+        (&["--changed-by", "ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", "centro/reception/ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", &id().to_string(), "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--unit", "centro", "--at", "01/01/26 08:00"], 2, "PLT-9010"),
     ] {
         let output = plan(words);
         assert_eq!(output.status.code(), Some(exit), "{words:?}: {}", text(&output));
@@ -243,36 +244,4 @@ pub(crate) async fn two_restores_at_once_do_everything_once(world: &World) {
     let all = appointments(&world.through("centro"), world.centro.unit).await;
     let ours = all.iter().filter(|one| ids.iter().any(|id| id.to_wire() == one.id));
     assert!(ours.clone().count() == ids.len() && ours.clone().all(|one| one.version == 3), "{all:?}");
-}
-
-/// Each command as it is printed, but for the day, the time, and that nobody is there to be asked.
-pub(crate) async fn the_page_for_a_lost_agenda_works_as_printed(world: &World) {
-    let day = START + 30 * DAY;
-    let ids = book_day(world, day, 4).await;
-    let (before, at) = (agenda(world, day).await, now(world).await);
-    for one in &ids {
-        cancel(&world.network.client("centro/reception/balcao", &["centro"]), *one, 1).await;
-    }
-    let date = plantao_client::time::format_rfc3339(day).unwrap()[..10].to_owned();
-    let written = commands(RUNBOOK);
-    assert!(written.len() >= 5, "{written:?}");
-    for command in &written {
-        let command = command.replace("2026-12-22 17:55", &at).replace("2026-12-22", &date);
-        let command = command.replace("875ac127-ec8a-41b8-bb68-0c2161c61913", &ids[0].to_string());
-        let mut words: Vec<&str> = command.split('\'').enumerate().fold(Vec::new(), |mut words, (nth, part)| {
-            if nth % 2 == 1 {
-                words.push(part)
-            } else {
-                words.extend(part.split_whitespace())
-            }
-            words
-        });
-        assert_eq!(words.remove(0), "plantao", "{command}");
-        if words.starts_with(&["restore", "apply"]) {
-            words.push("--yes");
-        }
-        let output = tool(world, "centro/manager/gerente", &words);
-        assert!(output.status.success(), "{command}: {}", text(&output));
-    }
-    assert_eq!(agenda(world, day).await, before);
 }

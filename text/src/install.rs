@@ -62,6 +62,9 @@ crate::sentences::sentences! {
     leased() =
         "Não precisa de renovação: vale enquanto for usado ao menos a cada 90 dias.",
         "It needs no renewal: it works as long as it is used at least every 90 days.";
+    not_recorded() =
+        "Atenção: a rede não registrou este certificado. Ele funciona, mas para revogá-lo acrescente --dir e --push a plantao pki revoke.",
+        "Warning: the network has not recorded this certificate. It works, but to revoke it, add --dir and --push to plantao pki revoke.";
     without_host() =
         "Atenção: sem --host, programas em Python ou Node.js recusam este nó.",
         "Warning: without --host, Python and Node.js programs refuse this node.";

@@ -7,6 +7,16 @@ crate::sentences::sentences! {
         "Warning: probably a duplicate of {name}. If so: plantao patient merge {new} --into {known}";
     merged_into(main) = "Este cadastro foi unificado com {main}.", "This registration was merged into {main}.";
     merge(duplicate, main) = "{duplicate} e {main} são a mesma pessoa? [s/N]", "Are {duplicate} and {main} the same person? [y/N]";
+    undo_keeps_merge(duplicate, main) =
+        "Este paciente tem cadastros unificados, e restore não os separa. Para separar: plantao patient merge {duplicate} --into {main} --undo",
+        "This patient has merged registrations, which restore does not separate. To separate them: plantao patient merge {duplicate} --into {main} --undo";
+    undo_needs_certificate() =
+        "Para desfazer, use um certificado provisório de gestor (veja desfazer.md): plantao pki issue --name desfazer --role manager --days 1 --out .",
+        "To undo, use a short-lived manager's certificate (see undo.md): plantao pki issue --name desfazer --role manager --days 1 --out .";
+    undo_by_older_node() =
+        "Atenção: este nó é de uma versão anterior. Ele não confere o nome de --changed-by, e só --unit ou --zone escolhem o fuso.",
+        "Warning: this node is of an earlier version. It does not check the name in --changed-by, and only --unit or --zone choose the time zone.";
+    time_zones(zones) = "Fuso dos horários: {zones}", "Times are in {zones}";
     no_lag() = "nenhum", "none";
     lag(entries) = "{entries} alterações", "{entries} entries";
     days(days) = "{days} dias", "{days} days";

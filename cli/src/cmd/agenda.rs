@@ -374,6 +374,11 @@ impl People<'_> {
     }
 }
 
+/// The login or the certificate that made a change; its id if the network has no name for it.
+pub(super) fn author(name: &str, id: &[u8]) -> String {
+    if name.is_empty() { ids::text(id) } else { name.to_owned() }
+}
+
 /// The states' names in JSON.
 fn state_name(state: AppointmentState) -> &'static str {
     match state {

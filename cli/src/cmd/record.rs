@@ -94,12 +94,18 @@ pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exi
             let cluster = session.cluster()?;
             let patient = ids::patient(&cluster, &args.patient).await?;
             let (at, records) = cluster.records(patient, args.newest_first).await?;
-            session.list(&list_view(session.out.lang, &session.zone, at.as_ref(), &records))
+            session.list(&list_view(session.out.lang, &zones(session, &cluster).await, at.as_ref(), &records))
         }
         RecordCommand::Get(args) => get(args, session).await,
         RecordCommand::Add(args) => add(args, session).await,
         RecordCommand::Amend(args) => amend(args, session).await,
     }
+}
+
+/// The zones of the units, for a table. A role that may not read the directory gets the default zone.
+async fn zones(session: &Session, cluster: &crate::cluster::ClusterCalls) -> Zone {
+    let known = if session.out.format.is_json() { None } else { session.unit_zones(cluster).await.ok() };
+    known.unwrap_or_else(|| session.zone.clone())
 }
 
 fn record(text: &str) -> Result<Id, Failure> {
@@ -116,7 +122,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let names = Names::of_directory(session, &cluster).await;
     let patient = answer.head.iter().map(|head| &*head.patient_id);
     let names = names.and_patients(session, &cluster, patient).await;
-    session.list(&one_view(session.out.lang, &session.zone, &answer, &names))
+    session.list(&one_view(session.out.lang, &zones(session, &cluster).await, &answer, &names))
 }
 
 async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
@@ -187,10 +193,10 @@ fn authored(lang: Lang, zone: &Zone, ms: i64) -> String {
 fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead]) -> Report {
     let rows = records.iter().map(|head| {
         vec![
-            authored(lang, zone, head.authored_ms).into(),
+            authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
             head.kind.as_str().into(),
             head.version.to_string().into(),
-            zone.minute(head.written_ms, lang).into(),
+            zone.of_unit(&head.unit_id).minute_named(head.written_ms, lang).into(),
             ids::text(&head.author_id).into(),
             ids::text(&head.id).into(),
         ]
@@ -225,9 +231,9 @@ fn one_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) 
         (Word::Patient, names.of(&head.patient_id).into()),
         (Word::Unit, names.of(&head.unit_id).into()),
         (Word::Kind, head.kind.into()),
-        (Word::Authored, authored(lang, zone, head.authored_ms).into()),
+        (Word::Authored, authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
         (Word::Version, head.version.to_string().into()),
-        (Word::Written, zone.minute(head.written_ms, lang).into()),
+        (Word::Written, zone.of_unit(&head.unit_id).minute_named(head.written_ms, lang).into()),
         (Word::Author, ids::text(&head.author_id).into()),
     ];
     if !answer.reason.is_empty() {

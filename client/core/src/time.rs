@@ -90,7 +90,8 @@ pub fn parse_in_zone(text: &str, zone: &TimeZone) -> Option<i64> {
     let mut formats = formats.flat_map(|format| [format.to_owned(), format!("{format}:%S")]);
     let civil = formats.find_map(|format| jiff::civil::DateTime::strptime(format, text).ok())?;
     // An hour that a change of clocks skips or repeats is no instant: the caller has to give an offset.
-    Some(zone.to_ambiguous_zoned(civil).unambiguous().ok()?.timestamp().as_millisecond())
+    // `22/12/26` would be in the year 26.
+    in_range(zone.to_ambiguous_zoned(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
 }
 
 /// Reads a FHIR `date`, `dateTime` or `instant`: also `2016`, `2016-06` and `2016-06-01`, which mean their first
@@ -183,6 +184,13 @@ mod tests {
         assert_eq!(found("America/Belem").unwrap(), "America/Belem -03");
         for bad in ["", "America", "localtime", "America/../America/Nova", "/America/Nova"] {
             assert_eq!(found(bad), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_year_has_four_digits() {
+        for short in ["22/12/26 17:55", "26-12-22 17:55:01", "22/12/26"] {
+            assert_eq!(parse_in_zone(short, &jiff::tz::TimeZone::UTC), None, "{short}");
         }
     }
 

@@ -2,6 +2,7 @@
 
 mod bad_days;
 pub(crate) mod site;
+mod undo;
 
 use crate::machine::{FAKETIME, skip};
 use plantao_client::pki::{Authority, Error, Passphrase, Request, Terms};
@@ -25,6 +26,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let software = program(&site, "software", "--role integration");
     site.run(OFFICE, &format!("{software} patient register --unit centro --name 'Ana Prado'"));
     a_thief_makes_no_certificate(&site);
+    undo::the_runbook_works_as_written(&site);
     // A renewal that the network never hears of leaves the working key in place.
     site.run(OFFICE, "sha256sum software.* >sums; ! plantao pki renew software --out . --now --admin-endpoint 10.0.0.1:7409 --timeout 1 && sha256sum -c sums");
     site.run(
@@ -53,7 +55,11 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
 
     site.until(OFFICE, "mkdir -p /media/cofre && plantao archive attach /media/cofre", 0, "");
     ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
+    let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
+                    --restore /media/cofre --recovery-file papel.txt";
+    site.until("engano", mistyped, 1, "este backup é da rede estetica-sul, e não de estetica-sol");
     site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
     site.until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
     site.run("reserva", "! plantao pki list | grep integration/software | grep válido");

@@ -1,6 +1,6 @@
 //! `plantao agenda history`: every version of one booking, and why it changed.
 
-use super::{People, appointment, directory, slot_value};
+use super::{People, appointment, author, directory, slot_value};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -11,8 +11,9 @@ use crate::when;
 use clap::Args;
 use plantao_proto::public::v1::{Appointment, AppointmentVersion, ListAppointmentVersionsResponse};
 use plantao_text::restore::RestoreSay;
-use plantao_text::{Say, Word};
+use plantao_text::{Say, Word, remarks};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Which.
 #[derive(Debug, Args)]
@@ -41,6 +42,7 @@ fn value(one: &AppointmentVersion) -> Value {
     value["version"] = one.version.into();
     value["at"] = when::rfc3339(one.at_ms).into();
     value["author_id"] = ids::text(&one.author_id).into();
+    value["author"] = (!one.author.is_empty()).then_some(one.author.as_str()).into();
     value["reason"] = one.reason.as_str().into();
     value["restored_version"] = (one.restored_version > 0).then_some(one.restored_version).into();
     value
@@ -48,21 +50,22 @@ fn value(one: &AppointmentVersion) -> Value {
 
 fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) -> Report {
     let told = |say| people.lang.say(&Say::Restore(say));
+    let zone_of = |one: &AppointmentVersion| people.zone.of_unit(&one.slot.clone().unwrap_or_default().unit_id);
     let row = |one: &AppointmentVersion| {
-        let slot = one.slot.clone().unwrap_or_default();
+        let (slot, zone) = (one.slot.clone().unwrap_or_default(), zone_of(one));
         let restored = (one.restored_version > 0).then(|| told(RestoreSay::Restored { version: one.restored_version }));
         let reason = [restored.unwrap_or_default(), one.reason.clone()];
         let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
         vec![
             Cell::from(one.version.to_string()),
-            people.zone.minute(one.at_ms, people.lang).into(),
-            people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang).into(),
+            zone.minute_named(one.at_ms, people.lang).into(),
+            zone.minute_named(slot.start_ms, people.lang).into(),
             people.names.of(&slot.practitioner_id).into(),
             people.names.of(&slot.room_id).into(),
             people.state(&booking(one)),
             people.yes_or_no(one.encaixe),
             reason.join(": ").into(),
-            ids::text(&one.author_id).into(),
+            author(&one.author, &one.author_id).into(),
         ]
     };
     let mut head = list_head(found.as_of.as_ref());
@@ -80,7 +83,9 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
         Column::of(Word::Reason),
         Column::of(Word::Author),
     ];
-    let footer = found.older_missing.then(|| told(RestoreSay::OlderMissing)).into_iter().collect();
+    let zones: BTreeSet<String> = found.versions.iter().map(|one| zone_of(one).names_at(one.at_ms)).collect();
+    let zones = (!zones.is_empty()).then(|| remarks::time_zones(people.lang, Vec::from_iter(zones).join(", ")));
+    let footer = zones.into_iter().chain(found.older_missing.then(|| told(RestoreSay::OlderMissing))).collect();
     Report {
         kind: "appointment_history",
         head,
@@ -103,6 +108,7 @@ pub(crate) mod samples {
             version,
             at_ms: MOMENT + i64::from(version) * 600_000,
             author_id: id(7),
+            author: if version > 2 { "julia".into() } else { String::new() },
             slot: Some(Slot {
                 unit_id: id(1),
                 practitioner_id: id(5),

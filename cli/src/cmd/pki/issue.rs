@@ -8,13 +8,15 @@ use crate::options::role;
 use crate::session::Session;
 use clap::Args;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
-use plantao_client::pki::{Authority, Request, Terms};
+use plantao_client::pki::{Authority, IssuedRecord, Request, Terms};
 use plantao_client::transport::Marks;
 use plantao_text::install;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 const DAY_SECONDS: u64 = 86_400;
+/// Outlasts an election, and still lets an operator issue certificates while the network is down.
+const RECORD_TIME_MAX: Duration = Duration::from_secs(10);
 const REQUEST_BYTES_MAX: u64 = 16 << 10;
 
 /// For whom.
@@ -78,11 +80,20 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if let Some((network, _)) = network {
         admit(&network, leaf.record()).await?;
         session.out.remark(&install::leased(lang));
+    } else if authority.is_protected() && args.whom.name.is_some() && !record(leaf.record(), session).await {
+        session.out.remark(&install::not_recorded(lang));
     }
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.remark(&install::without_host(lang));
     }
     session.out.report(&issued_view(lang, &session.zone, &leaf.write()?))
+}
+
+/// Tells the network of a certificate that needs no lease, so that `pki list`, `pki revoke` and histories know its name.
+/// The certificate works without that.
+async fn record(issued: &IssuedRecord, session: &Session) -> bool {
+    let Ok((network, _)) = session.admin() else { return false };
+    matches!(tokio::time::timeout(RECORD_TIME_MAX, network.admit(issued.into())).await, Ok(Ok(())))
 }
 
 /// What to issue, and the name of its files.

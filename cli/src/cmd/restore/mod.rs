@@ -12,10 +12,11 @@ use crate::ids;
 use crate::names::Names;
 use crate::output::Format;
 use crate::session::Session;
+use crate::when::Zone;
 use clap::{Args, Subcommand};
 use plantao_client::id::Id;
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
-use plantao_text::Say;
+use plantao_text::{Say, remarks};
 use scope::ScopeArgs;
 use view::Shown;
 
@@ -56,22 +57,25 @@ fn plan_number(text: &str) -> Result<String, &'static str> {
 
 /// Runs one of them.
 pub(crate) async fn run(command: RestoreCommand, session: &Session) -> Result<Exit, Failure> {
-    match command {
-        RestoreCommand::Plan(args) => {
-            let (shown, names) = ask(&args, session).await?;
-            let people =
-                People { lang: session.out.lang, zone: &session.unit_zones(&session.cluster()?).await?, names: &names };
-            session.out.report(&shown.plan_report(&people))?;
-            Ok(Exit::Done)
-        }
+    let ended = match command {
+        RestoreCommand::Plan(args) => plan(&args, session).await,
         RestoreCommand::Apply(args) => apply(args, session).await,
+    };
+    if matches!(ended, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
+        session.out.remark(&remarks::undo_needs_certificate(session.out.lang));
     }
+    ended
+}
+
+async fn plan(args: &ScopeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (shown, zones, names) = ask(args, session).await?;
+    session.out.report(&shown.plan_report(&People { lang: session.out.lang, zone: &zones, names: &names }))?;
+    Ok(Exit::Done)
 }
 
 async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
-    let (shown, names) = ask(&args.scope, session).await?;
-    let people =
-        People { lang: session.out.lang, zone: &session.unit_zones(&session.cluster()?).await?, names: &names };
+    let (shown, zones, names) = ask(&args.scope, session).await?;
+    let people = People { lang: session.out.lang, zone: &zones, names: &names };
     let digest = ids::hex(&shown.plan.summary.plan_digest);
     if args.plan.as_ref().is_some_and(|seen| !digest.starts_with(seen)) {
         let why = format!("{} ≠ {}", args.plan.unwrap_or_default(), digest.get(..PLAN_DIGITS).unwrap_or(&digest));
@@ -94,8 +98,8 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
 
     let bar = session.out.progress(total, "{wide_bar} {pos}/{len} {eta}");
     let request = ApplyRestoreRequest {
-        scope: Some(shown.asked.clone()),
-        at_ms: shown.at_ms,
+        scope: Some(shown.asked.scope.clone()),
+        at_ms: shown.asked.at_ms,
         reason: args.reason,
         restore_id: Id::random().map_err(|error| Failure::Work { why: chain(&error) })?.to_wire(),
         // Who was neither asked nor named a plan wants the scope back, whatever changed a moment ago.
@@ -117,12 +121,14 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     Ok(left.exit())
 }
 
-/// Asks for a plan, and for the names of professionals and rooms.
-async fn ask(args: &ScopeArgs, session: &Session) -> Result<(Shown, Names), Failure> {
+/// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
+async fn ask(args: &ScopeArgs, session: &Session) -> Result<(Shown, Zone, Names), Failure> {
     let cluster = session.cluster()?;
-    let at_ms = session.zone.parse(&args.at)?;
-    let asked = args.wire(&cluster, session).await?;
-    let plan = Box::pin(cluster.plan_restore(PlanRestoreRequest { scope: Some(asked.clone()), at_ms })).await?;
+    args.check_times(&session.zone)?;
+    let zones = session.unit_zones(&cluster).await?;
+    let asked = Box::pin(args.resolve(&cluster, &zones, session)).await?;
+    let request = PlanRestoreRequest { scope: Some(asked.scope.clone()), at_ms: asked.at_ms };
+    let plan = Box::pin(cluster.plan_restore(request)).await?;
     let names = agenda::directory(session, &cluster).await;
-    Ok((Shown { asked, at_ms, plan, command: args.command() }, names))
+    Ok((Shown { asked, plan, command: args.command(&session.global) }, zones, names))
 }

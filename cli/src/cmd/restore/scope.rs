@@ -5,12 +5,14 @@ use crate::context;
 use crate::escape::shell_word;
 use crate::failure::Failure;
 use crate::ids;
+use crate::options::Global;
 use crate::session::Session;
+use crate::when::Zone;
 use clap::{Args, ValueEnum};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::identity::Identity;
-use plantao_proto::public::v1::{Module, RestoreScope};
-use plantao_text::Word;
+use plantao_proto::public::v1::{DescribeRestoreScopeRequest, DescribeRestoreScopeResponse, Module, RestoreScope};
+use plantao_text::{Word, remarks};
 
 /// What can be undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -25,9 +27,9 @@ pub(super) enum Kind {
 pub(crate) struct ScopeArgs {
     #[command(flatten)]
     of: Of,
-    /// How it was at this time; with --changed-by also --since
+    /// How it was at this time, in the unit's zone; with --changed-by also --since
     #[arg(long, value_name = "TIME", alias = "since")]
-    pub(super) at: String,
+    at: String,
     /// Also cancel appointments that were made since, whoever made them
     #[arg(long)]
     cancel_new: bool,
@@ -46,7 +48,7 @@ struct Of {
     /// This patient, with appointments and records
     #[arg(long, value_name = "PATIENT")]
     patient: Option<String>,
-    /// Appointments of this day, now or at that time
+    /// Appointments of this day in the unit's zone, now or at that time
     #[arg(long, value_name = "DATE")]
     day: Option<String>,
     /// What is in this unit, now or at that time
@@ -55,21 +57,78 @@ struct Of {
     /// Only this kind
     #[arg(long, value_enum, value_name = "MODULE")]
     module: Option<Kind>,
-    /// What this identity changed since: UNIT/ROLE/NAME, or its id in `agenda history`
+    /// What this author changed since: a login or UNIT/ROLE/NAME, as `agenda history` shows it
     #[arg(long, value_name = "IDENTITY")]
     changed_by: Option<String>,
 }
 
+/// A command line as the network understands it.
+#[derive(Debug)]
+pub(super) struct Asked {
+    pub(super) scope: RestoreScope,
+    pub(super) at_ms: i64,
+    /// The zone in which `--at` and `--day` were read.
+    pub(super) zone: Zone,
+    /// The merges of the scope's patient: each duplicate, and its main registration.
+    pub(super) merges: Vec<(String, String)>,
+}
+
 impl ScopeArgs {
-    pub(super) async fn wire(&self, cluster: &ClusterCalls, session: &Session) -> Result<RestoreScope, Failure> {
+    /// Refuses a mistyped time, which needs no network.
+    pub(super) fn check_times(&self, zone: &Zone) -> Result<(), Failure> {
+        self.of.day.as_deref().map(|day| zone.day(day)).transpose()?;
+        zone.parse(&self.at).map(drop)
+    }
+
+    /// Asks the network what the names mean, and reads the times in the zone of the unit that they lead to.
+    pub(super) async fn resolve(
+        &self,
+        cluster: &ClusterCalls,
+        zones: &Zone,
+        session: &Session,
+    ) -> Result<Asked, Failure> {
+        let (mut scope, name) = (self.objects(cluster).await?, self.of.changed_by.as_deref());
+        let request =
+            DescribeRestoreScopeRequest { scope: Some(scope.clone()), changed_by: name.unwrap_or_default().to_owned() };
+        let found = match cluster.describe_restore_scope(request).await? {
+            Some(found) => found,
+            None => {
+                session.out.remark(&remarks::undo_by_older_node(session.out.lang));
+                let network = context::resolve(&session.global)?.context.cluster;
+                let author = name.map(|name| identity(name, &network)).transpose()?;
+                DescribeRestoreScopeResponse {
+                    changed_by_ids: author.map(Id::to_wire).into_iter().collect(),
+                    unit_ids: vec![scope.unit_id.clone()],
+                    ..Default::default()
+                }
+            }
+        };
+        match (name.map(str::to_owned), found.changed_by_ids.as_slice()) {
+            (None, _) => {}
+            (Some(_), [one]) => scope.changed_by_id = one.clone(),
+            (Some(text), []) => return Err(Failure::UnknownAuthor { text }),
+            (Some(text), many) => {
+                let matches = many.iter().map(|id| ids::text(id)).collect();
+                return Err(Failure::AmbiguousId { what: Word::Identity, text, matches });
+            }
+        }
+        let zone = zones.shared_by(&found.unit_ids);
+        if let Some(day) = &self.of.day {
+            (scope.day_from_ms, scope.day_to_ms) = zone.day(day)?;
+        }
+        let merges = found.merged_patient_ids.split_first().map_or_else(Vec::new, |(main, duplicates)| {
+            let concerned = duplicates.iter().filter(|one| [*one, main].contains(&&scope.patient_id));
+            concerned.map(|duplicate| (ids::text(duplicate), ids::text(main))).collect()
+        });
+        Ok(Asked { scope, at_ms: zone.parse(&self.at)?, zone, merges })
+    }
+
+    /// The scope without its day and its author.
+    async fn objects(&self, cluster: &ClusterCalls) -> Result<RestoreScope, Failure> {
         let of = &self.of;
         let direct = |what, kind, text: &Option<String>| match text {
             Some(text) => ids::direct(what, kind, text).map(Id::to_wire),
             None => Ok(Default::default()),
-        };
-        let (day_from_ms, day_to_ms) = match &of.day {
-            Some(day) => session.zone.day(day)?,
-            None => (0, 0),
         };
         let patient_id = match &of.patient {
             Some(text) => ids::patient(cluster, text).await?.to_wire(),
@@ -81,25 +140,19 @@ impl ScopeArgs {
             Some(Kind::Patients) => Module::Patients,
             Some(Kind::Records) => Module::Records,
         };
-        let changed_by_id = match &of.changed_by {
-            Some(text) => identity(text, &context::resolve(&session.global)?.context.cluster)?.to_wire(),
-            None => Default::default(),
-        };
         Ok(RestoreScope {
             appointment_id: direct(Word::Appointment, LabelKind::Appointment, &of.appointment)?,
             record_id: direct(Word::Record, LabelKind::Record, &of.record)?,
             patient_id,
             unit_id: ids::unit_option(cluster, of.unit.as_deref()).await?.map(Id::to_wire).unwrap_or_default(),
             module: module.into(),
-            day_from_ms,
-            day_to_ms,
-            changed_by_id,
             cancel_new: self.cancel_new,
+            ..RestoreScope::default()
         })
     }
 
     /// The command that undoes the same, without its reason.
-    pub(super) fn command(&self) -> String {
+    pub(super) fn command(&self, global: &Global) -> String {
         let of = &self.of;
         let module = of.module.and_then(|module| Some(module.to_possible_value()?.get_name().to_owned()));
         let options = [
@@ -110,6 +163,7 @@ impl ScopeArgs {
             ("--unit", &of.unit),
             ("--module", &module),
             ("--changed-by", &of.changed_by),
+            ("--zone", &global.zone),
         ];
         let mut command = "plantao restore apply".to_owned();
         for (option, value) in options {
@@ -125,7 +179,7 @@ impl ScopeArgs {
     }
 }
 
-/// The id of an identity: as the trail has it, as a certificate has it, or without what all certificates of the network share.
+/// For a node of an earlier version, the id of an identity: as the trail has it, as a certificate has it, or without what all certificates of the network share.
 fn identity(text: &str, cluster: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);

@@ -1,7 +1,8 @@
 //! A plan for people and programs: old and new side by side, then what is left and why, then the next command.
 
 use super::PLAN_DIGITS;
-use crate::cmd::agenda::{People, slot_value};
+use super::scope::Asked;
+use crate::cmd::agenda::{People, author, slot_value};
 use crate::cmd::audit::module_name;
 use crate::exit::Exit;
 use crate::ids;
@@ -10,9 +11,9 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when;
 use plantao_client::services::RestorePlan;
 use plantao_proto::public::v1::apply_restore_response::Done as Restored;
-use plantao_proto::public::v1::{Appointment, Module, RestoreAction, RestoreItem, RestoreObstacle, RestoreScope};
+use plantao_proto::public::v1::{Appointment, Module, RestoreAction, RestoreItem, RestoreObstacle};
 use plantao_text::restore::{Counts, Obstacle, RestoreSay};
-use plantao_text::{Lang, Say, Word};
+use plantao_text::{Lang, Say, Word, remarks};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -41,8 +42,7 @@ fn add(counts: &mut Counts, module: Module, count: u64) {
 /// A plan, and what was asked for.
 #[derive(Debug)]
 pub(super) struct Shown {
-    pub(super) asked: RestoreScope,
-    pub(super) at_ms: i64,
+    pub(super) asked: Asked,
     pub(super) plan: RestorePlan,
     /// The command that applies it, without its reason.
     pub(super) command: String,
@@ -82,8 +82,7 @@ impl Shown {
     /// Before a confirmation: the plan, or only what it comes to.
     pub(super) fn question(&self, people: &People<'_>, whole: bool) -> Table {
         let footer = self.would_do(people.lang);
-        let table = if whole { self.table(people) } else { Table { pairs: true, ..Table::default() } };
-        Table { footer, ..table }
+        if whole { Table { footer, ..self.table(people) } } else { self.summary(people.lang, footer) }
     }
 
     /// `restore apply`.
@@ -134,12 +133,26 @@ impl Shown {
             lines.push(told(lang, RestoreSay::NeedsLevel(summary.level_needed)));
         }
         lines
+            .extend(self.asked.merges.iter().map(|(duplicate, main)| remarks::undo_keeps_merge(lang, duplicate, main)));
+        lines
+    }
+
+    /// The time that is restored, in the zone in which it was read.
+    fn title(&self, lang: Lang) -> String {
+        let Asked { zone, at_ms, .. } = &self.asked;
+        told(lang, RestoreSay::Title { at: format!("{}, {}", zone.minute(*at_ms, lang), zone.names_at(*at_ms)) })
+    }
+
+    /// Without items. It still says the time: a wrong zone is one reason to find nothing.
+    fn summary(&self, lang: Lang, footer: Vec<String>) -> Table {
+        Table { pairs: true, footer: [vec![self.title(lang)], footer].concat(), ..Table::default() }
     }
 
     fn report(&self, kind: &'static str, done: Option<Done>, people: &People<'_>, footer: Vec<String>) -> Report {
         let summary = &self.plan.summary;
         let mut head = list_head(summary.as_of.as_ref());
-        head.insert("at".to_owned(), when::rfc3339(self.at_ms).into());
+        head.insert("at".to_owned(), when::rfc3339(self.asked.at_ms).into());
+        head.insert("zone".to_owned(), self.asked.zone.name().into());
         if let Some(Done(counts)) = done {
             let Counts { appointments, patients, records } = counts;
             let restored = json!({ "appointments": appointments, "patients": patients, "records": records });
@@ -155,11 +168,11 @@ impl Shown {
         head.insert("plan".to_owned(), self.digest().into());
         head.insert("level_needed".to_owned(), (summary.level_needed > 0).then_some(summary.level_needed).into());
         let table = match self.plan.items.as_slice() {
-            [] => Table { pairs: true, ..Table::default() },
-            _ => self.table(people),
+            [] => self.summary(people.lang, footer),
+            _ => Table { footer, ..self.table(people) },
         };
         let items = Items::Many("items", self.plan.items.iter().map(value).collect());
-        Report { kind, head, items, table: Table { footer, ..table } }
+        Report { kind, head, items, table }
     }
 
     /// What goes back first, then what stays.
@@ -177,8 +190,8 @@ impl Shown {
                 name.into(),
                 now.into(),
                 then,
-                people.zone.minute(item.changed_ms, people.lang).into(),
-                ids::text(&item.changed_by_id).into(),
+                people.zone.of_unit(&item.unit_id).minute_named(item.changed_ms, people.lang).into(),
+                author(&item.changed_by, &item.changed_by_id).into(),
                 ids::text(&item.id).into(),
             ]
         };
@@ -191,7 +204,7 @@ impl Shown {
             Column::of(Word::Author).wide(),
             Column::of(Word::Id).wide(),
         ];
-        let title = told(people.lang, RestoreSay::Title { at: people.zone.minute(self.at_ms, people.lang) });
+        let title = self.title(people.lang);
         Table { title: Some(title), ..Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()) }
     }
 }
@@ -201,7 +214,7 @@ fn subject(people: &People<'_>, item: &RestoreItem) -> String {
     match item.module() {
         Module::Agenda => word(Word::Appointment),
         Module::Records => {
-            let at = people.zone.minute(item.authored_ms, people.lang);
+            let at = people.zone.of_unit(&item.unit_id).minute_named(item.authored_ms, people.lang);
             format!("{} {} {at}", word(Word::Record), item.record_kind)
         }
         _ => word(Word::Patient),
@@ -233,12 +246,15 @@ fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
     (now, then)
 }
 
-/// `23/12/2026 09:00 agendado`, with professional and room where the other side has another one.
+/// `23/12/2026 09:00 (-03) agendado`, with professional and room where the other side has another one.
 fn place(people: &People<'_>, one: &Appointment, other: Option<&Appointment>) -> String {
     let slot = one.slot.clone().unwrap_or_default();
     let other = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
-    let mut text =
-        format!("{} {}", people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang), people.state(one).text);
+    let mut text = format!(
+        "{} {}",
+        people.zone.of_unit(&slot.unit_id).minute_named(slot.start_ms, people.lang),
+        people.state(one).text
+    );
     for (mine, others) in [(&slot.practitioner_id, &other.practitioner_id), (&slot.room_id, &other.room_id)] {
         if mine != others {
             text.push_str(&format!(" · {}", people.names.of(mine)));
@@ -287,6 +303,7 @@ fn value(item: &RestoreItem) -> Value {
         "authored": (item.module() == Module::Records).then(|| when::rfc3339(item.authored_ms)),
         "changed_at": when::rfc3339(item.changed_ms),
         "changed_by_id": ids::text(&item.changed_by_id),
+        "changed_by": name(&item.changed_by),
     })
 }
 
@@ -296,7 +313,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{MOMENT, at, id, zone};
     use crate::names::Names;
-    use plantao_proto::public::v1::{AppointmentState, RestoreSummary, Slot, restore_summary::Denied};
+    use plantao_proto::public::v1::{AppointmentState, RestoreScope, RestoreSummary, Slot, restore_summary::Denied};
 
     const HOUR: i64 = 3_600_000;
 
@@ -325,6 +342,7 @@ pub(crate) mod samples {
             to_version: 1,
             changed_ms: MOMENT,
             changed_by_id: id(7),
+            changed_by: "julia".into(),
             ..RestoreItem::default()
         }
     }
@@ -376,7 +394,8 @@ pub(crate) mod samples {
         let people = People { lang, zone: &zone, names: &names };
         let command = "plantao restore apply --unit centro --at '21/11/2026 14:32'".to_owned();
         let plan = RestorePlan { items, summary };
-        show(&Shown { asked: RestoreScope::default(), at_ms: MOMENT, plan, command }, &people)
+        let asked = Asked { scope: RestoreScope::default(), at_ms: MOMENT, zone: zone.clone(), merges: Vec::new() };
+        show(&Shown { asked, plan, command }, &people)
     }
 
     pub(crate) fn plan(lang: Lang) -> Report {

@@ -6,7 +6,6 @@ use crate::error::Error;
 use crate::id::{Id, LabelKind, id_of};
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-use tonic::Code;
 
 /// The number of "this node has no keys".
 const SEALED: u32 = 2001;
@@ -66,5 +65,5 @@ impl Cluster {
 }
 
 fn is_unknown<T>(answer: &Result<T, Error>) -> bool {
-    matches!(answer, Err(Error::Invalid(answer)) if answer.grpc == Code::Unimplemented)
+    answer.as_ref().is_err_and(Error::is_unknown_method)
 }

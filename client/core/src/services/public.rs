@@ -143,6 +143,8 @@ reads! {
     /// The versions of one booking, with reasons; audited.
     list_appointment_versions(HistoryServiceClient, ListAppointmentVersionsRequest)
         -> v1::ListAppointmentVersionsResponse;
+    /// Whom a name means, and where the scope of a restore lies; `Error::Invalid` from nodes of earlier versions.
+    describe_restore_scope(HistoryServiceClient, DescribeRestoreScopeRequest) -> v1::DescribeRestoreScopeResponse;
     /// One record; audited.
     get_record(RecordServiceClient, GetRecordRequest) -> v1::GetRecordResponse;
     /// One page of a patient's record heads.

@@ -1,7 +1,7 @@
 //! Lists by name the people who read or changed one patient's data.
 
+use super::undo::authors::{certificates, short_name};
 use super::{Error, Requests};
-use plantao_client_core::identity::Identity;
 use plantao_domain::audit::{AuditEntry, Module, Object, agendas_showing};
 use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, rows};
 use std::collections::BTreeMap;
@@ -66,14 +66,8 @@ impl Requests {
 
     fn named(&self, entries: Vec<AuditEntry>) -> Result<Vec<Access>, Error> {
         let view = &**self.state();
-        let identities =
-            rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse::<Identity>().ok());
-        let short = |identity: &Identity| {
-            identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
-        };
-        let certificates: BTreeMap<ActorId, String> =
-            identities.map(|one| (ActorId::from_bytes(one.actor_id()), short(&one))).collect();
-        let name = |id| certificates.get(&id).cloned().map_or_else(|| self.name_of(id), Ok);
+        let certificates = certificates(view)?;
+        let name = |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| self.name_of(id), Ok);
         entries
             .into_iter()
             .map(|entry| {

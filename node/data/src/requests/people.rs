@@ -8,7 +8,7 @@ use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::people::oversees;
 use plantao_domain::rows::{self, EmergencyRow, PersonRow};
 use plantao_domain::{Actor, ActorId, ClusterTime, Sealed};
-use plantao_node_store::crypto::{DataKey, Kind, Owner};
+use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind, Owner};
 use zeroize::Zeroizing;
 
 /// The two sealed parts of a person, as the version of their binding.
@@ -90,9 +90,14 @@ impl Requests {
 
     /// Empty for an actor who is no known person.
     pub(super) fn name_of(&self, id: ActorId) -> Result<String, Error> {
+        Ok(self.profile_of(id)?.unwrap_or_default().name)
+    }
+
+    /// Of a person of the page, or of one whom a program named.
+    pub(super) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
         let sealed =
             rows::person(&**self.state(), id)?.map(|row| row.profile).or(rows::asserted_name(&**self.state(), id)?);
-        Ok(sealed.map(|sealed| self.open_person::<Profile>(id, PROFILE, &sealed)).transpose()?.unwrap_or_default().name)
+        sealed.map(|sealed| self.open_person(id, PROFILE, &sealed)).transpose()
     }
 
     pub(super) fn person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
@@ -114,12 +119,17 @@ impl Requests {
     }
 
     fn people_key(&self) -> Result<DataKey, Error> {
-        let material = self.with_keys(|| self.keyring().people_digest("key", &[]))?;
-        Ok(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+        self.with_keys(|| people_key(self.keyring()))
     }
 }
 
-fn binding(id: &ActorId, version: u32) -> Binding<'_> {
+/// The key that seals profiles and secrets.
+pub(super) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
+    let material = keyring.people_digest("key", &[])?;
+    Ok(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+}
+
+pub(super) fn binding(id: &ActorId, version: u32) -> Binding<'_> {
     Binding { owner: Owner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
 }
 

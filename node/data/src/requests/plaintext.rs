@@ -3,12 +3,13 @@
 
 use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 use super::images::{CONTENT_VERSION, FOUND_VERSION};
+use super::people::{self, PROFILE, Profile};
 use super::seal::{Binding, ENCAIXE_VERSION};
 use super::{Error, keys};
 use bytes::Bytes;
 use minicbor::Decode;
 use plantao_domain::command::{KeyOwner, Sealed};
-use plantao_domain::rows::{self, ImageRow};
+use plantao_domain::rows::{self, ImageRow, PersonRow};
 use plantao_domain::{AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
 use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
 use std::sync::Arc;
@@ -40,6 +41,13 @@ impl<'a> Plaintext<'a> {
     /// One version of a patient.
     pub fn demographics(&self, patient: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent, Error> {
         decoded(&self.of_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
+    }
+
+    /// The login and the name of a person of the page.
+    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        let key = people::people_key(self.keyring).map_err(|_| Error::Damaged)?;
+        let context = people::binding(&row.id, PROFILE).context(self.keyring.cluster());
+        decoded(&self.keyring.open(&key, &context, &row.profile).map_err(|_| Error::Damaged)?)
     }
 
     /// Why a booking may overlap others.

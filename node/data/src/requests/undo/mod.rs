@@ -9,15 +9,19 @@
 //! new plan.
 
 mod apply;
+pub(super) mod authors;
 mod bookings;
 mod compare;
 mod cycles;
+mod describe;
 mod history;
 mod plan;
 mod scope;
 mod trail;
 
 pub use apply::{Restore, Restored};
+pub use authors::Authors;
+pub use describe::Description;
 pub use history::{BookingHistory, BookingVersion};
 pub use plan::{Denied, Item, Obstacle, Place, Plan, Step, Subject};
 pub use scope::Scope;

@@ -12,7 +12,7 @@ use crate::requests::Error;
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX, RecordCursor};
 use plantao_domain::view::Order;
-use plantao_domain::{ClusterTime, Interval, PatientId, View, ViewFault};
+use plantao_domain::{Actor, ActorId, ClusterTime, Interval, PatientId, View, ViewFault};
 use std::collections::BTreeSet;
 
 /// Objects that one plan looks at. A network of many units changes less in a day.
@@ -56,6 +56,20 @@ pub(super) fn changed(view: &dyn View, scope: &Scope, since: ClusterTime) -> Res
     check(&objects)?;
     objects.retain(|object| module_of(*object).is_some_and(|module| scope.has(module)));
     Ok(objects)
+}
+
+/// The role and unit with which `id` last acted, within as much of the trail as a plan reads.
+pub(super) fn last_as(view: &dyn View, id: ActorId) -> Result<Option<Actor>, ViewFault> {
+    let mut before = None;
+    for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
+        let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+        if let Some((_, entry)) = page.iter().find(|(_, entry)| entry.actor.id == id) {
+            return Ok(Some(entry.actor));
+        }
+        let Some((place, _)) = page.last() else { break };
+        before = Some(*place);
+    }
+    Ok(None)
 }
 
 fn check(objects: &BTreeSet<Object>) -> Result<(), Error> {

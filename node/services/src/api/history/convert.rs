@@ -5,14 +5,48 @@ use crate::api::convert::{self as common, Checked, invalid, optional, wire};
 use plantao_domain::audit::Module;
 use plantao_domain::{ClusterTime, RestoreId};
 use plantao_node_data::requests::undo::{
-    BookingHistory, Item, Names, Obstacle, Place, Plan, Restore, Restored, Scope, Step, Subject,
+    Authors, BookingHistory, Description, Item, Names, Obstacle, Place, Plan, Restore, Restored, Scope, Step, Subject,
 };
 use plantao_proto::public::v1;
 use tonic::Status;
 
+/// Longer than the longest identity of a certificate.
+const AUTHOR_CHARS_MAX: usize = 300;
+
+/// The names in a plan.
+pub(super) struct Named {
+    pub(super) patients: Names,
+    pub(super) authors: Authors,
+}
+
 /// What to restore, and to which time.
 pub(super) fn asked(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(Scope, ClusterTime)> {
     let Some(asked) = scope else { return invalid("scope", "is missing") };
+    let scope = self::scope(asked)?;
+    if scope == (Scope { cancel_new: scope.cancel_new, ..Scope::default() }) {
+        return invalid(
+            "scope",
+            "is empty: name a booking, a record, a patient, a day, a unit, a module or an identity",
+        );
+    }
+    Ok((scope, common::modern_time("at_ms", at_ms)?))
+}
+
+/// The scope, and the name of its author.
+pub(super) fn to_describe(request: &v1::DescribeRestoreScopeRequest) -> Checked<(Scope, String)> {
+    let scope = request.scope.as_ref().map(scope).transpose()?.unwrap_or_default();
+    Ok((scope, line("changed_by", &request.changed_by, 0, AUTHOR_CHARS_MAX)?))
+}
+
+pub(super) fn description(description: &Description) -> v1::DescribeRestoreScopeResponse {
+    v1::DescribeRestoreScopeResponse {
+        changed_by_ids: description.authors.iter().map(|id| wire(id.as_bytes())).collect(),
+        unit_ids: description.units.iter().map(|id| wire(id.as_bytes())).collect(),
+        merged_patient_ids: description.merged.iter().map(|id| wire(id.as_bytes())).collect(),
+    }
+}
+
+fn scope(asked: &v1::RestoreScope) -> Checked<Scope> {
     let day = match (asked.day_from_ms, asked.day_to_ms) {
         (0, 0) => None,
         (from_ms, to_ms) => Some(common::interval(from_ms, to_ms)?),
@@ -21,7 +55,7 @@ pub(super) fn asked(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(Sc
     if !matches!(module, None | Some(Module::Agenda | Module::Patients | Module::Records)) {
         return invalid("scope.module", "is not AGENDA, PATIENTS or RECORDS");
     }
-    let scope = Scope {
+    Ok(Scope {
         appointment: optional(&asked.appointment_id, |id| common::appointment_id("scope.appointment_id", id))?,
         record: optional(&asked.record_id, |id| common::record_id("scope.record_id", id))?,
         patient: optional(&asked.patient_id, |id| common::patient_id("scope.patient_id", id))?,
@@ -30,14 +64,7 @@ pub(super) fn asked(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(Sc
         day,
         changed_by: optional(&asked.changed_by_id, |id| common::actor_id("scope.changed_by_id", id))?,
         cancel_new: asked.cancel_new,
-    };
-    if scope == (Scope { cancel_new: scope.cancel_new, ..Scope::default() }) {
-        return invalid(
-            "scope",
-            "is empty: name a booking, a record, a patient, a day, a unit, a module or an identity",
-        );
-    }
-    Ok((scope, common::modern_time("at_ms", at_ms)?))
+    })
 }
 
 pub(super) fn restore(request: &v1::ApplyRestoreRequest) -> Checked<Restore> {
@@ -56,11 +83,16 @@ pub(super) fn restore(request: &v1::ApplyRestoreRequest) -> Checked<Restore> {
     })
 }
 
-pub(super) fn history(as_of: Option<v1::AsOf>, history: BookingHistory) -> v1::ListAppointmentVersionsResponse {
+pub(super) fn history(
+    as_of: Option<v1::AsOf>,
+    history: BookingHistory,
+    authors: &Authors,
+) -> v1::ListAppointmentVersionsResponse {
     let versions = history.versions.into_iter().map(|one| v1::AppointmentVersion {
         version: one.version,
         at_ms: one.row.at.millis(),
         author_id: wire(one.row.by.as_bytes()),
+        author: authors.get(&one.row.by).cloned().unwrap_or_default(),
         slot: Some(common::wire_slot(&one.row.slot)),
         state: common::appointment_state(one.row.state).into(),
         encaixe: one.row.encaixe.is_some(),
@@ -78,7 +110,7 @@ pub(super) fn history(as_of: Option<v1::AsOf>, history: BookingHistory) -> v1::L
 /// Items, then the summary.
 pub(super) fn plan(
     plan: &Plan,
-    names: &Names,
+    names: &Named,
     as_of: Option<v1::AsOf>,
 ) -> Vec<Result<v1::PlanRestoreResponse, Status>> {
     use v1::plan_restore_response::Part;
@@ -90,7 +122,7 @@ pub(super) fn plan(
 /// As [`plan`], after a restore.
 pub(super) fn left(
     plan: &Plan,
-    names: &Names,
+    names: &Named,
     as_of: Option<v1::AsOf>,
 ) -> Vec<Result<v1::ApplyRestoreResponse, Status>> {
     use v1::apply_restore_response::Part;
@@ -125,8 +157,8 @@ fn summary(plan: &Plan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
     }
 }
 
-fn item(item: &Item, names: &Names) -> v1::RestoreItem {
-    let name = |version| names.get(&(item.patient, version)).cloned().unwrap_or_default();
+fn item(item: &Item, names: &Named) -> v1::RestoreItem {
+    let name = |version| names.patients.get(&(item.patient, version)).cloned().unwrap_or_default();
     let (action, obstacle, holder) = match item.step {
         Step::Return => (v1::RestoreAction::Return, v1::RestoreObstacle::Unspecified, None),
         Step::Cancel => (v1::RestoreAction::Cancel, v1::RestoreObstacle::Unspecified, None),
@@ -148,6 +180,7 @@ fn item(item: &Item, names: &Names) -> v1::RestoreItem {
         holder_appointment_id: holder.unwrap_or_default(),
         changed_ms: item.changed_at.millis(),
         changed_by_id: wire(item.changed_by.as_bytes()),
+        changed_by: names.authors.get(&item.changed_by).cloned().unwrap_or_default(),
         ..v1::RestoreItem::default()
     };
     match &item.subject {

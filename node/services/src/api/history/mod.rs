@@ -5,8 +5,8 @@ mod convert;
 use super::{PublicServices, caller, convert as common, refuse};
 use futures_util::{Stream, StreamExt, stream};
 use plantao_node_base::work;
-use plantao_node_data::requests::undo::Names;
-use plantao_node_data::requests::{Consistency, Error};
+use plantao_node_data::requests::undo::{Names, Plan};
+use plantao_node_data::requests::{Consistency, Error, Requests};
 use plantao_proto::public::v1;
 use std::pin::Pin;
 use tokio::sync::mpsc;
@@ -27,7 +27,19 @@ impl v1::history_service_server::HistoryService for PublicServices {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
         let history = self.0.appointment_history(&actor, id).await.map_err(refuse)?;
-        Ok(Response::new(convert::history(common::as_of(&reading, self.0.node()), history)))
+        let authors = self.0.authors(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
+        Ok(Response::new(convert::history(common::as_of(&reading, self.0.node()), history, &authors)))
+    }
+
+    async fn describe_restore_scope(
+        &self,
+        request: Request<v1::DescribeRestoreScopeRequest>,
+    ) -> Result<Response<v1::DescribeRestoreScopeResponse>, Status> {
+        let (scope, changed_by) = convert::to_describe(request.get_ref()).map_err(refuse)?;
+        let network = caller(&request)?.leaf.identity.cluster().to_string();
+        let (actor, _) = self.begin(&request, None).await?;
+        let description = self.0.describe_restore(&actor, scope, network, changed_by).await.map_err(refuse)?;
+        Ok(Response::new(convert::description(&description)))
     }
 
     type PlanRestoreStream = Answers<v1::PlanRestoreResponse>;
@@ -43,7 +55,7 @@ impl v1::history_service_server::HistoryService for PublicServices {
         let requests = self.0.clone();
         let planned = async move {
             let plan = requests.plan_restore(&actor, &scope, at, None).await?;
-            let names = requests.names_in(&actor, &plan).await?;
+            let names = named(&requests, requests.names_in(&actor, &plan).await?, &plan)?;
             Ok((plan, names, common::as_of(&reading, requests.node())))
         };
         let answers = stream::once(planned).flat_map(|planned| match planned {
@@ -70,7 +82,7 @@ impl v1::history_service_server::HistoryService for PublicServices {
             let left = requests.apply_restore(&who, &restore, &told).await?;
             drop(told);
             let (actor, reading) = requests.begin(&who, Consistency::Linearizable).await?;
-            let names: Names = requests.names_in(&actor, &left).await?;
+            let names = named(&requests, requests.names_in(&actor, &left).await?, &left)?;
             Ok::<_, Error>((left, names, common::as_of(&reading, requests.node())))
         });
         let done = ReceiverStream::new(done).map(|restored| Ok(convert::done(&restored)));
@@ -81,4 +93,8 @@ impl v1::history_service_server::HistoryService for PublicServices {
         });
         Ok(Response::new(Box::pin(done.chain(end))))
     }
+}
+
+fn named(requests: &Requests, patients: Names, plan: &Plan) -> Result<convert::Named, Error> {
+    Ok(convert::Named { patients, authors: requests.authors(plan.items.iter().map(|item| item.changed_by))? })
 }
