@@ -144,6 +144,12 @@ mod tests {
                  request",
                 "127.0.0.1:25458: CPF: os dígitos verificadores não conferem (PLT-1401); corrija o campo e envie de novo",
             ),
+            (
+                "the archive does not hold 3: it holds from 1 to 2 and from 4 to 5 and from 7 to 8. Choose such a time, or add \
+                 another copy with --from",
+                "o backup não tem 3: ele vai de 1 até 2 e de 4 até 5 e de 7 até 8. Escolha um desses horários ou acrescente outra \
+                 cópia com --from",
+            ),
             ("the patient is not known", "o paciente não existe nesta rede"),
             ("10.0.0.1:7401: connection refused", "10.0.0.1:7401: conexão recusada"),
             ("op.key: Permission denied (os error 13)", "op.key: sem permissão"),

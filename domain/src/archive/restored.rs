@@ -6,10 +6,15 @@ use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
-/// The reason of the `Recovery` with which a restored network begins. Stored rows have it, so it never changes.
+/// The first half of the reason of every restore. Stored rows have it, so it never changes.
+fn mark() -> [u8; 16] {
+    *digest::of_bytes(b"restored from an archive").first_chunk().expect("a digest has 32 bytes")
+}
+
+/// The reason of the `Recovery` with which a restored network begins. `random` makes it differ from that of any other restore.
 #[must_use]
-pub fn reason_of_restore() -> Tag {
-    Tag(digest::of_bytes(b"restored from an archive"))
+pub fn reason_of_restore(random: [u8; 16]) -> Tag {
+    Tag([mark(), random].as_flattened().try_into().expect("two halves make 32 bytes"))
 }
 
 /// When the network was last restored from an archive.
@@ -18,5 +23,5 @@ pub fn reason_of_restore() -> Tag {
 /// The rows cannot be read.
 pub fn restored_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
-    Ok(recoveries.iter().rfind(|row| row.recovery.reason == reason_of_restore()).map(|row| row.at))
+    Ok(recoveries.iter().rfind(|row| row.recovery.reason.0.starts_with(&mark())).map(|row| row.at))
 }

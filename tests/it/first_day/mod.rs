@@ -58,7 +58,8 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/cofre --recovery-file papel.txt";
     site.until("engano", mistyped, 1, "este backup é da rede estetica-sul, e não de estetica-sol");
-    site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    let said = site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    assert!(said.contains("(America/Sao_Paulo): quem saiu") && said.contains("  julia  Júlia Reis ("), "{said}");
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
     site.until("reserva", "plantao pki list | grep integration/software", 0, "revogado");

@@ -203,8 +203,9 @@ impl Site {
     }
 
     /// Runs each command of a page on the machine that its prompt names, and finds the printed lines in the output.
-    pub(crate) fn follow(&mut self, page: &str) {
-        let mut inviting = None;
+    /// Returns all output.
+    pub(crate) fn follow(&mut self, page: &str) -> String {
+        let (mut inviting, mut all) = (None, String::new());
         for (machine, command, shown) in transcript(page) {
             let address = self.address(machine);
             let text = match command {
@@ -234,7 +235,9 @@ impl Site {
                 let line = line.split(" [").next().unwrap();
                 assert!(line.split('…').all(|part| text.contains(part)), "{command}: no “{line}” in {text}");
             }
+            all += &text;
         }
+        all
     }
 
     fn set_up(&mut self, machine: &str, command: &str, shown: &[&str], address: &str) -> String {

@@ -90,6 +90,9 @@ fn time(ms: i64) -> String {
 }
 
 fn list(periods: &[Period]) -> String {
-    let each: Vec<String> = periods.iter().map(|one| format!("{} to {}", time(one.from_ms), time(one.to_ms))).collect();
+    // People read whole seconds, and the first one that they read must lie within the period.
+    let first = |one: &Period| (one.from_ms.saturating_add(999) / 1_000 * 1_000).min(one.to_ms);
+    let each: Vec<String> =
+        periods.iter().map(|one| format!("from {} to {}", time(first(one)), time(one.to_ms))).collect();
     each.join(" and ")
 }

@@ -16,9 +16,8 @@ use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
 use plantao_domain::Changes;
-use plantao_domain::archive::{FirstNode, prepare_restore};
+use plantao_domain::archive::{FirstNode, prepare_restore, reason_of_restore};
 use plantao_domain::audit::{Action, Object};
-use plantao_domain::command::Tag;
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
@@ -100,7 +99,7 @@ pub(super) fn begin(
         last_index: replayed.last.index,
         dropped_voters: voters.map(|(id, _)| id).collect(),
         // It makes the id of this history differ from that of any other restore.
-        reason: Tag(crate::entropy::random(&*platform.entropy)),
+        reason: reason_of_restore(crate::entropy::random(&*platform.entropy)),
     };
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);

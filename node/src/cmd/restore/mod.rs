@@ -5,6 +5,7 @@
 //! ```
 //! A directory without its identity is no node, so a power cut leaves nothing that runs, and the same command begins again.
 
+mod access;
 mod directory;
 mod images;
 mod incarnation;
@@ -80,6 +81,7 @@ pub(super) fn restore(
     let lost = sources.check_loss()?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
+    let people = access::people(&sources, &node.state)?;
     let identity = node.finish(runtime)?;
 
     let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), Translated::default());
@@ -90,11 +92,11 @@ pub(super) fn restore(
             "last_change_at": time, "last_index": replayed.last.index, "counts": counts,
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
-            "history": sources.history().id.to_string(),
+            "history": sources.history().id.to_string(), "people_to_review": people,
         });
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
-    let NodeIdentity { cluster_name, incarnation, node, name, .. } = identity;
+    let NodeIdentity { cluster_name, node, name, .. } = identity;
     writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
     writeln!(out, "{counts}")?;
     histories::say_others(&sources);
@@ -118,7 +120,8 @@ pub(super) fn restore(
     }
     sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
     lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
-    writeln!(out, "this is node {node} ({name}), the only member of incarnation {incarnation}")?;
+    access::report(&people, &time);
+    writeln!(out, "this is node {node} ({name}), the only computer of the restored network until you add the others")?;
     Ok(())
 }
 
@@ -142,6 +145,10 @@ impl NewNode {
         let tls = certificates(config, &platform.clock)?;
         let node = match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == head.grant.network => NodeId(id),
+            Identity::Node { cluster, .. } => bail!(
+                "this archive is of the network {0}, not {cluster}: run setup with --network {0}, or use a certificate of {0}",
+                head.grant.network
+            ),
             other => bail!(
                 "the certificate says {other}, and this node needs one such as spiffe://{}/node/1",
                 head.grant.network
