@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::time::{Duration, SystemTime};
 
+const PROGRAMS: &str = "PLANTAO_MODEL_PROGRAMS";
 const STEPS: usize = 24;
 const DISKS: usize = 3;
 const SOFTWARE: &str = "plantao --cert software.crt --key software.key -q";
@@ -122,7 +123,7 @@ fn at_flag(at_ms: Option<i64>) -> String {
 impl Life {
     fn new(seed: u64) -> Self {
         let site = Site::new();
-        if let Some(programs) = std::env::var_os("PLANTAO_MODEL_PROGRAMS") {
+        if let Some(programs) = std::env::var_os(PROGRAMS) {
             for name in ["plantao", "plantaod"] {
                 fs::remove_file(site.path(name)).unwrap();
                 std::os::unix::fs::symlink(std::path::Path::new(&programs).join(name), site.path(name)).unwrap();
@@ -154,6 +155,8 @@ impl Life {
         match self.below(24) {
             0..4 => Step::Write(role),
             4..12 => Step::Attach(role, disk),
+            // Released programs have no such flag.
+            12 if std::env::var_os(PROGRAMS).is_some() => Step::Attach(role, disk),
             12 => Step::TakeOver(role, disk),
             13 => Step::Pull(disk),
             14 => Step::Spoil(disk),
@@ -217,7 +220,7 @@ impl Life {
         );
     }
 
-    /// A patient, and every other time an image of hers.
+    /// A patient, and often an image of hers if the network has the two sites that images need.
     fn write(&mut self, role: Role) {
         let (office, history) = (self.office(role), self.networks[&role].history);
         let (id, mut state) = (self.name("p"), self.histories[history].at(i64::MAX));
@@ -229,13 +232,13 @@ impl Life {
             "",
         );
         state.patients.insert(name);
-        if state.images * 2 < state.patients.len() {
+        if self.networks[&role].off_site_since.is_some() && state.images * 2 < state.patients.len() {
             fs::write(self.site.path(&office).join("image.dcm"), gallery::dicom(self.names as _, 20_000)).unwrap();
             let consent = format!("consent grant --id c{id} --patient {id} --unit centro --purpose clinical-images");
-            let image = format!("image put image.dcm --patient {id} --consent c{id}");
-            let from = "--from '2020-01-05 09:00'";
             self.site
-                .run(&office, &format!("echo termo | {SOFTWARE} {consent} {from} --document - && {SOFTWARE} {image}"));
+                .run(&office, &format!("echo termo | {SOFTWARE} {consent} --from '2020-01-05 09:00' --document -"));
+            let image = format!("{SOFTWARE} image put image.dcm --id i{id} --patient {id} --consent c{id}");
+            self.site.until(&office, &image, 0, "");
             state.images += 1;
         }
         self.histories[history].0.push((now(), state));
@@ -398,7 +401,9 @@ fn whatever_happens_to_a_backup_success_means_that_it_restores() {
     for seed in first.parse::<u64>().unwrap()..=last.parse().unwrap() {
         println!("PLANTAO_MODEL_SEEDS={seed}..{seed} cargo test -p plantao-tests --test it model::whatever");
         let mut life = Life::new(seed);
-        life.take(Step::Attach(Role::Real, 0));
+        for step in [Step::Grow, Step::Write(Role::Real), Step::Attach(Role::Real, 0)] {
+            life.take(step);
+        }
         for _ in 0..STEPS {
             let step = life.draw();
             life.take(step);
@@ -436,15 +441,15 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
 }
 
 #[test]
-fn two_restores_from_one_disk_are_never_mixed_and_short_files_are_copied_again() {
+fn two_restores_from_one_disk_are_never_mixed() {
     use {Role::*, Step::*};
     let first = [Write(Real), Attach(Real, 0), Restore(Real, 0, When::Newest), Attach(Real, 1)];
     let second = [Restore(Real, 0, When::Earlier), Write(Real), Attach(Real, 1), Verify(1), TakeOver(Real, 1)];
-    live(&[&first[..], &second, &[Attach(Real, 2), Spoil(2), Attach(Real, 2)]].concat());
+    live(&[&first[..], &second].concat());
 }
 
 #[test]
-fn replaced_machines_leave_no_gap_on_a_disk() {
+fn replaced_machines_leave_no_gap_and_short_files_are_copied_again() {
     use {Role::*, Step::*};
-    live(&[Grow, Attach(Real, 0), Replace, Attach(Real, 0)]);
+    live(&[Grow, Write(Real), Attach(Real, 0), Replace, Attach(Real, 0), Attach(Real, 1), Spoil(1), Attach(Real, 1)]);
 }
