@@ -42,7 +42,8 @@ pub enum HistorySay<'a> {
     CutOff { node: &'a str },
     DamageRemains { files: usize, place: &'a str },
     LacksImages { chunks: u64, place: &'a str },
-    WithoutPaper { place: &'a str },
+    WithoutPaper,
+    ReplayNext { place: &'a str },
     Replayed { counts: &'a str },
     NotReplayed,
 }
@@ -110,15 +111,13 @@ impl HistorySay<'_> {
                     "Chunks of images that this copy lacks: {chunks}. Start all nodes, and run: plantao archive attach {place}"
                 ),
             ),
-            Self::WithoutPaper { place } => (
-                format!(
-                    "Sem a senha de papel, foram conferidos só os arquivos, as assinaturas e a continuidade do histórico.\n\
-                     Para ensaiar a restauração: plantao archive verify {place} --recovery-file papel.txt"
-                ),
-                format!(
-                    "Without the paper passphrase, this checked only the files, the signatures and the continuity of the history.\n\
-                     To replay it as a restore would: plantao archive verify {place} --recovery-file papel.txt"
-                ),
+            Self::WithoutPaper => (
+                "Sem a senha de papel, foram conferidos só os arquivos, as assinaturas e a continuidade do histórico.".into(),
+                "Without the paper passphrase, this checked only the files, the signatures and the continuity of the history.".into(),
+            ),
+            Self::ReplayNext { place } => (
+                format!("Para também reconstruir os dados: plantao archive verify {place} --recovery-file papel.txt"),
+                format!("To replay it as a restore would: plantao archive verify {place} --recovery-file papel.txt"),
             ),
             Self::Replayed { counts } => (
                 format!("A senha de papel abre a cópia, e os dados foram reconstruídos: {counts}."),

@@ -1,9 +1,9 @@
 //! Shows the histories of an archive to the person who restores it, and asks when there are several.
 
-use super::archived::zone;
 use super::console::Console;
 use crate::archive::{ReadError, Sources};
 use plantao_client::archive::History;
+use plantao_client::time::format_rfc3339;
 use plantao_text::Lang;
 use plantao_text::histories::{HistorySay, Summary};
 use std::io::{IsTerminal as _, Write as _};
@@ -37,11 +37,7 @@ pub(super) fn say_others(sources: &Sources) {
 }
 
 fn list<'a>(title: HistorySay<'_>, histories: impl IntoIterator<Item = &'a History>, lang: Lang) {
-    let zone = zone().unwrap_or(jiff::tz::TimeZone::UTC);
-    let format = if lang == Lang::PtBr { "%d/%m/%Y %H:%M:%S (%Z)" } else { "%Y-%m-%d %H:%M:%S (%Z)" };
-    let time = |ms| {
-        jiff::Timestamp::from_millisecond(ms).unwrap_or_default().to_zoned(zone.clone()).strftime(format).to_string()
-    };
+    let time = |ms| Console { lang }.translate(format_rfc3339(ms).unwrap_or_default());
     let mut out = std::io::stderr().lock();
     let _ = writeln!(out, "{}", title.say(lang));
     for one in histories {

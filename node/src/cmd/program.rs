@@ -94,7 +94,7 @@ impl Arguments {
             }
             _ => false,
         };
-        if matches!(self.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_))
+        if matches!(self.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
             && let Ok(zone) = super::archived::zone()
         {
             Console::show_times_in(zone);

@@ -77,6 +77,13 @@ fn is_of_one_node(error: &Error) -> bool {
     matches!(error, Error::Damaged { .. } | Error::Rewound { .. } | Error::Node(_))
 }
 
+/// The last period of a running archive is as old as its last run, and grows when the node is asked to flush.
+fn may_hold(archive: &GetArchiveResponse, gap: &v1::ArchivePeriod) -> bool {
+    let growing = archive.periods.last().filter(|_| archive.state() == ArchiveState::Running);
+    let overlaps = |period: &v1::ArchivePeriod| gap.from_ms < period.to_ms || Some(period) == growing;
+    archive.periods.iter().any(|period| period.from_ms < gap.to_ms && overlaps(period))
+}
+
 struct Run<'a> {
     copy: &'a mut ArchiveCopy,
     others: OtherHistories,
@@ -95,9 +102,7 @@ impl Run<'_> {
                 Some(found) => found,
                 None => &*found.insert(read_back(self.copy.place(), &fed.catalog).await?),
             };
-            let fills_a_gap = holding.gaps.iter().any(|gap| {
-                archive.periods.iter().any(|period| period.from_ms < gap.to_ms && gap.from_ms < period.to_ms)
-            });
+            let fills_a_gap = holding.gaps.iter().any(|gap| may_hold(archive, gap));
             let has_damage = damaged.iter().any(|path| path.starts_with(&format!("archive/node-{}-", archive.node_id)));
             if !(fills_a_gap || has_damage || self.copy.rereads(archive.node_id)) {
                 continue;

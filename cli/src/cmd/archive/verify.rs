@@ -173,12 +173,16 @@ impl Check<'_> {
             let time = holding.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
         }
-        lines.extend(match &self.depth {
-            Depth::Content if is_whole && holding.is_some() => Some(HistorySay::WithoutPaper { place }.say(lang)),
-            Depth::Replayed(told) => Some(HistorySay::Replayed { counts: &counts(&told["counts"], lang) }.say(lang)),
-            Depth::ReplayFailed(_) => Some(HistorySay::NotReplayed.say(lang)),
-            Depth::Names | Depth::Content => None,
-        });
+        match &self.depth {
+            Depth::Content if is_whole && holding.is_some() => {
+                lines.extend([HistorySay::WithoutPaper, HistorySay::ReplayNext { place }].map(|one| one.say(lang)));
+            }
+            Depth::Replayed(told) => {
+                lines.push(HistorySay::Replayed { counts: &counts(&told["counts"], lang) }.say(lang))
+            }
+            Depth::ReplayFailed(_) => lines.push(HistorySay::NotReplayed.say(lang)),
+            Depth::Names | Depth::Content => {}
+        }
         lines
     }
 }
