@@ -157,7 +157,7 @@ impl Command {
             Member(_) | Token(_) | Switchover(_) | Failback(_) | History(_) | Notice(_) => Needs::Leader,
             Pki(cmd::pki::PkiCommand::Admit(_) | cmd::pki::PkiCommand::List { dir: None, .. }) => Needs::AdminPorts,
             Pki(_)
-            | Archive(cmd::archive::ArchiveCommand::Verify { .. })
+            | Archive(cmd::archive::ArchiveCommand::Verify { .. } | cmd::archive::ArchiveCommand::Auto(_))
             | Context(_)
             | Completion(_)
             | Man(_)

@@ -346,6 +346,12 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao archive attach s3://clinica/plantao --node centro",
         ATTACH,
     ),
+    of(
+        "archive auto",
+        "plantao archive auto",
+        "plantao archive auto --device /dev/sdb1",
+        &[Failed, Usage, Interrupted],
+    ),
     of("archive detach", "plantao archive detach /media/cofre", "plantao archive detach /media/cofre -o json", COPY),
     of(
         "archive verify",

@@ -167,6 +167,12 @@ pub(crate) enum Failure {
     /// A copy of the archive cannot be read or written.
     #[error(transparent)]
     Archive(archive::Error),
+    /// A backup would go to this computer's own disk, at a place where another disk belongs.
+    #[error("the backup disk is not mounted")]
+    NoDisk {
+        /// Why a disk is expected there.
+        why: String,
+    },
     /// No node that answers has an archive that follows its log.
     #[error("no node has an archive that is up to date")]
     NoArchive,
@@ -422,6 +428,7 @@ impl Failure {
             Self::NoReplay(_) => 9048,
             Self::Archive(_) => 9080,
             Self::NoArchive => 9085,
+            Self::NoDisk { .. } => 9101,
         }
     }
 }

@@ -109,6 +109,7 @@ impl Told {
             | Failure::NotSafeYet { why: clause }
             | Failure::ImageDamaged { why: clause }
             | Failure::MembersUnderWay { why: clause }
+            | Failure::NoDisk { why: clause }
             | Failure::Work { why: clause } => why = Some(clause.clone()),
             Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),

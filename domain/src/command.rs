@@ -674,4 +674,7 @@ pub enum Command {
     /// Takes time of a professional or room out of the agenda, or gives it back.
     #[n(59)]
     BlockTime(#[n(0)] agenda::BlockTime),
+    /// Says what happened to a copy of the archive.
+    #[n(61)]
+    ReportCopy(#[n(0)] archive::ReportCopy),
 }

@@ -144,6 +144,20 @@ fn prometheus_takes_the_rules_and_they_fire_when_they_should() {
 }
 
 #[test]
+fn the_node_starts_the_backup_service_and_serves_its_socket() {
+    let (node, unit) = (read("deploy/systemd/plantaod.service"), read("deploy/systemd/plantao-backup.service"));
+    assert!(node.contains("\nWants=plantao-backup.service\n"));
+    assert!(assets("cli").iter().any(|asset| asset.ends_with("plantao-backup.service")));
+    let socket = node.lines().find_map(|line| line.strip_prefix("Environment=PLANTAO_ARCHIVE_SOCKET=")).unwrap();
+    let help = Command::new(TOOL).args(["archive", "auto", "--help"]).output().unwrap();
+    assert!(String::from_utf8_lossy(&help.stdout).contains(socket));
+    let directory = tempfile::tempdir().unwrap();
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{TOOL} "));
+    fs::write(directory.path().join("plantao-backup.service"), installed).unwrap();
+    assert_succeeds("systemd-analyze", &["verify", "./plantao-backup.service"], directory.path());
+}
+
+#[test]
 fn systemd_takes_the_nightly_renewal() {
     let unit = read("deploy/systemd/plantao-renew.service");
     assert!(unit.contains("\nUser=plantao-authority\n"));

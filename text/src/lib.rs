@@ -15,6 +15,7 @@ pub mod archive;
 pub mod audit;
 mod certificates;
 pub mod codes;
+pub mod disks;
 pub mod doctor;
 mod en;
 pub mod exits;

@@ -14,12 +14,25 @@ pub struct Facts {
     pub copies: Option<Copies>,
     /// How far back the archive reaches without a gap; `None` if it does not run.
     pub archived_ms: Option<i64>,
+    /// The age of the youngest offline copy.
     pub attached_ms_ago: Option<i64>,
+    pub has_plugged_disk: bool,
+    /// A copy lies on a computer's own disk or on a file server.
+    pub has_folder: bool,
+    /// Every copy that needs attention, by its place. A good copy hides none of them.
+    pub backup_faults: Vec<(String, BackupFault)>,
     pub drill: Option<Drill>,
     pub stoppages_ms: Vec<i64>,
     pub certificates: Certificates,
     /// `None` in a network without people.
     pub people: Option<People>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum BackupFault {
+    Failed,
+    Overdue { ms: i64 },
+    PluggedIn { ms: i64 },
 }
 
 #[derive(Clone, Debug)]
@@ -126,14 +139,7 @@ impl Facts {
                     Some("Peça à TI para ver a causa: plantao archive status"),
                 ),
             },
-            line(
-                "Backup fora da rede",
-                self.attached_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
-                "Disco ou bucket, contra ransomware.",
-                self.attached_ms_ago
-                    .is_none_or(|ago| ago > OVERDUE_MS)
-                    .then_some("Peça à TI para conectar o disco: plantao archive attach /media/cofre"),
-            ),
+            self.offline_backup(),
             line(
                 "Último simulado",
                 self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
@@ -165,7 +171,36 @@ impl Facts {
                 (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
             ),
         ];
-        lines.into_iter().chain(self.people.into_iter().flat_map(People::lines)).collect()
+        lines.into_iter().chain(self.faulty_backups()).chain(self.people.into_iter().flat_map(People::lines)).collect()
+    }
+
+    fn offline_backup(&self) -> Line {
+        let plugged = if self.has_plugged_disk { " Um disco que continua conectado não conta." } else { "" };
+        let folder = if self.has_folder { " Uma pasta em um computador não conta." } else { "" };
+        let advice = match self.attached_ms_ago {
+            Some(..=OVERDUE_MS) => None,
+            _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
+            Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao archive status"),
+            None => Some("Peça à TI para conectar o disco: plantao archive attach /media/cofre"),
+        };
+        line(
+            "Backup fora da rede",
+            self.attached_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
+            format!("Disco ou bucket, contra ransomware.{plugged}{folder}"),
+            advice,
+        )
+    }
+
+    fn faulty_backups(&self) -> Option<Line> {
+        let faults = self.backup_faults.iter().map(|(place, fault)| match fault {
+            BackupFault::Failed => format!("{place}: o último backup falhou."),
+            BackupFault::Overdue { ms } => format!("{place}: sem atualizar há {}.", duration(*ms)),
+            BackupFault::PluggedIn { ms } => format!("{place}: conectado há {}.", duration(*ms)),
+        });
+        let faults: Vec<String> = faults.collect();
+        let (answer, advice) =
+            (count(faults.len() as u64, "cópia", "cópias"), "Peça à TI para ver a causa: plantao archive status");
+        (!faults.is_empty()).then(|| line("Backups com problema", answer, faults.join(" "), Some(advice)))
     }
 
     fn copies(&self) -> Line {
@@ -204,6 +239,15 @@ pub fn duration(milliseconds: i64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_fresh_disk_does_not_hide_a_dead_bucket() {
+        let backup_faults = vec![("s3://clinica".to_owned(), BackupFault::Overdue { ms: 3 * DAY_MS })];
+        let lines = Facts { attached_ms_ago: Some(1_000), backup_faults, ..Facts::default() }.lines();
+        assert!(
+            lines.iter().any(|line| line.advice.is_some() && line.detail == "s3://clinica: sem atualizar há 3 dias.")
+        );
+    }
 
     #[test]
     fn nothing_unknown_or_late_is_in_order() {

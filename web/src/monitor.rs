@@ -11,7 +11,7 @@ use plantao_client::pki::RootFollower;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, TlsVersions};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_proto::public::v1::{GetConditionRequest, GetConditionResponse};
+use plantao_proto::public::v1::{BackupDisk, GetConditionRequest, GetConditionResponse};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -38,6 +38,8 @@ pub(crate) struct Sight {
     pub(crate) name: String,
     pub(crate) contact: String,
     pub(crate) other_page: Option<String>,
+    /// At the computer of this unit, whichever node answers the pages.
+    pub(crate) disk: BackupDisk,
     nodes: Cluster,
     best: usize,
     /// Counts changes for each unit; the empty id counts those that concern all.
@@ -59,7 +61,8 @@ impl Sight {
         // "For 3 min" ages too, but an agenda that works shows no such words.
         let minutes =
             if unit.is_some() && self.can_write() { 0 } else { (crate::when::now_ms() - self.since_ms) / 60_000 };
-        format!("{}-{changes}-{minutes}", self.since_ms)
+        let disk = if unit.is_some() { 0 } else { i32::from(self.disk) };
+        format!("{}-{changes}-{minutes}-{disk}", self.since_ms)
     }
 }
 
@@ -99,6 +102,7 @@ impl Monitor {
             name: String::new(),
             contact: String::new(),
             other_page: None,
+            disk: BackupDisk::Unspecified,
             nodes: connect(&tls, &options.node)?,
             best: 0,
             changes: BTreeMap::new(),
@@ -164,6 +168,8 @@ impl Monitor {
         self.is_watched = own.as_ref().is_ok_and(|own| own.watches_pages);
         self.log_fault(own.as_ref().err());
         let mut answers = vec![own.ok()];
+        let disk = answers[0].as_ref().map(GetConditionResponse::backup_disk).unwrap_or_default();
+        self.sight.send_if_modified(|sight| std::mem::replace(&mut sight.disk, disk) != disk);
         if let Some(own) = &answers[0] {
             self.remember(own);
         }

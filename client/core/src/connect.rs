@@ -91,7 +91,8 @@ pub enum OpenError {
 pub(crate) struct Endpoint {
     address: String,
     channels: Vec<Channel>,
-    tls: ClientTls,
+    /// `None` for a socket of this computer.
+    tls: Option<ClientTls>,
 }
 
 impl Endpoint {
@@ -103,7 +104,7 @@ impl Endpoint {
             .map(|_| transport::channel(tls, &target, options))
             .collect::<Result<_, _>>()
             .map_err(|source| OpenError::Channel { address: address.to_owned(), source })?;
-        Ok(Self { address: address.to_owned(), channels, tls: tls.clone() })
+        Ok(Self { address: address.to_owned(), channels, tls: Some(tls.clone()) })
     }
 
     pub(crate) fn address(&self) -> &str {
@@ -123,6 +124,18 @@ pub struct AdminNode {
 }
 
 impl AdminNode {
+    /// The node of this computer, through its socket `archive.socket`, which serves only the calls that copy the archive.
+    /// Needs a Tokio runtime, and connects nothing yet.
+    pub fn at_socket(path: &std::path::Path) -> Self {
+        let (address, path) = (path.display().to_string(), path.to_owned());
+        let connect = tower::service_fn(move |_: http::Uri| {
+            let path = path.clone();
+            async move { tokio::net::UnixStream::connect(path).await.map(hyper_util::rt::TokioIo::new) }
+        });
+        let channel = tonic::transport::Endpoint::from_static("http://localhost").connect_with_connector_lazy(connect);
+        Self { endpoint: Endpoint { address, channels: vec![channel], tls: None }, policy: RetryPolicy::default() }
+    }
+
     /// `host:port`.
     pub fn address(&self) -> &str {
         self.endpoint.address()
@@ -218,8 +231,8 @@ impl Cluster {
     /// Whether certificates are why calls to this public or admin address fail.
     pub async fn distrust_at(&self, address: &str) -> Option<Distrust> {
         let mut all = self.shared.endpoints.iter().chain(self.shared.admin.iter().map(|node| &node.endpoint));
-        Distrust::find(&all.find(|endpoint| endpoint.address == address)?.tls, address, self.policy().attempt_timeout)
-            .await
+        let tls = all.find(|endpoint| endpoint.address == address)?.tls.as_ref()?;
+        Distrust::find(tls, address, self.policy().attempt_timeout).await
     }
 
     /// The admin plane of each node that the context names, in order.

@@ -22,6 +22,7 @@ pub mod services;
 pub mod text_file;
 pub mod time;
 pub mod transport;
+pub mod volume;
 pub mod words;
 pub mod work;
 

@@ -41,9 +41,7 @@ impl Rule for NoteCopy {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.copy.is_nil()])?;
-        let Some(CopyContent { place, period, .. }) = &self.content else { return Ok(()) };
-        times(&[period.start, period.end])?;
-        hold((1..=PLACE_BYTES_MAX).contains(&place.len()) && !place.contains(char::is_control), Field::Content)
+        self.content.as_ref().map_or(Ok(()), check_content)
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
@@ -54,10 +52,20 @@ impl Rule for NoteCopy {
             None if !is_known => return Ok(Done::unchanged(0)),
             None => delete(&mut changes, key),
             Some(_) if !is_known && copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
-            Some(content) => put(&mut changes, key, &CopyRow { content: content.clone(), seen_at: case.at }),
+            Some(content) => put(&mut changes, key, &CopyRow::new(content.clone(), case.at)),
         }
         Ok(Done::changed(0, changes))
     }
+}
+
+pub(super) fn check_content(content: &CopyContent) -> Result<(), Rejection> {
+    times(&[content.period.start, content.period.end])?;
+    hold(!content.place.is_empty(), Field::Content)?;
+    check_path(&content.place)
+}
+
+pub(super) fn check_path(path: &str) -> Result<(), Rejection> {
+    hold(path.len() <= PLACE_BYTES_MAX && !path.contains(char::is_control), Field::Content)
 }
 
 /// The node that proposes this begins a drill, unless one runs. The version of the outcome is the drill's number.

@@ -50,6 +50,80 @@ pub struct CopyRow {
     /// When.
     #[n(1)]
     pub seen_at: ClusterTime,
+    /// `None` if a program or a network before format level 5 recorded the copy. The fields below need that level too.
+    #[n(2)]
+    pub medium: Option<CopyMedium>,
+    /// The incarnation in which an operator last attached it. In any other one, nothing writes to it unattended.
+    #[n(3)]
+    pub confirmed_in: Option<u32>,
+    /// Since when its disk is known to have stayed connected.
+    #[n(4)]
+    pub connected_since: Option<ClusterTime>,
+    /// The node whose computer has the disk plugged in, and will report when it is unplugged.
+    #[n(5)]
+    pub plugged_into: Option<NodeId>,
+    /// The error code of the last backup, if that failed.
+    #[n(6)]
+    pub failure: Option<u32>,
+}
+
+impl CopyRow {
+    /// A copy of which only the content is known.
+    pub const fn new(content: CopyContent, seen_at: ClusterTime) -> Self {
+        Self {
+            content,
+            seen_at,
+            medium: None,
+            confirmed_in: None,
+            connected_since: None,
+            plugged_into: None,
+            failure: None,
+        }
+    }
+
+    /// The UUID of its file system, if plugging in its disk starts a backup in this incarnation.
+    pub fn automatic_volume(&self, incarnation: u32) -> Option<&str> {
+        let medium = self.medium.as_ref().filter(|_| self.confirmed_in == Some(incarnation))?;
+        Some(medium.volume.as_str()).filter(|volume| !volume.is_empty())
+    }
+}
+
+/// What kind of place holds a copy.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum CopyKind {
+    /// A disk that is not one of the computer's own.
+    #[n(0)]
+    Disk,
+    /// A folder on the computer's own disk.
+    #[n(1)]
+    Folder,
+    /// A folder of a file server.
+    #[n(2)]
+    Share,
+    /// An S3 bucket.
+    #[n(3)]
+    Bucket,
+}
+
+/// Where a copy lies, as the computer that wrote to it saw it. A text that does not apply is empty.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CopyMedium {
+    /// What it is.
+    #[n(0)]
+    pub kind: CopyKind,
+    /// Where the disk or the share was mounted.
+    #[n(1)]
+    pub mount_point: String,
+    /// The UUID of the disk's file system.
+    #[n(2)]
+    pub volume: String,
+    /// The copy's folder in that file system.
+    #[n(3)]
+    pub folder: String,
+    /// Differs each time the disk is plugged in; 0 if the computer cannot tell.
+    #[n(4)]
+    pub connection: u64,
 }
 
 /// The disaster that a drill plays.

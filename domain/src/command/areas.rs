@@ -105,6 +105,7 @@ impl Command {
                 ask(&agenda::ReturnAppointments { restore, unit, reason, at, items })
             }
             Self::NoteCopy(note) => ask(note),
+            Self::ReportCopy(report) => ask(report),
             Self::BeginDrill(begin) => ask(begin),
             Self::EndDrill(end) => ask(end),
             Self::AdmitCertificate(admit) => ask(admit),

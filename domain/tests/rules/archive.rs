@@ -64,6 +64,73 @@ fn copies_are_bounded_and_wait_for_their_format_level() {
     assert_eq!(world.send(note_copy(101, Some("/d"))), confirmed(0, true));
 }
 
+fn report(n: u8, event: CopyEvent, is_unattended: bool) -> Command {
+    Command::ReportCopy(ReportCopy { copy: CopyId::from_bytes(id(0x1c, n)), event, is_unattended })
+}
+
+fn attached(volume: &str, connection: u64) -> CopyEvent {
+    let content = CopyContent { place: "/media/cofre".into(), period: hours(0, 1), bytes: 7, missing_chunks: 0 };
+    let (mount_point, volume, folder) = ("/media/cofre".into(), volume.into(), "/".into());
+    CopyEvent::Attached(content, CopyMedium { kind: CopyKind::Disk, mount_point, volume, folder, connection })
+}
+
+fn at_level(level: u32) -> World {
+    let mut world = crate::upgrade::network();
+    let row = upgrade::LevelRow { level, raised_at: time(world.now), by: person(1), reason: String::new() };
+    world.rows.write(&Changes::from([(rows::level_key(), Some(codec::encode_row(&row)))]));
+    world
+}
+
+#[test]
+fn only_an_operator_makes_a_disk_known_and_a_recovery_ends_that() {
+    let by_hand = report(1, attached("1f", 1), false);
+    assert_eq!(at_level(4).send(by_hand.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    let (mut world, denied) = (at_level(5), rejected(Rejection::Denied));
+    assert_eq!(world.send(report(1, attached("1f", 1), true)), denied);
+    assert_eq!(world.send_as(who(Role::Node, None), by_hand.clone()), denied);
+    assert_eq!(world.send(by_hand.clone()), confirmed(0, true));
+    assert_eq!(world.send(report(1, attached("1f", 2), true)), confirmed(0, true));
+    assert_eq!(world.send(report(2, attached("1f", 3), true)), confirmed(0, true), "a clone");
+    assert_eq!(world.send(report(1, attached("2e", 4), true)), denied);
+
+    let (kept, dropped_voters) = (vec![NodeId(1)], vec![]);
+    let recovery = Recovery { incarnation: 2, kept, last_term: 1, last_index: 1, dropped_voters, reason: tag(1) };
+    assert_eq!(world.send(Command::NoteRecovery { recovery }), confirmed(2, true));
+    assert_eq!(world.send(report(1, attached("1f", 2), true)), denied);
+    world.send(by_hand);
+    assert_eq!(world.send(report(1, attached("1f", 2), true)), confirmed(0, true));
+}
+
+#[test]
+fn a_failure_lasts_until_a_success_and_a_connection_until_the_next_one() {
+    let mut world = at_level(5);
+    let mut send = |event, is_unattended| {
+        world.now += HOUR;
+        world.send(report(1, event, is_unattended));
+        let (_, row) = rows::archive_copies(&world.rows).unwrap().pop().unwrap();
+        (row.failure, row.connected_since.map(|since| (world.now - since.millis()) / HOUR), row.plugged_into.is_some())
+    };
+    assert_eq!(send(attached("1f", 1), false), (None, Some(0), false));
+    assert_eq!(send(CopyEvent::Failed(9080), false), (Some(9080), Some(1), false));
+    assert_eq!(send(attached("1f", 1), false), (None, Some(2), false));
+    assert_eq!(send(attached("1f", 2), false), (None, Some(0), false));
+    assert_eq!(send(CopyEvent::PluggedIn, true), (None, Some(0), true));
+    assert_eq!(send(attached("1f", 3), true), (None, Some(1), true));
+    assert_eq!(send(CopyEvent::Unplugged, true), (None, None, false));
+}
+
+#[test]
+fn formats_of_reports_are_total_and_the_golden_ones() {
+    let events = [attached("1f", 1), CopyEvent::Unplugged, CopyEvent::PluggedIn, CopyEvent::Failed(9080)];
+    let (commands, mut world) = (events.map(|event| report(1, event, false)), at_level(5));
+    let mut text = printed(commands.to_vec(), Vec::new());
+    for command in commands {
+        world.send(command);
+    }
+    print_rows(&mut text, &world, |first| first == prefix::ARCHIVE_COPY);
+    assert_eq!(text, include_str!("../copies.golden"), "the file now:\n{text}");
+}
+
 #[test]
 fn a_restored_network_begins_with_any_number_and_no_old_token() {
     let mut world = crate::upgrade::network();

@@ -186,6 +186,8 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         RegisterStore { .. } | RenewIntent { .. } | RePlace { .. } | PutManifestPart { .. } => Role::Node,
         PutReceipts { .. } | ExpireIntents | DropPart { .. } | PutTombstones { .. } | FinishGc { .. } => Role::Node,
         NoteLeadership(_) | EndDrill(_) | NoteCertificateUse(_) => Role::Node,
+        ReportCopy(report) if report.is_unattended => Role::Node,
+        ReportCopy(_) => Role::Operator,
         NoteCopy(_) | BeginDrill(_) | AdmitCertificate(_) | RevokeCertificates(_) => Role::Operator,
         BeginHandover { .. } | SetLead { .. } => Role::Operator,
         RegisterUnit { .. } | RegisterPractitioner { .. } | RegisterRoom { .. } => Role::Manager,

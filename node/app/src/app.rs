@@ -8,6 +8,7 @@
 //! Ports are bound before anything slow, so that a wrong address is told at once; certificates come before them, because a
 //! port without an identity is of no use. Whatever fails on the way ends the start with what, why and what to do.
 
+mod archive_socket;
 mod background;
 mod listeners;
 mod opening;

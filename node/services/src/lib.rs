@@ -1,7 +1,7 @@
 //! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a network.
 //!
 //! ```text
-//! admin ─► health, join ─► api ─► outages, protection ─► about ─► pages, tasks ◄─ telemetry
+//! admin ─► health, join ─► api ─► outages, protection ─► backups, plugged_disk, about ─► pages, tasks ◄─ telemetry
 //!       └► notices, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
@@ -10,6 +10,7 @@
 pub mod about;
 pub mod admin;
 pub mod api;
+mod backups;
 pub mod health;
 pub mod join;
 pub mod lead;
@@ -18,6 +19,7 @@ pub mod members;
 pub mod notices;
 pub mod outages;
 pub mod pages;
+pub mod plugged_disk;
 pub mod protection;
 pub mod survivor;
 pub mod tasks;

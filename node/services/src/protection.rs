@@ -1,7 +1,9 @@
 //! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_text::protection` judges and words them.
 
 use crate::about::About;
-use plantao_domain::archive::Verdict;
+use crate::backups::Backup;
+use crate::plugged_disk::PluggedDisk;
+use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
 use plantao_domain::notices::stoppages;
 use plantao_domain::{ClusterTime, Interval, View, rows};
@@ -10,7 +12,7 @@ use plantao_node_data::archive::State;
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::proof::{self, Prover};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::protection::{Certificates, Copies, Drill, Facts, People};
+use plantao_text::protection::{BackupFault, Certificates, Copies, Drill, Facts, People};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,11 +32,17 @@ pub struct Protection {
     about: About,
     prover: Prover,
     proved: Arc<Mutex<Option<(Instant, Copies)>>>,
+    disk: PluggedDisk,
 }
 
 impl Protection {
     pub fn new(requests: Requests, about: About, prover: Prover) -> Self {
-        Self { requests, about, prover, proved: Arc::default() }
+        Self { requests, about, prover, proved: Arc::default(), disk: PluggedDisk::default() }
+    }
+
+    /// The backup disk that is plugged into this computer.
+    pub fn disk(&self) -> &PluggedDisk {
+        &self.disk
     }
 
     /// Today's facts, and the time without writes within `period`.
@@ -53,6 +61,7 @@ impl Protection {
             reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
             emergencies: self.requests.unreviewed_emergencies()?.len(),
         };
+        let backups = Backup::all(view, now)?;
         Ok(Facts {
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
             copies,
@@ -61,10 +70,10 @@ impl Protection {
                 .last()
                 .filter(|_| archive.state == State::Running)
                 .map(|last| now.millis() - last.from_ms),
-            attached_ms_ago: rows::archive_copies(view)?
-                .iter()
-                .map(|(_, copy)| now.millis() - copy.seen_at.millis())
-                .min(),
+            attached_ms_ago: backups.iter().filter(|one| one.is_offline()).map(Backup::age_ms).min(),
+            has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
+            has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
+            backup_faults: backups.iter().filter_map(|one| Some((one.place().to_owned(), fault(one)?))).collect(),
             drill: last_drill(view, now)?,
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             certificates: self.certificates(view, now)?,
@@ -113,6 +122,12 @@ impl Protection {
             ending: days_left.values().filter(|days| **days <= ENDS_SOON_DAYS).count(),
         })
     }
+}
+
+fn fault(backup: &Backup) -> Option<BackupFault> {
+    let failed = backup.row.failure.map(|_| BackupFault::Failed);
+    let overdue = backup.is_overdue().then(|| BackupFault::Overdue { ms: backup.age_ms() });
+    failed.or(overdue).or(backup.plugged_too_long_ms().map(|ms| BackupFault::PluggedIn { ms }))
 }
 
 fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<Drill>, Error> {

@@ -92,6 +92,7 @@ tasks! {
     Checkpoints = "checkpoints", Restart, "makes rows durable";
     Snapshots = "snapshots", Restart, "makes snapshots, so that the log can be shortened";
     Archive = "archive", Restart, "writes the archive";
+    ArchiveSocket = "archive_socket", Restart, "gives the archive to the backup service of this computer";
     Drills = "drills", Restart, "runs recovery drills";
     SubmitReads = "submit_reads", Restart, "sends notes of reads to the audit trail";
     RegisterStore = "register_store", Restart, "registers the directory of images";

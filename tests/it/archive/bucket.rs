@@ -59,8 +59,11 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     clinic.output(0, &put(&format!("cofre?object-lock= -H 'content-type: application/xml' -d '{LOCK}'")));
     says(1, "errado", attach, "HTTP 403");
     says(0, "segredo", attach, "A cópia está em dia");
+    says(1, "errado", attach, "PLT-9080");
+    clinic.status_says("o último backup em s3://cofre/rede falhou").await;
     clinic.add_records(20).await;
     says(0, "segredo", attach, "A cópia está em dia");
+    assert!(!text(&clinic.output(0, "plantao archive status")).contains("falhou"));
     says(0, "segredo", "plantao archive verify s3://cofre/rede", "íntegros");
     says(0, "segredo", &clinic.restore("do-bucket", "--from s3://cofre/rede"), "1 images");
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod bucket;
 pub(crate) mod copies;
+mod disks;
 pub(crate) mod drills;
 pub(crate) mod extract;
 pub(crate) mod history;

@@ -9,6 +9,7 @@ use crate::when;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
+use plantao_proto::public::v1::BackupDisk;
 use std::time::Duration;
 
 /// `live.js` takes ten seconds without an answer for silence.
@@ -19,6 +20,26 @@ const PULSE: Duration = Duration::from_secs(2);
 struct Status<'a> {
     call: &'a Call,
     sight: &'a Sight,
+}
+
+impl Status<'_> {
+    /// Tone, state and advice.
+    fn disk(&self) -> Option<(&'static str, &'static str, &'static str)> {
+        Some(match self.sight.disk {
+            BackupDisk::Unspecified => return None,
+            BackupDisk::Copying => ("warn", "Backup em andamento", "Não desconecte o disco."),
+            BackupDisk::Done => ("good", "Backup concluído", "Pode desconectar o disco e guardá-lo."),
+            BackupDisk::Failed => {
+                ("bad", "O backup falhou", "Desconecte o disco e conecte-o de novo. Se falhar outra vez, avise a TI.")
+            }
+            BackupDisk::Unconfirmed => (
+                "bad",
+                "O backup não foi feito",
+                "A rede foi restaurada, e a TI precisa confirmar este disco. Desconecte-o e avise a TI.",
+            ),
+            BackupDisk::InUse => ("warn", "Disco de backup em uso", "Não desconecte o disco sem falar com a TI."),
+        })
+    }
 }
 
 pub(super) async fn show(call: Call) -> Answer {

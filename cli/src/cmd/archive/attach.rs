@@ -1,8 +1,10 @@
 //! `plantao archive attach`: opens the copy, has it fed, and tells the network and the operator what it holds.
 
 use super::feed::feed_from_any;
+use super::identity::{self, Identity};
+use super::target::{self, Remembered};
 use super::view::Reader;
-use super::{Archives, PlaceArgs};
+use super::{Archives, PlaceArgs, record};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::names::Subject;
@@ -10,9 +12,12 @@ use crate::output::told;
 use crate::session::Session;
 use crate::when;
 use clap::Args;
-use plantao_client::archive::{ArchiveCopy, OtherHistories, Place, Recheck};
-use plantao_proto::admin::v1;
+use plantao_client::AdminNode;
+use plantao_client::archive::{ArchiveCopy, Error, OtherHistories, Place, Recheck};
+use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_text::archive::ArchiveSay;
+use plantao_text::disks as say;
+use std::path::Path;
 
 /// Where to, and from where.
 #[derive(Debug, Args)]
@@ -28,43 +33,138 @@ pub(crate) struct AttachArgs {
     /// If the copy holds another history, such as a rehearsal's, set it aside; removes no file
     #[arg(long)]
     take_over: bool,
+    /// Accept a plain folder on this computer's own disk where a disk is expected
+    #[arg(long)]
+    folder: bool,
+}
+
+/// One run on a place that was accepted.
+pub(super) struct Job<'a> {
+    /// The directory or bucket to open.
+    pub(super) place: &'a str,
+    /// How the network is to record it.
+    pub(super) target: v1::ArchiveCopy,
+    pub(super) recheck: Recheck,
+    pub(super) others: OtherHistories,
+    pub(super) pruning: Pruning,
+    /// The answer of the node that knows most.
+    pub(super) network: &'a GetArchiveResponse,
+}
+
+/// Whether a run removes old history from the copy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Pruning {
+    Expired,
+    Never,
+}
+
+/// A run that reached its end.
+pub(super) struct Updated {
+    pub(super) held: v1::ArchiveCopy,
+    pub(super) is_recorded: bool,
+    pub(super) exit: Exit,
 }
 
 pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Failure> {
-    let nodes = Archives::ask(session).await?.only(args.node.as_deref())?.nodes;
-    let is_bucket = args.to.place.starts_with("s3://");
-    if !is_bucket {
+    let archives = Archives::ask(session).await?;
+    let network = archives.best_informed().clone();
+    let nodes = archives.only(args.node.as_deref())?.nodes;
+    let (target, remembered) = (target::describe(&args.to.place), Remembered::load(session));
+    if !args.folder {
+        target::check_mounted(&target, &[network.copies.as_slice(), &remembered.disks].concat())?;
+    }
+    if target.kind() != CopyKind::Bucket {
         // One level only: a missing parent is a disk that is not mounted. Opening the place reports any failure.
         let _ = std::fs::create_dir(&args.to.place);
     }
-    let place = Place::open(&args.to.place)?;
-    let mut copy =
-        ArchiveCopy::open(place.clone(), if args.verify { Recheck::Content } else { Recheck::Names }).await?;
-    let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
+    let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
     let others = if args.take_over { OtherHistories::SetAside } else { OtherHistories::Refuse };
-    let fed = feed_from_any(&mut copy, nodes, others, &bar, session).await;
+    let job = Job { place: &args.to.place, target, recheck, others, pruning: Pruning::Expired, network: &network };
+    let Updated { held, is_recorded, exit } = update(job, nodes, session).await?;
+    if held.kind() == CopyKind::Folder {
+        remembered.remove(|disk| Path::new(&held.place).starts_with(&disk.mount_point));
+    } else if is_recorded && network.records_kinds {
+        remembered.remove(|disk| disk.id == held.id);
+    } else {
+        remembered.add(&held);
+    }
+    Ok(exit)
+}
+
+/// Brings the place up to date, prints the report, and tells the network of success and of failure.
+pub(super) async fn update(
+    job: Job<'_>,
+    nodes: Vec<(AdminNode, GetArchiveResponse)>,
+    session: &Session,
+) -> Result<Updated, Failure> {
+    let known = &job.network.copies;
+    let writers: Vec<_> = nodes.iter().filter(|(_, one)| one.has_leader).map(|(node, _)| node.clone()).collect();
+    // A bucket that does not answer cannot give its id.
+    let has_this_name = |copy: &&v1::ArchiveCopy| copy.place.trim_end_matches('/') == job.place.trim_end_matches('/');
+    let buckets = known.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
+    let mut tracked = buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms);
+    let updating = async {
+        let place = Place::open(job.place)?;
+        let identity = identity::recognise(&place, &job.target, known).await?;
+        if let Identity::Same(id) = identity {
+            tracked = known.iter().find(|copy| copy.id == id.to_wire());
+        }
+        write(&job, &place, identity, nodes, session).await
+    };
+    let updated = Box::pin(updating).await;
+    match (&updated, tracked) {
+        // These say nothing about the copy.
+        (Err(Failure::Archive(Error::InUse { .. }) | Failure::Output(_) | Failure::OutputClosed), _) => {}
+        (Err(failure), Some(copy)) if failure.exit() != Exit::Denied => {
+            record::failed(&writers, copy, failure, session).await
+        }
+        _ => {}
+    }
+    updated
+}
+
+async fn write(
+    job: &Job<'_>,
+    place: &Place,
+    identity: Identity,
+    nodes: Vec<(AdminNode, GetArchiveResponse)>,
+    session: &Session,
+) -> Result<Updated, Failure> {
+    let mut copy = ArchiveCopy::open(place.clone(), job.recheck).await?;
+    let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
+    let fed = feed_from_any(&mut copy, nodes, job.others, &bar, session).await;
     bar.finish_and_clear();
     let fed = fed?;
     let (node, catalog, progress) = (&fed.node, &fed.catalog, fed.progress);
-    // The earlier of two clocks, so that neither can make young files look old.
-    copy.prune(catalog, when::now_ms().min(catalog.head.until_ms)).await?;
-    let holding = fed.check(&place, session.out.lang).await?;
+    let id = match identity {
+        Identity::Same(id) => id,
+        Identity::New | Identity::Duplicate => place.assign_copy_id().await?,
+    };
+    if job.pruning == Pruning::Expired {
+        // The earlier of two clocks, so that neither can make young files look old.
+        copy.prune(catalog, when::now_ms().min(catalog.head.until_ms)).await?;
+    }
+    let holding = fed.check(place, session.out.lang).await?;
 
-    let held = v1::ArchiveCopy {
-        id: copy.id().await?.to_wire(),
-        place: place.to_string(),
+    let mut held = v1::ArchiveCopy {
+        id: id.to_wire(),
         period: holding.periods.last().copied(),
         bytes: progress.held_bytes,
         missing_chunks: progress.missing_chunks,
         seen_ms: when::now_ms(),
-        overdue: false,
+        ..job.target.clone()
     };
     // A network without a majority, or in the middle of an upgrade, needs its copy most.
-    if let Err(error) = node.note_copy(v1::NoteCopyRequest { copy: Some(held.clone()), forget: false }).await {
-        let why = told(&Failure::of_order(error), session.out.lang, &Subject::default());
+    let recorded = record::attached(node, job.network, &held).await;
+    if let Err(failure) = &recorded {
+        let why = told(failure, session.out.lang, &Subject::default());
         session.out.line(&ArchiveSay::NotNoted { why: why.trim_end() }.say(session.out.lang));
     }
+    held.automatic = recorded.is_ok() && job.network.records_kinds && !held.volume.is_empty();
     let reader = Reader::of(session);
-    session.out.report(&holding.added_to(reader.attached(&held, progress), &reader))?;
-    Ok(if progress.missing_chunks == 0 { Exit::Done } else { Exit::Partial })
+    let mut report = holding.added_to(reader.attached(&held, progress), &reader);
+    report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(session.out.lang)));
+    session.out.report(&report)?;
+    let exit = if progress.missing_chunks == 0 { Exit::Done } else { Exit::Partial };
+    Ok(Updated { held, is_recorded: recorded.is_ok(), exit })
 }

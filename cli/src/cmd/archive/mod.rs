@@ -1,8 +1,13 @@
 //! `plantao archive`: what each node has archived, and copies of it on disks and in buckets.
 
 mod attach;
+mod auto;
 mod feed;
 mod holding;
+mod identity;
+mod mount;
+mod record;
+mod target;
 mod verify;
 pub(crate) mod view;
 
@@ -24,6 +29,8 @@ pub(crate) enum ArchiveCommand {
     Status,
     /// Bring a disk on this computer, or an S3 bucket, up to date
     Attach(attach::AttachArgs),
+    /// Back up to each known disk that is plugged into this node's computer; the service plantao-backup runs this
+    Auto(auto::AutoArgs),
     /// Say whether the disk can be unplugged
     Detach(PlaceArgs),
     /// Check every file of a copy, and say what a restore would give; needs no network
@@ -52,6 +59,7 @@ pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Ex
             session.list(&Reader::of(session).status(&nodes, &archives.silent))
         }
         ArchiveCommand::Attach(args) => Box::pin(attach::run(args, session)).await,
+        ArchiveCommand::Auto(args) => Box::pin(auto::run(args, session)).await,
         ArchiveCommand::Detach(args) => {
             let place = Place::open(&args.place)?;
             // Each file was synced when it was written, so only a run that still writes keeps the disk in use.
@@ -80,7 +88,10 @@ impl Archives {
         let (mut archives, mut first_error) = (Self { nodes: Vec::new(), silent: Vec::new() }, None);
         for (node, answer) in nodes.into_iter().zip(answers) {
             match answer {
-                Ok(archive) => archives.nodes.push((node, archive)),
+                Ok(mut archive) => {
+                    archive.copies.iter_mut().for_each(record::complete);
+                    archives.nodes.push((node, archive));
+                }
                 Err(error) => {
                     archives.silent.push(node.address().to_owned());
                     first_error.get_or_insert(error);
@@ -88,6 +99,12 @@ impl Archives {
             }
         }
         if archives.nodes.is_empty() { Err(first_error.map_or(Failure::NoLeader, Failure::from)) } else { Ok(archives) }
+    }
+
+    /// The answer with the newest list of copies.
+    fn best_informed(&self) -> &GetArchiveResponse {
+        let answers = self.nodes.iter().map(|(_, archive)| archive);
+        answers.max_by_key(|one| one.applied_index).expect("`ask` fails without an answer")
     }
 
     /// Only the node of this name or number, if one is given.
@@ -124,6 +141,8 @@ async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
             });
         }
     };
-    node.note_copy(v1::NoteCopyRequest { copy: Some(copy.clone()), forget: true }).await.map_err(Failure::of_order)?;
+    let only_id = v1::ArchiveCopy { id: copy.id.clone(), ..v1::ArchiveCopy::default() };
+    node.note_copy(v1::NoteCopyRequest { copy: Some(only_id), forget: true }).await.map_err(Failure::of_order)?;
+    target::Remembered::load(session).remove(|disk| disk.id == copy.id);
     session.list(&Reader::of(session).forgotten(copy))
 }

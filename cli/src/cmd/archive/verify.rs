@@ -112,7 +112,10 @@ async fn replay(place: &Place, paper: &Path, history: &History, lang: Lang) -> R
 
 impl Check<'_> {
     fn finish(&self, session: &Session) -> Result<Exit, Failure> {
-        session.out.report(&self.report(&Reader::of(session)))?;
+        let reader = Reader::of(session);
+        let mut report = self.report(&reader);
+        reader.name_the_place(&mut report, &super::target::describe(&self.place));
+        session.out.report(&report)?;
         Ok(match self.depth {
             _ if !self.found.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
             Depth::ReplayFailed(exit) => exit,

@@ -6,8 +6,9 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{Zone, rfc3339};
 use plantao_client::archive::Progress;
-use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, GetArchiveResponse};
+use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
 use plantao_text::archive::{ArchiveSay, ArchiveWord};
+use plantao_text::disks as say;
 use plantao_text::{Lang, Word, size, span};
 use serde_json::{Map, Value, json};
 
@@ -43,6 +44,7 @@ impl<'a> Reader<'a> {
                 "medium": "node", "id": node.node_id.to_string(), "place": node.node_name, "state": key,
                 "periods": periods(&node.periods), "bytes": node.bytes, "seen_at": rfc3339(node.now_ms),
                 "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
+                "offline": false, "automatic": false, "failure_code": null,
             }));
             footer.extend(self.remarks(node));
         }
@@ -59,7 +61,7 @@ impl<'a> Reader<'a> {
             rows.push(self.row(&copy.place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
             values.push(copy_value(copy));
         }
-        footer.extend(copies.is_empty().then(|| ArchiveSay::NoCopies.say(self.lang)));
+        footer.extend(copies.iter().all(is_folder).then(|| ArchiveSay::NoCopies.say(self.lang)));
         let key = nodes.iter().map(|node| &node.network_key).find(|key| !key.is_empty());
         let words = [ArchiveWord::Place.into(), Word::Id, Word::State, ArchiveWord::Since.into(), Word::Until];
         let columns =
@@ -106,9 +108,11 @@ impl<'a> Reader<'a> {
             ArchiveSay::MissingChunks(missing_chunks)
         };
         let mut footer = vec![outcome.say(self.lang)];
+        footer.extend(self.folder_warning(copy));
         footer.extend(
             (medium(copy) == "disk").then(|| ArchiveSay::DetachNext { place: &shell_word(&copy.place) }.say(self.lang)),
         );
+        footer.extend(copy.automatic.then(|| say::starts_by_itself(self.lang)));
         Report {
             kind: "archive_attach",
             head: Map::from_iter([
@@ -117,6 +121,23 @@ impl<'a> Reader<'a> {
             ]),
             items: Items::One("copy", copy_value(copy)),
             table: self.pairs(&copy.place, copy.period.as_slice(), (Word::Size, size(self.lang, copy.bytes)), footer),
+        }
+    }
+
+    /// Only a disk can be ejected, and a folder must not pass for one.
+    pub(super) fn name_the_place(&self, report: &mut Report, place: &ArchiveCopy) {
+        let (eject, footer) = (ArchiveSay::SafeToUnplug.say(self.lang), &mut report.table.footer);
+        if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
+            *line = say::all_written(self.lang);
+        }
+        footer.extend(self.folder_warning(place));
+    }
+
+    fn folder_warning(&self, copy: &ArchiveCopy) -> Option<String> {
+        match copy.kind() {
+            CopyKind::Folder => Some(say::plain_folder(self.lang, &copy.place)),
+            CopyKind::Share => Some(say::shared_folder(self.lang, &copy.place)),
+            CopyKind::Disk | CopyKind::Bucket | CopyKind::Unspecified => None,
         }
     }
 
@@ -160,14 +181,42 @@ fn state(state: ArchiveState) -> (&'static str, Word, Tone) {
 
 fn copy_state(copy: &ArchiveCopy) -> (&'static str, ArchiveWord, Tone) {
     match copy {
+        ArchiveCopy { failure_code: 1.., .. } => ("failing", ArchiveWord::BackupFailed, Tone::Bad),
+        _ if copy.overdue && copy.kind() == CopyKind::Bucket => ("overdue", ArchiveWord::BucketOverdue, Tone::Bad),
         ArchiveCopy { overdue: true, .. } => ("overdue", ArchiveWord::Overdue, Tone::Bad),
         ArchiveCopy { missing_chunks: 1.., .. } => ("incomplete", ArchiveWord::Incomplete, Tone::Bad),
+        _ if copy.kind() == CopyKind::Folder => ("stored", ArchiveWord::Folder, Tone::Plain),
+        _ if copy.kind() == CopyKind::Share => ("stored", ArchiveWord::Share, Tone::Plain),
+        _ if is_plugged_in(copy) => ("stored", ArchiveWord::PluggedIn, Tone::Bad),
         _ => ("stored", ArchiveWord::Stored, Tone::Plain),
     }
 }
 
 fn medium(copy: &ArchiveCopy) -> &'static str {
-    if copy.place.starts_with("s3://") { "bucket" } else { "disk" }
+    match copy.kind() {
+        CopyKind::Disk | CopyKind::Unspecified => "disk",
+        CopyKind::Folder => "folder",
+        CopyKind::Share => "share",
+        CopyKind::Bucket => "bucket",
+    }
+}
+
+fn is_folder(copy: &ArchiveCopy) -> bool {
+    matches!(copy.kind(), CopyKind::Folder | CopyKind::Share)
+}
+
+const fn is_plugged_in(copy: &ArchiveCopy) -> bool {
+    copy.plugged_node_id != 0 || copy.stays_plugged
+}
+
+/// `None` for a copy that was recorded without its kind.
+fn is_offline(copy: &ArchiveCopy) -> Option<bool> {
+    match copy.kind() {
+        CopyKind::Unspecified => None,
+        CopyKind::Folder | CopyKind::Share => Some(false),
+        CopyKind::Bucket => Some(copy.failure_code == 0 && !copy.overdue),
+        CopyKind::Disk => Some(!is_plugged_in(copy)),
+    }
 }
 
 fn copy_value(copy: &ArchiveCopy) -> Value {
@@ -175,6 +224,8 @@ fn copy_value(copy: &ArchiveCopy) -> Value {
         "medium": medium(copy), "id": ids::hex(&copy.id), "place": copy.place, "state": copy_state(copy).0,
         "periods": periods(copy.period.as_slice()), "bytes": copy.bytes, "seen_at": rfc3339(copy.seen_ms),
         "image_backlog_bytes": null, "image_backlog_ms": null,
+        "offline": is_offline(copy), "automatic": copy.automatic,
+        "failure_code": (copy.failure_code != 0).then(|| format!("PLT-{:04}", copy.failure_code)),
     })
 }
 
@@ -205,6 +256,8 @@ pub(crate) mod samples {
             missing_chunks: 0,
             seen_ms: MOMENT - days * DAY_MS,
             overdue: days > 31,
+            kind: CopyKind::Disk.into(),
+            ..ArchiveCopy::default()
         }
     }
 

@@ -19,7 +19,6 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use std::collections::{BTreeMap, BTreeSet};
 
-const ID_FILE: &str = "copy.id";
 /// Files on their way at once, so that the network does not wait for each sync.
 const TRANSFERS_MAX: usize = 4;
 /// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
@@ -107,13 +106,10 @@ impl ArchiveCopy {
     /// # Errors
     /// The place fails.
     pub async fn id(&self) -> Result<Id, Error> {
-        let stored = self.place.read(ID_FILE).await?;
-        if let Some(id) = stored.and_then(|bytes| std::str::from_utf8(&bytes).ok()?.trim().parse().ok()) {
-            return Ok(id);
+        match self.place.copy_id().await? {
+            Some(id) => Ok(id),
+            None => self.place.assign_copy_id().await,
         }
-        let id = Id::random().map_err(crate::Error::Randomness)?;
-        self.place.write(ID_FILE, format!("{id}\n").into()).await?;
-        Ok(id)
     }
 
     /// Checks that a restore from this copy would give the state of `catalog` once it is committed.

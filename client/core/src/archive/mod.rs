@@ -15,6 +15,7 @@ mod bucket;
 mod catalog;
 mod chunk_lists;
 mod copy;
+mod copy_id;
 mod disk;
 mod head;
 mod history;
@@ -34,6 +35,7 @@ mod verify;
 
 pub use catalog::{Catalog, Period, periods};
 pub use copy::{ArchiveCopy, OtherHistories, Progress, Recheck};
+pub use copy_id::COPY_ID_FILE;
 pub use head::{Grant, Head, SignedGrant};
 pub use history::{Gap, Histories, History, Undecided};
 pub use lineage::{Fork, HistoryId};

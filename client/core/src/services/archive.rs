@@ -31,6 +31,10 @@ admin_calls! {
     list_image_chunks(ListImageChunksRequest) -> ListImageChunksResponse, ORDER_TIMEOUT;
     /// Records what a copy holds, or forgets it.
     note_copy(NoteCopyRequest) -> NoteCopyResponse, ORDER_TIMEOUT;
+    /// Records that a backup failed, or that a disk was plugged in or unplugged.
+    note_copy_event(NoteCopyEventRequest) -> NoteCopyEventResponse, ORDER_TIMEOUT;
+    /// Sets what the unit's page says about the backup disk.
+    show_disk(ShowDiskRequest) -> ShowDiskResponse, LOOK_TIMEOUT;
     /// Begins a drill on this node.
     start_drill(StartDrillRequest) -> StartDrillResponse, ORDER_TIMEOUT;
     /// The newest drills, and when each scenario is due.

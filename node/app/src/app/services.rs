@@ -185,6 +185,11 @@ impl App {
             self.drills.clone(),
             self.keeper.clone(),
         );
+        let local = archive.clone().for_backup_service(&self.core.tls.identity(), notices.protection.disk().clone());
+        let (socket, stopping) = (config.archive.socket.clone(), self.stopping.clone());
+        self.tasks.supervise(Task::ArchiveSocket, move || {
+            super::archive_socket::serve(socket.clone(), local.clone(), stopping.clone())
+        });
         let proofs = ProofServices::new(self.requests.clone(), about, self.core.entropy.clone(), self.prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;

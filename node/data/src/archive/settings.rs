@@ -1,8 +1,9 @@
 //! Settings of the archive.
 
 use plantao_client_core::archive::KEPT_DAYS_MIN;
-use plantao_node_base::config::forms::{boolean, bytes, duration, number};
+use plantao_node_base::config::forms::{boolean, bytes, duration, number, path};
 use plantao_node_base::config::settings;
+use std::path::PathBuf;
 use std::time::Duration;
 
 settings! {
@@ -16,5 +17,7 @@ settings! {
         bytes_max: u64 = "size_max", default("\"20 GiB\""), bytes(0..=1 << 50);
         /// How long a change waits for the archive at most.
         interval: Duration = "interval", default("\"30s\""), duration(Duration::from_secs(1)..=Duration::from_secs(900));
+        /// Where the backup service of this computer copies the archive, without a certificate. The package's unit sets it.
+        socket: Option<PathBuf> = "socket", optional("\"/run/plantao/archive.sock\""), path();
     }
 }

@@ -55,6 +55,7 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
             lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
             unsealed: !self.requests.keyring().is_sealed(),
             disks_full: consensus.disks_stop_writes().is_some(),
+            backup_disk: self.protection.disk().get().into(),
             contact: self.requests.contact().map_err(refuse)?,
             other_units: others
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })

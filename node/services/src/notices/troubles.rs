@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Warnings about the network: full disks, a forgotten backup disk, a failed drill.
-const OF_NETWORK: [u32; 4] = [2105, 2306, 2334, 2335];
+/// Warnings about the network: full disks, a forgotten or failing backup, a failed drill.
+const OF_NETWORK: [u32; 7] = [2105, 2306, 2334, 2335, 2336, 2337, 2338];
 /// Warnings of a node about itself: its key, its certificate, its archive, its images.
 const OF_NODE: [u32; 6] = [2001, 2301, 2332, 3101, 3102, 3103];
 

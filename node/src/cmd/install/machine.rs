@@ -13,6 +13,7 @@ use anyhow::{Context as _, ensure};
 use plantao_client::config::Ports;
 use plantao_client::identity::Slug;
 use plantao_client::pki::{KeyRequest, NAMES_MAX, SubjectName};
+use plantao_client::volume::{Volume, VolumeKind};
 use plantao_text::install as say;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -155,8 +156,10 @@ impl Machine<'_> {
 
     /// Whether a thief of this machine would get the files at `path` too.
     pub(super) fn holds(&self, path: &Path) -> bool {
-        let own = [Path::new("/"), Path::new("/home"), &self.file, &self.data, &self.keys];
-        !self.is_trial() && own.into_iter().any(|own| defaults::device(own) == defaults::device(path))
+        let volume = Volume::of(path);
+        let is_beside = |own: &PathBuf| Volume::of(own).shares_a_disk_with(&volume);
+        !self.is_trial()
+            && (volume.kind == VolumeKind::Own || [&self.file, &self.data, &self.keys].into_iter().any(is_beside))
     }
 
     /// Removes `path` if the installation fails.

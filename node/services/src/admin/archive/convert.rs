@@ -1,11 +1,14 @@
 //! Converts rows about the archive, its copies and drills to and from protobuf messages.
 
-use super::warnings::overdue_days;
 use crate::admin::About;
+use crate::backups::Backup;
 use bytes::Bytes;
 pub(super) use plantao_domain::Actor;
-use plantao_domain::archive::{CopyContent, DrillRow, NoteCopy, Scenario, Verdict};
-use plantao_domain::{ClusterTime, Command, CopyId, ImageId, Interval, rows};
+use plantao_domain::archive::{
+    CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, NoteCopy, ReportCopy, Scenario, Verdict,
+};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{ClusterTime, Command, CopyId, ImageId, Interval, Role, rows};
 use plantao_node_data::archive::{State, chunks_of_image};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
 use plantao_node_data::images::keeping::ImagesReport;
@@ -35,18 +38,7 @@ pub(super) fn archive(
 ) -> Result<v1::GetArchiveResponse, Error> {
     let (status, now) = (about.archiver.status(), requests.consensus().time());
     let applied_index = requests.consensus().progress().index;
-    let copies = rows::archive_copies(requests.state())?.into_iter().map(|(id, row)| v1::ArchiveCopy {
-        id: Bytes::copy_from_slice(id.as_bytes()),
-        period: Some(v1::ArchivePeriod {
-            from_ms: row.content.period.start.millis(),
-            to_ms: row.content.period.end.millis(),
-        }),
-        bytes: row.content.bytes,
-        missing_chunks: row.content.missing_chunks,
-        seen_ms: row.seen_at.millis(),
-        overdue: overdue_days(&row, now).is_some(),
-        place: row.content.place,
-    });
+    let copies = Backup::all(&**requests.state(), now)?.into_iter().map(|backup| copy(&backup));
     let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
     let backlog_time = backlog.and_then(|backlog| backlog.time).unwrap_or_default();
     Ok(v1::GetArchiveResponse {
@@ -68,7 +60,40 @@ pub(super) fn archive(
         applied_index,
         has_leader: requests.consensus().leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX),
         copies: copies.collect(),
+        records_kinds: requests.level()? >= LEVEL_HISTORIES,
     })
+}
+
+fn copy(backup: &Backup) -> v1::ArchiveCopy {
+    let (content, medium) = (&backup.row.content, backup.row.medium.as_ref());
+    let text = |of: fn(&CopyMedium) -> &String| medium.map(of).cloned().unwrap_or_default();
+    v1::ArchiveCopy {
+        id: Bytes::copy_from_slice(backup.id.as_bytes()),
+        place: backup.place().to_owned(),
+        period: Some(v1::ArchivePeriod { from_ms: content.period.start.millis(), to_ms: content.period.end.millis() }),
+        bytes: content.bytes,
+        missing_chunks: content.missing_chunks,
+        seen_ms: backup.row.seen_at.millis(),
+        overdue: backup.is_overdue(),
+        kind: backup.kind().map_or(v1::CopyKind::Unspecified, kind).into(),
+        mount_point: text(|medium| &medium.mount_point),
+        volume: text(|medium| &medium.volume),
+        folder: text(|medium| &medium.folder),
+        connection: medium.map_or(0, |medium| medium.connection),
+        failure_code: backup.row.failure.unwrap_or(0),
+        automatic: backup.is_automatic(),
+        plugged_node_id: backup.plugged_into().map_or(0, |node| node.0),
+        stays_plugged: backup.plugged_too_long_ms().is_some(),
+    }
+}
+
+const fn kind(kind: CopyKind) -> v1::CopyKind {
+    match kind {
+        CopyKind::Disk => v1::CopyKind::Disk,
+        CopyKind::Folder => v1::CopyKind::Folder,
+        CopyKind::Share => v1::CopyKind::Share,
+        CopyKind::Bucket => v1::CopyKind::Bucket,
+    }
 }
 
 pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
@@ -85,8 +110,17 @@ pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::List
     Ok(page)
 }
 
-pub(super) fn note_copy(request: v1::NoteCopyRequest) -> Result<Command, Error> {
-    let copy = request.copy.unwrap_or_default();
+pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {
+    let (copy, is_unattended) = (request.copy.unwrap_or_default(), actor.role == Role::Node);
+    let kinds = [CopyKind::Disk, CopyKind::Folder, CopyKind::Share, CopyKind::Bucket];
+    let found = kinds.into_iter().find(|one| kind(*one) == copy.kind());
+    let medium = found.filter(|_| !request.forget).map(|kind| CopyMedium {
+        kind,
+        mount_point: copy.mount_point,
+        volume: copy.volume,
+        folder: copy.folder,
+        connection: copy.connection,
+    });
     let period = copy.period.unwrap_or_default();
     let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);
     let content = CopyContent {
@@ -96,7 +130,29 @@ pub(super) fn note_copy(request: v1::NoteCopyRequest) -> Result<Command, Error> 
         missing_chunks: copy.missing_chunks,
     };
     let copy = CopyId::from_bytes(id("copy.id", &copy.id)?);
-    Ok(Command::NoteCopy(NoteCopy { copy, content: (!request.forget).then_some(content) }))
+    match medium {
+        Some(medium) => {
+            Ok(Command::ReportCopy(ReportCopy { copy, event: CopyEvent::Attached(content, medium), is_unattended }))
+        }
+        None if is_unattended => Err(Error::Denied),
+        None => Ok(Command::NoteCopy(NoteCopy { copy, content: (!request.forget).then_some(content) })),
+    }
+}
+
+pub(super) fn note_copy_event(request: &v1::NoteCopyEventRequest, actor: &Actor) -> Result<Command, Error> {
+    let is_unattended = actor.role == Role::Node;
+    let event = match request.event() {
+        v1::CopyEvent::Unspecified => return Err(Error::Invalid { field: "event", why: "is missing" }),
+        v1::CopyEvent::Failed if request.failure_code == 0 => {
+            return Err(Error::Invalid { field: "failure_code", why: "is missing" });
+        }
+        v1::CopyEvent::Failed => CopyEvent::Failed(request.failure_code),
+        _ if !is_unattended => return Err(Error::Denied),
+        v1::CopyEvent::PluggedIn => CopyEvent::PluggedIn,
+        v1::CopyEvent::Unplugged => CopyEvent::Unplugged,
+    };
+    let copy = CopyId::from_bytes(id("copy_id", &request.copy_id)?);
+    Ok(Command::ReportCopy(ReportCopy { copy, event, is_unattended }))
 }
 
 fn id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {

@@ -1,4 +1,4 @@
-//! Archive, copies and drills for operators.
+//! Archive, copies and drills for operators, and the calls that copy the archive for the backup service of this computer.
 
 mod convert;
 mod warnings;
@@ -7,12 +7,14 @@ pub(super) use warnings::warnings;
 
 use crate::admin::About;
 use crate::api::convert::status as status_of;
+use crate::plugged_disk::PluggedDisk;
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client_core::identity::Identity;
 use plantao_node_data::archive::ArchiveSender;
 use plantao_node_data::drill::{Drills, signed_report};
 use plantao_node_data::images::keeping::Keeper;
-use plantao_node_data::requests::{Error, Requests};
+use plantao_node_data::requests::{Error, Requests, node_actor};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use std::time::Duration;
@@ -35,11 +37,24 @@ pub struct ArchiveServices {
     giver: ArchiveSender,
     drills: Drills,
     keeper: Keeper,
+    /// Set only behind the socket, whose caller has no certificate.
+    service: Option<(convert::Actor, PluggedDisk)>,
 }
 
 impl ArchiveServices {
     pub fn new(requests: Requests, about: About, giver: ArchiveSender, drills: Drills, keeper: Keeper) -> Self {
-        Self { requests, about, giver, drills, keeper }
+        Self { requests, about, giver, drills, keeper, service: None }
+    }
+
+    /// The same for the socket. Its caller may copy, and the trail names it as the node `own`.
+    #[must_use]
+    pub fn for_backup_service(self, own: &Identity, disk: PluggedDisk) -> Self {
+        Self { service: Some((node_actor(own), disk)), ..self }
+    }
+
+    /// An operator or the backup service.
+    fn copier<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
+        self.service.as_ref().map_or_else(|| self.operator(request), |(actor, _)| Ok(*actor))
     }
 
     fn operator<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
@@ -54,7 +69,7 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
     }
 
     async fn flush_archive(&self, request: Request<v1::FlushArchiveRequest>) -> Answer<v1::FlushArchiveResponse> {
-        self.operator(&request)?;
+        self.copier(&request)?;
         let complete = self.about.archiver.flush(FLUSH_TIME_MAX).await;
         let status = self.about.archiver.status();
         let (series, head) = status.head.map(|head| (head.series(), head.path())).unwrap_or_default();
@@ -67,7 +82,7 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
         &self,
         request: Request<v1::ReadArchiveFileRequest>,
     ) -> Answer<Self::ReadArchiveFileStream> {
-        self.operator(&request)?;
+        self.copier(&request)?;
         let pieces = self.giver.send(request.into_inner().path, None);
         answer(Ok(pieces.map_ok(|piece| v1::ReadArchiveFileResponse { piece }).boxed()))
     }
@@ -76,17 +91,35 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
         &self,
         request: Request<v1::ListImageChunksRequest>,
     ) -> Answer<v1::ListImageChunksResponse> {
-        self.operator(&request)?;
+        self.copier(&request)?;
         answer(convert::image_chunks(&self.requests, &request.get_ref().page_token))
     }
 
     async fn note_copy(&self, request: Request<v1::NoteCopyRequest>) -> Answer<v1::NoteCopyResponse> {
-        let actor = self.operator(&request)?;
+        let actor = self.copier(&request)?;
         let noting = async {
-            self.requests.propose_once(actor, convert::note_copy(request.into_inner())?).await?.confirmed()?;
+            self.requests.propose_once(actor, convert::note_copy(request.into_inner(), &actor)?).await?.confirmed()?;
             Ok(v1::NoteCopyResponse {})
         };
         answer(noting.await)
+    }
+
+    async fn note_copy_event(&self, request: Request<v1::NoteCopyEventRequest>) -> Answer<v1::NoteCopyEventResponse> {
+        let actor = self.copier(&request)?;
+        let noting = async {
+            self.requests
+                .propose_once(actor, convert::note_copy_event(request.get_ref(), &actor)?)
+                .await?
+                .confirmed()?;
+            Ok(v1::NoteCopyEventResponse {})
+        };
+        answer(noting.await)
+    }
+
+    async fn show_disk(&self, request: Request<v1::ShowDiskRequest>) -> Answer<v1::ShowDiskResponse> {
+        let Some((_, disk)) = &self.service else { return answer(Err(Error::Denied)) };
+        disk.set(request.get_ref().state());
+        answer(Ok(v1::ShowDiskResponse {}))
     }
 
     async fn start_drill(&self, request: Request<v1::StartDrillRequest>) -> Answer<v1::StartDrillResponse> {
@@ -99,7 +132,8 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
         answer(starting.await)
     }
 
-    async fn list_drills(&self, _: Request<v1::ListDrillsRequest>) -> Answer<v1::ListDrillsResponse> {
+    async fn list_drills(&self, request: Request<v1::ListDrillsRequest>) -> Answer<v1::ListDrillsResponse> {
+        peer_identity(&request)?;
         answer(convert::drills(&self.requests))
     }
 
@@ -107,6 +141,7 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
         &self,
         request: Request<v1::GetDrillReportRequest>,
     ) -> Answer<v1::GetDrillReportResponse> {
+        peer_identity(&request)?;
         answer(signed_report(&self.requests, request.get_ref().number).map(|(report, signature, key)| {
             v1::GetDrillReportResponse { report: report.into(), signature: signature.into(), public_key: key.pem() }
         }))

@@ -1,21 +1,13 @@
 //! The archive warnings in `status`. Each node warns about its own archive. Only the leader warns about copies and
 //! drills.
 
+use crate::backups::{Backup, HOUR_MS};
 use plantao_client_core::archive::DAY_MS;
-use plantao_domain::archive::{CopyRow, Scenario};
-use plantao_domain::{ClusterTime, rows};
+use plantao_domain::archive::{CopyKind, Scenario};
+use plantao_domain::rows;
 use plantao_node_data::archive::{State, Status};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record};
 use plantao_node_data::requests::Requests;
-
-/// A disk that is attached once a month is never overdue.
-const UNSEEN_DAYS_MAX: i64 = 31;
-
-/// For how many days a copy was not attached, if that is too long.
-pub(super) fn overdue_days(copy: &CopyRow, now: ClusterTime) -> Option<i64> {
-    let unseen_ms = now.millis() - copy.seen_at.millis();
-    (unseen_ms > UNSEEN_DAYS_MAX * DAY_MS).then_some(unseen_ms / DAY_MS)
-}
 
 /// Calls `warn` with code, message and remedy.
 pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &mut dyn FnMut(u32, String, &str)) {
@@ -43,11 +35,8 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
         return;
     }
     // Rows that cannot be read stop the node.
-    for (_, copy) in rows::archive_copies(requests.state()).unwrap_or_default() {
-        if let Some(days) = overdue_days(&copy, requests.consensus().time()) {
-            let message = format!("the copy {} was last attached {days} days ago", copy.content.place);
-            warn(2334, message, "plug it in and run plantao archive attach; plantao archive status lists all copies");
-        }
+    for copy in Backup::all(&**requests.state(), requests.consensus().time()).unwrap_or_default() {
+        warn_of_copy(&copy, warn);
     }
     let drills = rows::drills(requests.state(), DRILLS_READ_MAX).unwrap_or_default();
     for scenario in Scenario::ALL {
@@ -55,5 +44,23 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
             let message = format!("drill {number} ({}) did not bring the data back", scenario.name());
             warn(2335, message, "plantao drill list shows why; remove the cause and run the drill again");
         }
+    }
+}
+
+fn warn_of_copy(copy: &Backup, warn: &mut dyn FnMut(u32, String, &str)) {
+    let place = copy.place();
+    if let Some(code) = copy.row.failure {
+        let message = format!("the last backup to {place} failed with PLT-{code}");
+        warn(2336, message, "run plantao archive attach for this copy to see why, and remove the cause");
+    } else if copy.is_overdue() && copy.kind() == Some(CopyKind::Bucket) {
+        let message = format!("the bucket {place} was last updated {} hours ago", copy.age_ms() / HOUR_MS);
+        warn(2337, message, "check the timer that runs plantao archive attach for it each day");
+    } else if copy.is_overdue() {
+        let message = format!("the copy {place} was last attached {} days ago", copy.age_ms() / DAY_MS);
+        warn(2334, message, "plug it in and run plantao archive attach; plantao archive status lists all copies");
+    }
+    if let Some(ms) = copy.plugged_too_long_ms() {
+        let message = format!("the backup disk {place} has stayed plugged in for {} hours", ms / HOUR_MS);
+        warn(2338, message, "unplug it after each backup, because ransomware reaches a disk that is plugged in");
     }
 }

@@ -1,0 +1,269 @@
+//! `plantao archive auto`: plugging in a known disk starts its backup. The service `plantao-backup` runs it beside a node.
+//!
+//! ```text
+//! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► copy ─► check ─► unmount ─► page
+//! ```
+//! Each disk gets one try each time it is plugged in. Any other disk is never mounted.
+//! The only way to the network is the node's socket, which serves nothing but the calls of a copy.
+
+use super::attach::{self, Job, Pruning};
+use super::mount::{self, Access};
+use super::record;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::Args;
+use plantao_client::AdminNode;
+use plantao_client::archive::{self, OtherHistories, Place, Recheck, Survey};
+use plantao_client::volume::BlockDevice;
+use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
+use plantao_text::disks as say;
+use std::path::{Component, Path, PathBuf};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Besides, the node is asked whenever a device comes or goes.
+const ASK_EVERY: Duration = Duration::from_secs(60);
+/// A disk may not answer in its first seconds.
+const PROBES_MAX: u8 = 5;
+
+/// Where the node is, and where disks go.
+#[derive(Debug, Args)]
+pub(crate) struct AutoArgs {
+    /// The node's setting archive.socket
+    #[arg(long, value_name = "FILE", default_value = "/run/plantao/archive.sock")]
+    socket: PathBuf,
+    /// An empty directory at which disks are mounted while they are written
+    #[arg(long, value_name = "DIR", default_value = "/run/plantao-backup")]
+    mount_point: PathBuf,
+    /// Look only at this device; may be repeated
+    #[arg(long, value_name = "FILE")]
+    device: Vec<PathBuf>,
+}
+
+/// A device, for as long as it stays plugged in.
+struct Plugged {
+    device: BlockDevice,
+    connection: u64,
+    /// UUID and type.
+    file_system: Option<(String, String)>,
+    probes: u8,
+    /// `None` until the node was asked about it.
+    outcome: Option<DiskState>,
+    is_known: bool,
+    /// The copy that was found on it. A clone has the same UUID.
+    copy: Option<ArchiveCopy>,
+}
+
+impl Plugged {
+    fn may_hold(&self, copy: &ArchiveCopy) -> bool {
+        self.file_system.as_ref().is_some_and(|(uuid, _)| !uuid.is_empty() && *uuid == copy.volume)
+            && self.copy.as_ref().is_none_or(|found| found.id == copy.id)
+    }
+
+    fn state(&self) -> DiskState {
+        if self.is_known && self.device.is_in_use() { DiskState::InUse } else { self.outcome.unwrap_or_default() }
+    }
+}
+
+struct Service<'a> {
+    args: &'a AutoArgs,
+    session: &'a Session,
+    node: AdminNode,
+    shown: watch::Sender<DiskState>,
+}
+
+pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, Failure> {
+    args.mount_point = std::fs::create_dir_all(&args.mount_point)
+        .and_then(|()| args.mount_point.canonicalize())
+        .map_err(|source| Failure::Work { why: format!("{}: {source}", args.mount_point.display()) })?;
+    let (node, (shown, state)) = (AdminNode::at_socket(&args.socket), watch::channel(DiskState::Unspecified));
+    // A task of its own, because looking at a slow disk blocks.
+    tokio::spawn(keep_showing(node.clone(), state));
+    session.out.remark(&say::waiting(session.out.lang));
+    Service { args: &args, session, node, shown }.watch().await
+}
+
+async fn keep_showing(node: AdminNode, mut state: watch::Receiver<DiskState>) {
+    loop {
+        let request = v1::ShowDiskRequest { state: (*state.borrow_and_update()).into() };
+        // A node that is down hears it later.
+        let _ = node.show_disk(request).await;
+        if matches!(timeout(LOOK_EVERY, state.changed()).await, Ok(Err(_))) {
+            return;
+        }
+    }
+}
+
+impl Service<'_> {
+    async fn watch(&self) -> Result<Exit, Failure> {
+        let (mut disks, mut asked): (Vec<Plugged>, Option<Instant>) = (Vec::new(), None);
+        loop {
+            if self.look(&mut disks) {
+                asked = None;
+            }
+            self.show(disks.iter().map(Plugged::state).max().unwrap_or_default());
+            if asked.is_none_or(|at| at.elapsed() > ASK_EVERY) && self.serve(&mut disks).await.is_ok() {
+                asked = Some(Instant::now());
+            } else {
+                sleep(LOOK_EVERY).await;
+            }
+        }
+    }
+
+    fn show(&self, state: DiskState) {
+        self.shown.send_if_modified(|shown| std::mem::replace(shown, state) != state);
+    }
+
+    /// Returns whether a file system came or went.
+    fn look(&self, disks: &mut Vec<Plugged>) -> bool {
+        let wanted: Vec<PathBuf> = self.args.device.iter().filter_map(|path| path.canonicalize().ok()).collect();
+        let mut present = BlockDevice::all();
+        present.retain(|device| self.args.device.is_empty() || wanted.contains(&device.node()));
+        let before = disks.len();
+        disks.retain(|disk| present.contains(&disk.device) && disk.device.connection() == disk.connection);
+        let mut has_changed = disks.len() != before;
+        present.retain(|device| disks.iter().all(|disk| disk.device != *device));
+        disks.extend(present.into_iter().map(|device| Plugged {
+            connection: device.connection(),
+            device,
+            file_system: None,
+            probes: 0,
+            outcome: None,
+            is_known: false,
+            copy: None,
+        }));
+        for disk in disks.iter_mut().filter(|disk| disk.file_system.is_none() && disk.probes < PROBES_MAX) {
+            disk.probes += 1;
+            disk.file_system = disk.device.file_system().filter(|(_, kind)| mount::is_supported(kind));
+            has_changed |= disk.file_system.is_some();
+        }
+        has_changed
+    }
+
+    /// Backs up to each new disk, and tells the network which disks are here.
+    async fn serve(&self, disks: &mut [Plugged]) -> Result<(), Failure> {
+        for disk in disks.iter_mut().filter(|disk| disk.file_system.is_some() && disk.outcome.is_none()) {
+            let network = self.node.get_archive(v1::GetArchiveRequest {}).await?;
+            // A node that has just started cannot say yet which archive is its own.
+            if network.state() == v1::ArchiveState::Starting && network.network_key.is_empty() {
+                return Err(Failure::NoArchive);
+            }
+            disk.outcome = Some(self.decide(disk, &network).await);
+        }
+        self.show(disks.iter().map(Plugged::state).max().unwrap_or_default());
+        let network = self.node.get_archive(v1::GetArchiveRequest {}).await?;
+        for copy in network.copies.iter().filter(|copy| copy.automatic) {
+            let is_here = disks.iter().any(|disk| disk.may_hold(copy));
+            if is_here == (copy.plugged_node_id == network.node_id) {
+                continue;
+            }
+            // While this waits for a leader, the page would go on showing a disk that has left.
+            if !network.has_leader {
+                return Err(Failure::NoLeader);
+            }
+            let event = if is_here { CopyEvent::PluggedIn } else { CopyEvent::Unplugged };
+            let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event: event.into(), failure_code: 0 };
+            self.node.note_copy_event(request).await?;
+        }
+        Ok(())
+    }
+
+    async fn decide(&self, disk: &mut Plugged, network: &GetArchiveResponse) -> DiskState {
+        let (out, device) = (&self.session.out, disk.device.node().display().to_string());
+        let known: Vec<&ArchiveCopy> = network.copies.iter().filter(|copy| disk.may_hold(copy)).collect();
+        disk.is_known = !known.is_empty();
+        let (state, line) = if known.is_empty() {
+            return DiskState::Unspecified;
+        } else if disk.device.is_in_use() {
+            // An operator works with it, and will unplug it right after unmounting it.
+            (DiskState::Unspecified, say::mounted_already(out.lang, &device))
+        } else if !known.iter().any(|copy| copy.automatic) {
+            (DiskState::Unconfirmed, say::unconfirmed(out.lang, &device))
+        } else {
+            self.show(DiskState::Copying);
+            out.remark(&say::copying(out.lang, &device));
+            match self.back_up(disk, network).await.inspect_err(|failure| out.failure(failure)) {
+                Ok(DiskState::Done) => (DiskState::Done, say::done(out.lang, &device)),
+                Ok(DiskState::Unconfirmed) => (DiskState::Unconfirmed, say::unconfirmed(out.lang, &device)),
+                Ok(_) | Err(_) => (DiskState::Failed, say::failed(out.lang, &device)),
+            }
+        };
+        out.remark(&line);
+        state
+    }
+
+    async fn back_up(&self, disk: &mut Plugged, network: &GetArchiveResponse) -> Result<DiskState, Failure> {
+        let (device, at) = (disk.device.node(), &self.args.mount_point);
+        let kind = disk.file_system.clone().unwrap_or_default().1;
+        mount::mount(&device, &kind, at, Access::Read).await?;
+        let found = self.identify(disk, network).await;
+        mount::unmount(at).await?;
+        let (copy, folder) = found?;
+        disk.copy = Some(copy.clone());
+        if !copy.automatic {
+            return Ok(DiskState::Unconfirmed);
+        }
+        let nodes = [self.node.clone()];
+        if let Err(failure) = mount::mount(&device, &kind, at, Access::Write).await {
+            record::failed(&nodes, &copy, &failure, self.session).await;
+            return Err(failure);
+        }
+        let written = self.write(disk, &copy, &folder, network).await;
+        let unmounted = mount::unmount(at).await;
+        written.and_then(|state| unmounted.map(|()| state))
+    }
+
+    /// The copy on the mounted disk, and its folder. Anyone can give a disk a UUID, so the id and the signatures must fit too.
+    async fn identify(&self, disk: &Plugged, network: &GetArchiveResponse) -> Result<(ArchiveCopy, PathBuf), Failure> {
+        for copy in network.copies.iter().filter(|copy| disk.may_hold(copy)) {
+            let below = Path::new(&copy.folder).components().filter(|part| matches!(part, Component::Normal(_)));
+            let folder = self.args.mount_point.join(below.collect::<PathBuf>());
+            let Ok(place) = Place::open(&folder.display().to_string()) else { continue };
+            // Opening resolves links, and a link on the disk could name a folder of this computer.
+            if Path::new(&place.to_string()) != folder
+                || place.copy_id().await?.is_none_or(|id| id.to_wire() != copy.id)
+            {
+                continue;
+            }
+            let catalogs = Survey::of(&place).await?.catalogs;
+            let mut keys = catalogs.iter().map(|catalog| catalog.head.grant.network_key.to_string());
+            if !catalogs.is_empty() && keys.all(|key| key == network.network_key) {
+                return Ok((copy.clone(), folder));
+            }
+        }
+        Err(archive::Error::Empty { place: disk.device.node().display().to_string() }.into())
+    }
+
+    async fn write(
+        &self,
+        disk: &mut Plugged,
+        copy: &ArchiveCopy,
+        folder: &Path,
+        network: &GetArchiveResponse,
+    ) -> Result<DiskState, Failure> {
+        let (place, owner) = (folder.display().to_string(), mount::owner(folder));
+        // The network keeps the path that the operator uses.
+        let target = ArchiveCopy { connection: disk.connection, failure_code: 0, overdue: false, ..copy.clone() };
+        let job = Job {
+            place: &place,
+            target,
+            recheck: Recheck::Names,
+            others: OtherHistories::Refuse,
+            pruning: Pruning::Never,
+            network,
+        };
+        let updated = attach::update(job, vec![(self.node.clone(), network.clone())], self.session).await;
+        let handed_back = match owner {
+            Some(owner) => mount::hand_back(folder, &owner).await,
+            None => Ok(()),
+        };
+        let updated = updated?;
+        disk.copy = Some(updated.held.clone());
+        handed_back?;
+        // A node that cannot record the copy is cut off, and may lack the other units' latest work.
+        Ok(if updated.exit == Exit::Done && updated.is_recorded { DiskState::Done } else { DiskState::Failed })
+    }
+}

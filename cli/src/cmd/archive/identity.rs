@@ -1,0 +1,67 @@
+//! Which of the network's copies a place is. `cp -a` and `dd` copy the id too, and the network must miss each disk by itself.
+
+use super::target::holds;
+use plantao_client::Id;
+use plantao_client::archive::{Error, Head, Place};
+use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+/// What a place is before a run writes to it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Identity {
+    /// It has no id yet.
+    New,
+    /// It keeps its id, whether the network knows that or not.
+    Same(Id),
+    /// Another place has gone on under its id.
+    Duplicate,
+}
+
+/// `target` describes `place`.
+pub(super) async fn recognise(place: &Place, target: &ArchiveCopy, known: &[ArchiveCopy]) -> Result<Identity, Error> {
+    let Some(id) = place.copy_id().await? else { return Ok(Identity::New) };
+    let Some(noted) = known.iter().find(|copy| copy.id == id.to_wire()) else { return Ok(Identity::Same(id)) };
+    // By their names, because a damaged head does not make this another disk.
+    let files = place.list("archive").await?;
+    let newest_ms =
+        files.keys().filter(|path| path.contains("/heads/")).filter_map(|path| Head::until_ms_of(path)).max();
+    let is_duplicate = is_another(noted, target, newest_ms) || is_also_elsewhere(noted, target);
+    Ok(if is_duplicate { Identity::Duplicate } else { Identity::Same(id) })
+}
+
+/// A place that is ahead of the network's note is the same copy: only that note was lost.
+fn is_another(noted: &ArchiveCopy, target: &ArchiveCopy, newest_ms: Option<i64>) -> bool {
+    let lacks_head = newest_ms < noted.period.map(|period| period.to_ms);
+    let has_other_volume = !noted.volume.is_empty() && !target.volume.is_empty() && noted.volume != target.volume;
+    let kinds = [noted.kind(), target.kind()];
+    let has_other_kind = (kinds.contains(&CopyKind::Disk) && kinds.contains(&CopyKind::Folder))
+        || (kinds.contains(&CopyKind::Bucket) && kinds[0] != kinds[1]);
+    lacks_head || has_other_volume || has_other_kind
+}
+
+/// Whether the noted place is another folder of this computer that still has the id.
+fn is_also_elsewhere(noted: &ArchiveCopy, target: &ArchiveCopy) -> bool {
+    let folder = |copy: &ArchiveCopy| Path::new(&copy.place).metadata().ok().map(|found| (found.dev(), found.ino()));
+    holds(Path::new(&noted.place), noted) && folder(noted) != folder(target)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_proto::admin::v1::ArchivePeriod;
+
+    #[test]
+    fn a_disk_behind_its_note_is_another_and_one_ahead_of_it_is_the_same() {
+        let disk = |volume: &str| ArchiveCopy {
+            kind: CopyKind::Disk.into(),
+            volume: volume.into(),
+            period: Some(ArchivePeriod { from_ms: 0, to_ms: 10 }),
+            ..ArchiveCopy::default()
+        };
+        let judged = [None, Some(9), Some(10), Some(11)].map(|newest_ms| is_another(&disk("a"), &disk("a"), newest_ms));
+        assert_eq!(judged, [true, true, false, false]);
+        assert!(is_another(&disk("a"), &disk("b"), Some(10)) && !is_another(&disk("a"), &disk(""), Some(10)));
+        assert!(is_another(&disk("a"), &ArchiveCopy { kind: CopyKind::Folder.into(), ..disk("") }, Some(10)));
+    }
+}

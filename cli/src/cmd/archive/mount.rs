@@ -1,0 +1,59 @@
+//! Mounts a backup disk for `plantao archive auto`. Nothing on the disk can run, act as a device, or lead elsewhere by a link.
+
+use crate::failure::Failure;
+use plantao_client::archive::COPY_ID_FILE;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use tokio::process::Command;
+
+const GUARDS: &str = "nodev,nosuid,noexec,nosymfollow";
+
+#[derive(Clone, Copy)]
+pub(super) enum Access {
+    /// Not one byte of the disk changes.
+    Read,
+    Write,
+}
+
+/// Whether a file system of this type can be looked at without a write.
+pub(super) fn is_supported(kind: &str) -> bool {
+    matches!(kind, "ext4" | "ext3" | "exfat" | "vfat")
+}
+
+pub(super) async fn mount(device: &Path, kind: &str, at: &Path, access: Access) -> Result<(), Failure> {
+    let access = match access {
+        // Even a read-only mount would replay the journal.
+        Access::Read if kind.starts_with("ext") => "ro,noload",
+        Access::Read => "ro",
+        Access::Write => "rw",
+    };
+    let options = format!("{access},{GUARDS}");
+    run(Command::new("mount").args(["--no-mtab", "--internal-only", "-t", kind, "-o", &options]).arg(device).arg(at))
+        .await
+}
+
+/// Returns when everything is on the disk.
+pub(super) async fn unmount(at: &Path) -> Result<(), Failure> {
+    run(Command::new("umount").arg("--no-mtab").arg(at)).await
+}
+
+/// The user and the group that made the copy in `folder`, unless that was root.
+pub(super) fn owner(folder: &Path) -> Option<String> {
+    let found = folder.join(COPY_ID_FILE).metadata().ok().filter(|found| found.uid() != 0)?;
+    Some(format!("+{}:+{}", found.uid(), found.gid()))
+}
+
+/// Gives root's new files to `owner`, who could not continue the copy otherwise.
+pub(super) async fn hand_back(folder: &Path, owner: &str) -> Result<(), Failure> {
+    let paths = ["archive", "chunks", COPY_ID_FILE].map(|name| folder.join(name));
+    run(Command::new("chown").args(["-R", "--from=+0", owner]).args(paths.iter().filter(|path| path.exists()))).await
+}
+
+async fn run(command: &mut Command) -> Result<(), Failure> {
+    let why = match command.output().await {
+        Ok(output) if output.status.success() => return Ok(()),
+        Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
+        Err(error) => format!("{}: {error}", command.as_std().get_program().display()),
+    };
+    Err(Failure::Work { why })
+}

@@ -1,0 +1,260 @@
+//! Which disk holds a path, as Linux tells it. A backup and the authority's stick both need one that is not the computer's own.
+//!
+//! ```text
+//! path ─► mount (/proc/self/mountinfo) ─► block device ─► physical disks (/sys: partitions, LVM, RAID, encryption)
+//! ```
+//! So a second partition, a subvolume or a bind mount of the system's disk counts as that disk. Every call blocks.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::path::{Component, Path, PathBuf};
+use std::process::Command;
+
+/// A disk that holds one of these belongs to the computer.
+const OWN: [&str; 9] = ["/", "/home", "/usr", "/var", "/var/lib/plantao", "/tmp", "/var/tmp", "/run", "/dev/shm"];
+/// Types of file systems that lie on another computer, besides those of FUSE without a block device.
+const SHARES: [&str; 9] = ["nfs", "nfs4", "cifs", "smb3", "9p", "virtiofs", "vboxsf", "ceph", "afs"];
+
+/// What a file system is to this computer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum VolumeKind {
+    /// It is on a disk of the system.
+    Own,
+    /// It is on another disk.
+    Disk,
+    /// It is on a file server.
+    Share,
+}
+
+/// The file system that holds a path, or would hold it.
+#[derive(Clone, Debug)]
+pub struct Volume {
+    /// What it is.
+    pub kind: VolumeKind,
+    /// The path, absolute and without links.
+    pub path: PathBuf,
+    /// Where the file system is mounted.
+    pub mount_point: PathBuf,
+    /// The path from the top of the file system.
+    pub folder: PathBuf,
+    /// `None` for memory and for shares.
+    pub device: Option<BlockDevice>,
+    disks: BTreeSet<String>,
+}
+
+impl Volume {
+    /// Creates nothing.
+    pub fn of(path: &Path) -> Self {
+        // An automounter mounts a folder only when somebody opens it.
+        let _ = fs::read_dir(path);
+        let mounts = mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default());
+        let mut volume = Self::among(&mounts, path);
+        if OWN.iter().any(|own| Self::among(&mounts, Path::new(own)).shares_a_disk_with(&volume)) {
+            volume.kind = VolumeKind::Own;
+        }
+        volume
+    }
+
+    /// Whether one disk holds a part of both.
+    pub fn shares_a_disk_with(&self, other: &Self) -> bool {
+        !self.disks.is_disjoint(&other.disks)
+    }
+
+    fn among(mounts: &[Mount], path: &Path) -> Self {
+        let path = resolve(path);
+        let number = path.ancestors().find_map(|path| path.metadata().ok()).map(|found| device_number(found.dev()));
+        // Of several mounts on one folder the last one is visible. Btrfs gives files another number than their mount.
+        let above = mounts.iter().filter(|mount| path.starts_with(&mount.point));
+        let mount =
+            above.max_by_key(|mount| (Some(&mount.number) == number.as_ref(), mount.point.components().count()));
+        let mount = mount.cloned().unwrap_or_else(|| Mount { point: "/".into(), ..Mount::default() });
+        let device = BlockDevice::numbered(&mount.number).or_else(|| BlockDevice::at(Path::new(&mount.source)));
+        let pool = mount.source.split('/').next().filter(|_| mount.kind == "zfs").map(|pool| format!("zfs {pool}"));
+        let mut disks: BTreeSet<String> = number.into_iter().chain(pool).collect();
+        disks.extend(device.iter().flat_map(|device| physical_disks(&device.0)));
+        let kind = match mount.kind.as_str() {
+            // The automounter found nothing to mount.
+            "autofs" => VolumeKind::Own,
+            kind if SHARES.contains(&kind) || (kind.starts_with("fuse") && device.is_none()) => VolumeKind::Share,
+            _ => VolumeKind::Disk,
+        };
+        let folder = mount.root.join(path.strip_prefix(&mount.point).unwrap_or(&path)).components().collect();
+        Self { kind, path, mount_point: mount.point, folder, device, disks }
+    }
+}
+
+/// The folders at which `/etc/fstab` mounts something.
+pub fn configured_mount_points() -> Vec<PathBuf> {
+    let table = fs::read_to_string("/etc/fstab").unwrap_or_default();
+    let lines = table.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let points = lines.filter_map(|line| line.split_whitespace().nth(1)).filter(|point| point.starts_with('/'));
+    points.map(|point| unescape(point).into()).collect()
+}
+
+/// A disk or a partition, by its folder in `/sys`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct BlockDevice(PathBuf);
+
+impl BlockDevice {
+    /// All that hold a medium.
+    pub fn all() -> Vec<Self> {
+        let entries = fs::read_dir("/sys/class/block").into_iter().flatten().flatten();
+        let devices = entries.filter_map(|entry| entry.path().canonicalize().ok()).map(Self);
+        devices.filter(|device| device.attribute("size").is_some_and(|sectors| sectors != "0")).collect()
+    }
+
+    fn numbered(number: &str) -> Option<Self> {
+        Path::new("/sys/dev/block").join(number).canonicalize().ok().filter(|_| !number.is_empty()).map(Self)
+    }
+
+    fn at(node: &Path) -> Option<Self> {
+        let found = Some(node).filter(|node| node.starts_with("/dev"))?.metadata().ok()?;
+        found.file_type().is_block_device().then(|| Self::numbered(&device_number(found.rdev())))?
+    }
+
+    /// Its file in `/dev`.
+    pub fn node(&self) -> PathBuf {
+        Path::new("/dev").join(self.0.file_name().unwrap_or_default())
+    }
+
+    /// A number that stays until the disk is unplugged or the computer restarts; 0 if Linux is older than 5.15.
+    pub fn connection(&self) -> u64 {
+        let sequence = self.attribute("diskseq").or_else(|| self.attribute("../diskseq"));
+        let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok();
+        let Some((sequence, boot)) = sequence.zip(boot) else { return 0 };
+        let digest = blake3::hash(format!("{boot} {sequence}").as_bytes());
+        digest.as_bytes().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
+    }
+
+    /// Whether it is mounted anywhere, also in another mount namespace. Only root gets a true answer.
+    pub fn is_in_use(&self) -> bool {
+        const O_EXCL: i32 = 0o200;
+        let opened = fs::File::options().read(true).custom_flags(O_EXCL).open(self.node());
+        opened.is_err_and(|error| error.kind() == std::io::ErrorKind::ResourceBusy)
+    }
+
+    /// The UUID and the type of its file system. `None` also for an encrypted or logical volume, which plugging in does not open.
+    pub fn file_system(&self) -> Option<(String, String)> {
+        if !parts(&self.0).is_empty() {
+            return None;
+        }
+        // Root asks the disk. Other users get what udev found.
+        let probed = Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.node()).output().ok();
+        let text = match probed.filter(|probed| probed.status.success()) {
+            Some(probed) => String::from_utf8(probed.stdout).ok()?,
+            None => fs::read_to_string(format!("/run/udev/data/b{}", self.attribute("dev")?)).ok()?,
+        };
+        let value = |name| text.lines().find_map(|line| line.trim_start_matches("E:").strip_prefix(name));
+        Some((value("ID_FS_UUID=")?.to_owned(), value("ID_FS_TYPE=")?.to_owned()))
+    }
+
+    fn attribute(&self, name: &str) -> Option<String> {
+        fs::read_to_string(self.0.join(name)).ok().map(|text| text.trim().to_owned())
+    }
+}
+
+/// The devices of which a logical one is made.
+fn parts(device: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(device.join("slaves")).into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.path().canonicalize().ok()).collect()
+}
+
+fn physical_disks(device: &Path) -> Vec<String> {
+    let whole = device.parent().filter(|_| device.join("partition").exists()).unwrap_or(device);
+    let parts = parts(whole);
+    if parts.is_empty() {
+        vec![whole.display().to_string()]
+    } else {
+        parts.iter().flat_map(|part| physical_disks(part)).collect()
+    }
+}
+
+/// One line of `mountinfo`.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+struct Mount {
+    /// `major:minor`.
+    number: String,
+    /// The folder of the file system that appears at `point`.
+    root: PathBuf,
+    point: PathBuf,
+    kind: String,
+    source: String,
+}
+
+fn mounts(table: &[u8]) -> Vec<Mount> {
+    let parse = |line: &str| {
+        let (mount, file_system) = line.split_once(" - ")?;
+        let (mut mount, mut file_system) = (mount.split(' ').skip(2), file_system.split(' '));
+        Some(Mount {
+            number: mount.next()?.to_owned(),
+            root: unescape(mount.next()?).into(),
+            point: unescape(mount.next()?).into(),
+            kind: file_system.next()?.to_owned(),
+            source: unescape(file_system.next()?),
+        })
+    };
+    String::from_utf8_lossy(table).lines().filter_map(parse).collect()
+}
+
+fn unescape(field: &str) -> String {
+    field.replace("\\040", " ").replace("\\011", "\t").replace("\\012", "\n").replace("\\134", "\\")
+}
+
+/// As `major:minor`, by the layout of `makedev(3)`.
+fn device_number(device: u64) -> String {
+    let major = ((device >> 8) & 0xfff) | ((device >> 32) & 0xffff_f000);
+    let minor = (device & 0xff) | ((device >> 12) & 0xffff_ff00);
+    format!("{major}:{minor}")
+}
+
+/// Follows the links in the part of `path` that exists.
+fn resolve(path: &Path) -> PathBuf {
+    let mut resolved = PathBuf::new();
+    for part in std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).components() {
+        if part == Component::ParentDir {
+            resolved.pop();
+        } else {
+            resolved.push(part);
+            resolved = resolved.canonicalize().unwrap_or(resolved);
+        }
+    }
+    resolved
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::symlink;
+
+    #[test]
+    fn a_path_belongs_to_the_deepest_mount_above_it() {
+        let table = "1 0 0:901 / / rw - ext4 none rw\n\
+                     2 1 0:902 /sub /nowhere/HD\\040externo rw shared:7 - exfat none rw\n\
+                     3 1 0:903 / /nowhere/nas rw - cifs //nas/backup rw\n\
+                     4 1 0:904 / /nowhere/auto rw - autofs systemd-1 rw\n";
+        let of = |path: &str| Volume::among(&mounts(table.as_bytes()), Path::new(path));
+        let disk = of("/nowhere/nas/../HD externo/plantao/");
+        assert_eq!((disk.mount_point, disk.folder), ("/nowhere/HD externo".into(), "/sub/plantao".into()));
+        assert_eq!(of("/nowhere/HD externo2").mount_point, Path::new("/"));
+        assert_eq!([of("/nowhere/nas/x").kind, of("/nowhere/auto").kind], [VolumeKind::Share, VolumeKind::Own]);
+        assert_eq!(Volume::of(&std::env::temp_dir().join("not/there")).kind, VolumeKind::Own);
+    }
+
+    #[test]
+    fn a_partition_and_an_encrypted_volume_lead_to_their_disk() {
+        let directory = tempfile::tempdir().unwrap();
+        let sys = directory.path().canonicalize().unwrap();
+        for folder in ["sda/sda1", "sda/sda2", "dm-0/slaves"] {
+            fs::create_dir_all(sys.join(folder)).unwrap();
+        }
+        for partition in ["sda/sda1", "sda/sda2"] {
+            fs::write(sys.join(partition).join("partition"), "1").unwrap();
+        }
+        symlink(sys.join("sda/sda2"), sys.join("dm-0/slaves/sda2")).unwrap();
+        for device in ["sda", "sda/sda1", "dm-0"] {
+            assert_eq!(physical_disks(&sys.join(device)), [sys.join("sda").display().to_string()], "{device}");
+        }
+    }
+}

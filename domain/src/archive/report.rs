@@ -1,0 +1,105 @@
+//! What happens to a copy: it is brought up to date, its backup fails, or its disk is plugged in and unplugged.
+
+use super::commands::{check_content, check_path};
+use super::rows::{self, COPIES_MAX, CopyContent, CopyMedium, CopyRow};
+use crate::bounds::ids;
+use crate::id::CopyId;
+use crate::level::LEVEL_HISTORIES;
+use crate::members::rows::cluster;
+use crate::outcome::Rejection;
+use crate::row::put;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// An operator, or the backup service of a node's computer, reports about a copy.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReportCopy {
+    /// Which copy.
+    #[n(0)]
+    pub copy: CopyId,
+    /// What happened.
+    #[n(1)]
+    pub event: CopyEvent,
+    /// The node reports for its backup service, which cannot make a disk known or confirm one.
+    #[n(2)]
+    pub is_unattended: bool,
+}
+
+/// What happened to a copy.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum CopyEvent {
+    /// It is up to date.
+    #[n(0)]
+    Attached(#[n(0)] CopyContent, #[n(1)] CopyMedium),
+    /// Its backup ended with this error code. The message is not kept, because a server may have written it.
+    #[n(1)]
+    Failed(#[n(0)] u32),
+    /// Its disk is plugged into the computer of the node that proposes this.
+    #[n(2)]
+    PluggedIn,
+    /// Its disk has left that computer.
+    #[n(3)]
+    Unplugged,
+}
+
+impl Rule for ReportCopy {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        // Only nodes have the first right, and only operators the second.
+        let action = if self.is_unattended { Action::ChangeState } else { Action::NoteCopies };
+        Ok(Right::new(Module::Cluster, action, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.copy.is_nil()])?;
+        let CopyEvent::Attached(content, medium) = &self.event else { return Ok(()) };
+        check_content(content)?;
+        [&medium.mount_point, &medium.volume, &medium.folder].into_iter().try_for_each(|path| check_path(path))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let copies = rows::archive_copies(case.view)?;
+        let before = copies.iter().find(|(id, _)| *id == self.copy).map(|(_, row)| row);
+        let is_here = before.is_some_and(|row| row.plugged_into == Some(case.via));
+        let row = match (&self.event, before.cloned()) {
+            (CopyEvent::Attached(..), None) if copies.len() >= COPIES_MAX => {
+                return Err(Rejection::TooManyCopies.into());
+            }
+            (CopyEvent::Attached(content, medium), _) => {
+                let incarnation = cluster(case.view)?.map_or(0, |row| row.incarnation());
+                let allows = |row: &CopyRow| row.automatic_volume(incarnation) == Some(medium.volume.as_str());
+                // A new id is a clone of a confirmed disk, which has the same file system.
+                if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
+                    return Err(Rejection::Denied.into());
+                }
+                let connection = before.and_then(|row| row.medium.as_ref()).map_or(0, |medium| medium.connection);
+                let has_stayed =
+                    (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
+                let stayed = before.filter(|_| has_stayed);
+                CopyRow {
+                    medium: Some(medium.clone()),
+                    confirmed_in: Some(incarnation),
+                    connected_since: stayed.and_then(|row| row.connected_since).or(Some(case.at)),
+                    plugged_into: self.is_unattended.then_some(case.via).or(stayed.and_then(|row| row.plugged_into)),
+                    ..CopyRow::new(content.clone(), case.at)
+                }
+            }
+            (CopyEvent::Failed(code), Some(row)) => CopyRow { failure: Some(*code), ..row },
+            (CopyEvent::PluggedIn, Some(row)) if !is_here => {
+                CopyRow { plugged_into: Some(case.via), connected_since: Some(case.at), ..row }
+            }
+            (CopyEvent::Unplugged, Some(row)) if is_here => {
+                CopyRow { plugged_into: None, connected_since: None, ..row }
+            }
+            _ => return Ok(Done::unchanged(0)),
+        };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::archive_copy_key(self.copy), &row);
+        Ok(Done::changed(0, changes))
+    }
+}

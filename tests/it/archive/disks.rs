@@ -1,0 +1,167 @@
+//! Backup disks as loop devices: missing, cloned, foreign, and plugged in by somebody who has no terminal.
+
+use crate::first_day::site::{Running, Site};
+use crate::machine::skip;
+use plantao_client::AdminNode;
+use plantao_proto::admin::v1;
+use serde_json::Value;
+
+const ATTACH: &str = "plantao archive attach /media/cofre/plantao";
+
+/// One USB port: a loop device that takes one image at a time.
+struct Port<'a> {
+    site: &'a Site,
+    /// A link to the device while a disk is plugged in.
+    link: String,
+}
+
+impl Port<'_> {
+    fn plug(&self, image: &str) {
+        self.site.run("centro", &format!("ln -s $(losetup --find --show {image}) {}", self.link));
+    }
+
+    fn unplug(&self) {
+        self.site.run("centro", &format!("device=$(readlink {0}) && rm {0} && losetup --detach $device", self.link));
+    }
+
+    /// Plugs in a disk and mounts it for one command of the operator.
+    fn by_hand(&self, image: &str, command: &str) -> String {
+        self.plug(image);
+        let said = self.site.run("centro", &format!("mount {} /media/cofre && {command}", self.link));
+        self.site.run("centro", "umount /media/cofre");
+        self.unplug();
+        said
+    }
+
+    fn serve(&self, machine: &str) -> Running {
+        let flags = format!("--socket /media/{machine}.sock --mount-point /media/auto --device {}", self.link);
+        self.site.spawn(machine, &format!("exec plantao archive auto {flags}"))
+    }
+
+    /// Plugs in a disk, waits for `words` on the page at `host`, and unplugs it. Returns whether a byte changed.
+    fn visit(&self, image: &str, host: &str, words: &str) -> bool {
+        let (page, sum) = (format!("curl -sS http://{host}:7480/"), format!("cksum {image}"));
+        let before = self.site.run("centro", &sum);
+        self.plug(image);
+        self.site.until("centro", &page, 0, words);
+        self.unplug();
+        self.site.until("centro", &format!("{page} | grep -ci backup"), 1, "0");
+        self.site.run("centro", &sum) != before
+    }
+}
+
+impl Drop for Port<'_> {
+    fn drop(&mut self) {
+        let clean = format!("umount /media/cofre /media/auto; losetup --detach $(readlink {0}); rm {0}", self.link);
+        self.site.spawn("centro", &clean).end();
+    }
+}
+
+fn port(site: &Site) -> Port<'_> {
+    Port { site, link: site.path("usb").display().to_string() }
+}
+
+fn set_up(site: &mut Site, machine: &str, flags: &str) -> String {
+    let names = format!("--network clinica --name centro --authority /media/autoridade-{machine}");
+    site.follow(&format!(
+        "```console\n{machine}# plantaod setup {names} --set archive.socket=/media/{machine}.sock {flags}\n```"
+    ));
+    site.address(machine)
+}
+
+/// The copies of this medium that the network knows.
+fn copies(site: &Site, medium: &str) -> Vec<Value> {
+    let all = site.json("centro", "plantao archive status")["copies"].as_array().unwrap().clone();
+    all.into_iter().filter(|copy| copy["medium"] == medium).collect()
+}
+
+#[test]
+fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
+    let mut site = Site::new();
+    let prepare = "mkdir -p /media/cofre && for disk in a b foreign; do truncate -s 24M $disk && mkfs.ext4 -q $disk; done \
+                   && command -v curl && mount -o loop a /media/cofre && umount /media/cofre";
+    if let (1.., why) = site.spawn("centro", prepare).end() {
+        return skip(&format!("no ext4 disk can be mounted here: {why}"));
+    }
+    let centro = set_up(&mut site, "centro", "");
+    a_folder_is_named_and_a_missing_disk_is_refused(&site);
+    a_clone_becomes_a_copy_of_its_own(&site);
+    the_socket_only_copies(&site);
+    plugging_in_a_known_disk_starts_its_backup(&site, &centro);
+
+    // A rehearsal from the disk that the service wrote last.
+    port(&site).by_hand("a", "cp -a /media/cofre/plantao /media/ensaio");
+    let spare = set_up(&mut site, "reserva", "--restore /media/ensaio --recovery-file papel.txt");
+    assert!(site.run("reserva", "plantao unit list").contains("Unidade Nova"));
+    let usb = port(&site);
+    let service = usb.serve("reserva");
+    assert!(!usb.visit("a", &spare, "a TI precisa confirmar este disco"));
+    drop(service);
+    usb.by_hand("a", &format!("PLANTAO_CONFIG=../reserva/contexts.toml {ATTACH}"));
+    let _service = usb.serve("reserva");
+    assert!(usb.visit("a", &spare, "Backup concluído"));
+}
+
+fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
+    let said =
+        site.run("centro", "plantao archive attach pasta && plantao archive detach pasta && plantao archive status");
+    assert_eq!(said.matches("é uma pasta comum").count(), 2, "{said}");
+    assert!(said.contains("Nenhuma cópia fora da rede") && !said.contains("ejetar"), "{said}");
+    assert_eq!(copies(site, "folder")[0]["offline"], false);
+
+    let said = port(site).by_hand("a", &format!("{ATTACH} && plantao archive detach /media/cofre/plantao"));
+    assert!(said.contains("basta conectar este disco") && said.contains("Pode ejetar"), "{said}");
+    for place in ["cofre", "cofre/plantao", "cofre/outra", "cofer"] {
+        site.until("centro", &format!("plantao archive attach /media/{place}"), 6, "PLT-9101");
+    }
+    site.run("centro", "test ! -e /media/cofer && rmdir /media/cofre && mkdir /media/cofre");
+    site.run("centro", "plantao archive attach /media/cofer --folder && plantao archive attach /media/cofer");
+}
+
+fn a_clone_becomes_a_copy_of_its_own(site: &Site) {
+    let usb = port(site);
+    usb.by_hand("a", "cp -a /media/cofre/plantao clone");
+    usb.by_hand("b", &format!("cp -a clone /media/cofre/plantao && {ATTACH}"));
+    assert_eq!(copies(site, "disk").len(), 2);
+    // This one has the same UUID too, and shows only when the two take turns.
+    site.run("centro", "cp b twin");
+    for image in ["b", "twin", "a", "b", "twin"] {
+        usb.by_hand(image, ATTACH);
+    }
+    assert_eq!(copies(site, "disk").iter().map(|copy| copy["offline"] == true).collect::<Vec<_>>(), [true; 3]);
+}
+
+fn the_socket_only_copies(site: &Site) {
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let node = AdminNode::at_socket(&site.path("media/centro.sock"));
+        let copies = node.get_archive(v1::GetArchiveRequest {}).await.unwrap().copies;
+        let known = copies.into_iter().find(|copy| copy.automatic).unwrap();
+        let unknown = v1::ArchiveCopy { id: vec![7; 16].into(), volume: "7".into(), ..known.clone() };
+        for (copy, forget) in [(known, true), (unknown, false)] {
+            assert!(node.note_copy(v1::NoteCopyRequest { copy: Some(copy), forget }).await.is_err());
+        }
+        let drill = v1::StartDrillRequest { scenario: v1::DrillScenario::Deletion.into(), copy: String::new() };
+        assert!(node.start_drill(drill).await.is_err() && node.get_status().await.is_err());
+    });
+    assert_eq!(site.run("centro", "stat -c %a /media/centro.sock"), "600\n");
+}
+
+fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
+    let usb = port(site);
+    // `attach` would prune this file. The operator of this disk is not root.
+    let old = "$(echo /media/cofre/plantao/archive/node-*)/log/20200101T000000.000Z-000000000001-000000000001-00000-00000000.plt";
+    usb.by_hand("a", &format!("mkdir -p $(dirname {old}) && echo x >{old} && touch -d 2020-01-01 {old} && chown -R 1234 /media/cofre/plantao"));
+    site.run("centro", "plantao unit add nova --name 'Unidade Nova'");
+    let service = usb.serve("centro");
+    usb.plug("a");
+    site.until("centro", &format!("curl -sS http://{host}:7480/"), 0, "Pode desconectar o disco");
+    site.until("centro", "plantao archive status", 0, "disco ainda conectado");
+    site.run("centro", "! mountpoint -q /media/auto");
+    usb.unplug();
+    site.until("centro", "plantao archive status | grep -c 'ainda conectado'", 1, "0");
+
+    site.run("centro", "mkfs.ext4 -qF -U $(blkid -p -s UUID -o value a) foreign");
+    assert!(!usb.visit("foreign", host, "O backup falhou"), "it has only the UUID of a known disk");
+    drop(service);
+    usb.by_hand("a", &format!("test -e {old} && test -z \"$(find /media/cofre/plantao -user root)\" && rm {old}"));
+}

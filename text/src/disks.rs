@@ -1,0 +1,31 @@
+//! Sentences about the place of a copy, and about the backup that starts when a disk is plugged in.
+
+crate::sentences::sentences! {
+    plain_folder(place) =
+        "{place} é uma pasta comum no disco deste computador. Ela não conta como cópia fora da rede: um ransomware a alcança.",
+        "{place} is a plain folder on this computer's own disk. It is not an offline copy: ransomware can reach it.";
+    shared_folder(place) =
+        "{place} é uma pasta em um servidor de arquivos. Ela não conta como cópia fora da rede: um ransomware a alcança.",
+        "{place} is a folder on a file server. It is not an offline copy: ransomware can reach it.";
+    all_written() = "Tudo está gravado.", "Everything is written.";
+    clone_found() =
+        "Esta cópia foi duplicada de outra. A rede passa a acompanhar as duas, cada uma com o seu id.",
+        "This copy and another one had the same id. The network tracks both, each under an id of its own.";
+    starts_by_itself() =
+        "Para o próximo backup, basta conectar este disco ao computador de uma unidade.",
+        "For the next backup, just plug this disk into a unit's computer.";
+    failure_not_noted() =
+        "A rede não registrou esta falha, e só vai avisar quando a cópia estiver atrasada.",
+        "The network did not record this failure, and will warn only when the copy is overdue.";
+
+    waiting() = "Aguardando um disco de backup.", "Waiting for a backup disk.";
+    copying(device) = "{device}: copiando. Não desconecte o disco.", "{device}: copying. Do not unplug the disk.";
+    done(device) = "{device}: backup concluído. Pode desconectar o disco.", "{device}: the backup is done. You can unplug the disk.";
+    failed(device) = "{device}: o backup falhou.", "{device}: the backup failed.";
+    mounted_already(device) =
+        "{device}: o disco já está montado, então o backup automático não o usa.",
+        "{device}: the disk is mounted already, so the automatic backup leaves it alone.";
+    unconfirmed(device) =
+        "{device}: nada foi gravado, porque a rede foi restaurada. Para confirmar este disco, monte-o e execute: plantao archive attach DIR",
+        "{device}: nothing was written, because the network was restored. To confirm this disk, mount it and run: plantao archive attach DIR";
+}
