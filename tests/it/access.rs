@@ -209,7 +209,7 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
 }
 
 pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(world: &World) {
-    let (software, start) = (world.through("centro"), NOON + 60 * DAY);
+    let (software, start) = (world.through("centro"), NOON + 150 * DAY);
     let (slot, document) = (world.centro.slot(0, start, 30), br#"{"description":"Botox"}"#.to_vec().into());
     let booked = wire::BookRequest { document, ..booking(world.patients[0], slot.clone()) };
     let appointment_id = booked.appointment_id.clone();
