@@ -443,13 +443,20 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
 #[test]
 fn two_restores_from_one_disk_are_never_mixed() {
     use {Role::*, Step::*};
-    let first = [Write(Real), Attach(Real, 0), Restore(Real, 0, When::Newest), Attach(Real, 1)];
-    let second = [Restore(Real, 0, When::Earlier), Write(Real), Attach(Real, 1), Verify(1), TakeOver(Real, 1)];
+    let first =
+        [Write(Real), Attach(Real, 0), Restore(Real, 0, When::Newest), Write(Real), Write(Real), Attach(Real, 1)];
+    let second = [Restore(Real, 0, When::Earlier), Attach(Real, 1), Verify(1), TakeOver(Real, 1)];
     live(&[&first[..], &second].concat());
 }
 
 #[test]
-fn replaced_machines_leave_no_gap_and_short_files_are_copied_again() {
+fn replaced_machines_leave_no_gap() {
     use {Role::*, Step::*};
-    live(&[Grow, Write(Real), Attach(Real, 0), Replace, Attach(Real, 0), Attach(Real, 1), Spoil(1), Attach(Real, 1)]);
+    live(&[Grow, Write(Real), Attach(Real, 0), Replace, Attach(Real, 0)]);
+}
+
+#[test]
+fn a_short_file_is_copied_again() {
+    use {Role::*, Step::*};
+    live(&[Attach(Real, 0), Spoil(0), Attach(Real, 0)]);
 }
