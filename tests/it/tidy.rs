@@ -492,6 +492,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("node/services/src/survivor.rs", "=>"),
     ("node/services/src/upgrade.rs", "=>"),
     ("client/src/import/fault.rs", "Some("),
+    ("client/src/import/merges.rs", "Some("),
     ("client/src/import/mod.rs", "Some("),
     ("cli/src/failure.rs", "=>"),
     ("cli/src/cmd/bench.rs", "code:"),

@@ -150,6 +150,8 @@ mod tests {
                 "o backup não tem 3: ele vai de 1 até 2 e de 4 até 5 e de 7 até 8. Escolha um desses horários ou acrescente outra \
                  cópia com --from",
             ),
+            ("cannot open papel.txt", "não foi possível abrir papel.txt"),
+            ("cannot read the configuration /a", "não é possível ler a configuração /a"),
             ("the patient is not known", "o paciente não existe nesta rede"),
             ("10.0.0.1:7401: connection refused", "10.0.0.1:7401: conexão recusada"),
             ("op.key: Permission denied (os error 13)", "op.key: sem permissão"),

@@ -75,8 +75,9 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     clinic.says(3, &format!("{tool} import unidos"), "PLT-9127");
     clinic.output(0, &format!("{tool} patient merge de-novo --into helena --yes"));
     let grant =
-        "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document -";
-    clinic.output(0, &format!("echo termo | {tool} {grant}"));
+        "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document termo.txt";
+    std::fs::write(clinic.path("termo.txt"), "termo").unwrap();
+    clinic.output(0, &format!("{tool} {grant}"));
 
     other.digests_agree().await;
     other.stop("sul").await;
