@@ -132,34 +132,13 @@ pub(crate) async fn an_old_copy_beside_a_healthy_network_is_refused_and_returns(
     all_there(world, "jardins", &[written, more].concat()).await;
 }
 
-/// As a snapshot of a virtual machine is taken: its starts then count on by right, and only what it lacks shows what it is.
-pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(world: &mut World) {
-    let old = photograph(world, "jardins", "running");
-    let written = records(world, "centro", 50).await;
-    world.network.digests_agree().await;
-    // Everybody tells how far it is once a second.
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    world.network.kill("jardins").await;
-    put_back(world, "jardins", &old);
-    world.network.run_node("jardins").await;
-    warning(world, "jardins", OLD_COPY).await;
-    nobody_fell(world);
-    come_back(world, "jardins").await;
-    all_there(world, "jardins", &written).await;
-}
-
-/// The only two that are up are the old copy and a node that was away: without the third they would lose what was acknowledged.
-pub(crate) async fn an_old_copy_makes_no_majority(world: &mut World) {
-    world.network.stop("jardins").await;
-    let old = photograph(world, "jardins", "majority");
-    world.network.run_node("jardins").await;
-    voters(&world.network, &THREE, &THREE).await;
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    world.network.stop("cofre").await;
+/// `cofre` is gone. The units acknowledge writes and lose their power, and `jardins` returns as `old`. Only `cofre` can
+/// keep it from a majority that lacks those writes.
+async fn cofre_alone_refuses(world: &mut World, old: &Path) {
     let written = records(world, "centro", 20).await;
     world.network.kill("centro").await;
     world.network.kill("jardins").await;
-    put_back(world, "jardins", &old);
+    put_back(world, "jardins", old);
     world.network.run_node("cofre").await;
     world.network.run_node("jardins").await;
     warning(world, "jardins", OLD_COPY).await;
@@ -171,6 +150,27 @@ pub(crate) async fn an_old_copy_makes_no_majority(world: &mut World) {
     nobody_fell(world);
     come_back(world, "jardins").await;
     all_there(world, "jardins", &written).await;
+}
+
+/// As a snapshot of a virtual machine is taken: its starts then count on by right, and only what it lacks shows what it is.
+pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(world: &mut World) {
+    let old = photograph(world, "jardins", "running");
+    records(world, "centro", 5).await;
+    world.network.digests_agree().await;
+    world.network.stop("cofre").await;
+    cofre_alone_refuses(world, &old).await;
+}
+
+/// `cofre` is killed at the moment when `jardins` is ready again. It has itself just started, so it has no connection from
+/// `jardins` whose end would show that the new start is no second machine.
+pub(crate) async fn an_old_copy_makes_no_majority(world: &mut World) {
+    world.network.kill("cofre").await;
+    world.network.run_node("cofre").await;
+    world.network.kill("jardins").await;
+    let old = photograph(world, "jardins", "majority");
+    world.network.run_node("jardins").await;
+    world.network.kill("cofre").await;
+    cofre_alone_refuses(world, &old).await;
 }
 
 /// Nobody who remembers more is there: `cofre` was away for all of it. Then the two go on without what `centro` has.

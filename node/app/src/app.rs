@@ -30,7 +30,7 @@ use plantao_node_data::images::keeping::{Keeper, KeepingOptions};
 use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts};
 use plantao_node_data::proof::OwnEvidence;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
-use plantao_node_raft::consensus::{Consensus, Stopped};
+use plantao_node_raft::consensus::{Consensus, Stopped, take_leave};
 use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Plane, PlaneLayer, TlsReloader};
 use plantao_node_services::api::Serving;
 use plantao_node_services::lead::ForcedElection;
@@ -319,6 +319,7 @@ impl App {
                 warn!("requests were still open; they are cut off");
             }
             self.listeners.shut().await;
+            take_leave(&self.core.consensus, self.core.affiliation(), &self.core.channels).await;
             self.giver.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
             self.tasks.shutdown().await;
             self.core.stop().await;

@@ -14,8 +14,8 @@ use plantao_node_raft::consensus::clocks::PeerClocks;
 use plantao_node_raft::consensus::log_store::LogStore;
 use plantao_node_raft::consensus::profile::Preference;
 use plantao_node_raft::consensus::{
-    Affiliation, Begun, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts, Recognition,
-    Succession, TransferError, incarnations, offline,
+    Affiliation, Announcement, Begun, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts,
+    Recognition, Succession, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_store::crypto::{
@@ -203,7 +203,7 @@ impl Core {
             Some(begun) => Recognition::go_on(begun, &log, state.meta().applied),
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
         };
-        ask_incarnation(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
+        announce_start(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(RaftParts {
             node: identity.node.0,
@@ -348,8 +348,9 @@ async fn open_recognition(
         .context("this start cannot be counted: the disk of the data directory refuses")
 }
 
-/// Two members of an old incarnation would elect each other, so the node asks every member that it reaches before Raft starts.
-async fn ask_incarnation(
+/// Before Raft starts, the voters must know of this start, and this node must know of a newer incarnation: two members of an
+/// old one would elect each other.
+async fn announce_start(
     data: &DataDir,
     state: &dyn StateStore,
     log: &Log,
@@ -360,9 +361,12 @@ async fn ask_incarnation(
 ) -> anyhow::Result<()> {
     let known = offline::membership_of_state(&state.meta().membership).context("the membership cannot be read")?;
     let unapplied = offline::unapplied_membership(log, state.meta().applied).await;
+    let voters = unapplied.as_ref().or(known.as_ref()).map(|membership| membership.voters()).unwrap_or_default();
     let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
     let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
-    match incarnations::ask(&Vec::from_iter(addresses), us, newest_level, recognition, channels).await {
+    let members = Vec::from_iter(addresses);
+    let announcement = Announcement { members: &members, us, newest_level, recognition, channels };
+    match announcement.start(&voters).await {
         Some(newer) => Err(superseded(data, newer)),
         None => Ok(()),
     }

@@ -25,7 +25,7 @@ const PAUSE_AT_FIRST: Duration = Duration::from_millis(150);
 const CLOCK_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// Whom a node calls: a voter everybody, because any voter may come to lead; a learner the voters.
-fn callees(status: &Status) -> Vec<u64> {
+pub(super) fn callees(status: &Status) -> Vec<u64> {
     let votes = status.member(status.node).is_some_and(|member| member.voter);
     let others = status.members.iter().filter(|member| member.id != status.node && (votes || member.voter));
     others.map(|member| member.id).collect()

@@ -81,8 +81,11 @@ fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> 
 }
 
 impl Consensus {
-    fn admit(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
-        self.0.recognition.admit_call(from, standing).map_err(|objection| InboundError::Objected { from, objection })
+    async fn admit(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
+        let recognition = &self.0.recognition;
+        recognition.admit_call(from, standing).map_err(|objection| InboundError::Objected { from, objection })?;
+        recognition.save_start(from).await;
+        Ok(())
     }
 
     /// Refuses a candidate that committed other entries than this node. A vote for it would help to lose ours.
@@ -92,7 +95,7 @@ impl Consensus {
         if self.0.recognition.contradicts(self.0.recognition.committed(), held.into_iter()).await {
             return Err(InboundError::Contradicts { from });
         }
-        self.admit(from, standing)
+        self.admit(from, standing).await
     }
 
     /// A leader whose vote this node must accept was elected by a majority. If its entries in `places` differ from
@@ -143,7 +146,7 @@ impl Consensus {
         let previous = request.prev_log_id.as_ref().into_iter();
         let places = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
         self.check_leader(from, &request.vote, places).await?;
-        self.admit(from, standing)?;
+        self.admit(from, standing).await?;
         // Heartbeats carry none: the leader is still heard, and still hears that this node is there.
         if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
             self.note_leader();
@@ -230,7 +233,7 @@ impl Consensus {
         let vote = convert::vote(header.vote, "vote")?;
         own(from, &vote)?;
         self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
-        self.admit(from, caller_progress(header.header.as_ref()))?;
+        self.admit(from, caller_progress(header.header.as_ref())).await?;
         if !self.is_verified() {
             return Err(InboundError::Verifying);
         }

@@ -3,32 +3,23 @@
 //! (docs/decisions/members-and-recovery.md).
 //!
 //! ```text
-//! start ─► Hello to every known member, 1 s at most ─► one refuses for a newer incarnation: no Raft, no services
+//! start ─► `announcement`: Hello to every known member ─► one refuses for a newer incarnation: no Raft, no services
 //! later ─► Hello of every second; every call that comes in
 //! ```
 //! The first check runs before Raft starts, because two old members could otherwise elect each other before they ask
 //! the third. Old members that cannot reach the recovered network do not learn of it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
-use super::convert::Affiliation;
-use super::hello::{self, HelloPayload};
-use super::recognition::{Greeting, Recognition};
-use super::suspension::Suspension;
-use crate::transport::PeerChannels;
+#[doc(hidden)]
+pub use super::announcement::ask;
 
 /// Metadata of a refusal: the incarnation of the node that refuses.
 const KEY: &str = "plantao-incarnation";
-/// How long a start waits for members that are slow or gone. Those that start at the same moment do not answer yet.
-const ASK_TIME_MAX: Duration = Duration::from_secs(1);
-const ASK_AGAIN_AFTER: Duration = Duration::from_millis(50);
 
 /// The newest incarnation that was heard of. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -73,46 +64,8 @@ pub fn tell(refusal: &mut Status, incarnation: u32) {
     refusal.metadata_mut().insert(KEY, MetadataValue::from(incarnation));
 }
 
-fn incarnation_in(refusal: &Status) -> Option<u32> {
+pub(super) fn incarnation_in(refusal: &Status) -> Option<u32> {
     refusal.metadata().get(KEY)?.to_str().ok()?.parse().ok()
-}
-
-/// Asks these nodes at these addresses before Raft begins; the newest incarnation that one of them told, if it is newer than
-/// ours. What they hold against this node goes into `recognition`. Takes one second at most, and less once all have answered or
-/// cannot be reached.
-pub async fn ask(
-    members: &[(u64, String)],
-    us: Affiliation,
-    newest_level: u32,
-    recognition: &Recognition,
-    channels: &PeerChannels,
-) -> Option<u32> {
-    let deadline = Instant::now() + ASK_TIME_MAX;
-    loop {
-        let left = deadline.saturating_duration_since(Instant::now());
-        let mut greetings: BTreeMap<u64, Greeting> =
-            members.iter().map(|(id, _)| (*id, recognition.greet(*id, false))).collect();
-        let tell = |id| {
-            greetings.get(&id).map_or_else(HelloPayload::default, |greeting| HelloPayload::of(greeting, Vec::new()))
-        };
-        let answers = hello::ask_all(members.to_vec(), us, newest_level, tell, channels, left).await;
-        let mut newest = None;
-        for (by, answer) in answers {
-            match (answer, greetings.remove(&by)) {
-                (Ok(mut answer), Some(greeting)) => recognition.answered(greeting, &mut answer, false).await,
-                (Err(refusal), _) => {
-                    newest = newest.max(incarnation_in(&refusal).filter(|told| *told > us.incarnation))
-                }
-                (Ok(_), None) => {}
-            }
-        }
-        // Who has not noticed yet that the last start of this node ended takes this one for another machine.
-        let disputed = matches!(recognition.suspension(), Some(Suspension::Twice { .. }));
-        if newest.is_some() || !disputed || Instant::now() + ASK_AGAIN_AFTER >= deadline {
-            return newest;
-        }
-        sleep(ASK_AGAIN_AFTER).await;
-    }
 }
 
 #[cfg(test)]

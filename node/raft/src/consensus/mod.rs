@@ -4,6 +4,7 @@
 
 mod addresses;
 pub mod agreement;
+mod announcement;
 mod checkpoints;
 pub mod clocks;
 mod cluster_time;
@@ -43,6 +44,7 @@ mod suspension;
 mod tenure;
 pub mod types;
 
+pub use announcement::{Announcement, take_leave};
 pub use checkpoints::{checkpoints, snapshots};
 pub use cluster_time::Ahead;
 pub use convert::{Affiliation, HeaderError};

@@ -176,8 +176,14 @@ impl Peer {
     }
 
     /// Whether the answer of a node that stands so may count.
-    fn admit(&self, asked: &RequestBaseline, standing: Option<wire::Standing>) -> Result<(), RPCError<TypeConfig>> {
-        self.network.recognition.admit_answer(asked, standing).map_err(|objection| unreachable(&objection))
+    async fn admit(
+        &self,
+        asked: &RequestBaseline,
+        standing: Option<wire::Standing>,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        self.network.recognition.admit_answer(asked, standing).map_err(|objection| unreachable(&objection))?;
+        self.network.recognition.save_start(self.target).await;
+        Ok(())
     }
 
     /// Remembers up to where the follower acknowledged, and keeps an answer from openraft that takes it back.
@@ -269,7 +275,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             // With entries, the other side's flush would count as travel.
             self.network.clocks.note_answer(self.target, response.now_ms, sent);
         }
-        self.admit(&asked, response.standing.take())?;
+        self.admit(&asked, response.standing.take()).await?;
         steady.recall(tokio::time::Instant::now(), response.network_ms);
         let answered = convert::appended(response).map_err(|error| malformed(&error))?;
         let sent = request.entries.get(..count).and_then(|sent| sent.last()).map(|last| &last.log_id);
@@ -306,7 +312,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
         let mut response = answer(option.soft_ttl(), client.vote(message)).await?;
-        self.admit(&asked, response.standing.take())?;
+        self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
 
@@ -320,7 +326,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
         let mut response = answer(option.soft_ttl(), client.pre_vote(message)).await?;
-        self.admit(&asked, response.standing.take())?;
+        self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
 

@@ -15,6 +15,8 @@
 //! If two machines run as one node, a peer that has just started may hear the wrong one first. The leader therefore
 //! announces which start it works with, and that start replaces the known one. The remembered entries and vote stay, so
 //! a machine that lacks them is still refused.
+//!
+//! A start that is only in memory exposes no old copy once this node has restarted. So each start is saved before it counts.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,7 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use tokio::sync::{OwnedMutexGuard, watch};
 use tokio::time::{Instant, sleep};
 
 use super::convert::Affiliation;
@@ -43,9 +45,9 @@ const WORKS_MAX: Duration = Duration::from_secs(2);
 const REFUSED_MAX: Duration = Duration::from_secs(5);
 /// A message of a process that ended may still arrive: a machine runs if it was heard over a longer time.
 const REFUSED_MIN: Duration = Duration::from_secs(1);
-/// Between two writes of the file, unless somebody started or voted. What this node has in its own log needs no memory, so the place
-/// of the others' last entries may be a little old after a restart.
-const WRITE_EVERY: Duration = Duration::from_secs(10);
+/// Between two writes of the file, unless somebody started or voted. It is the pace of Hello, so a node that is killed has
+/// lost little of what it heard. Nothing is written while nothing changes.
+const WRITE_EVERY: Duration = Duration::from_secs(1);
 
 /// Why this node ignores a peer's messages.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -135,9 +137,20 @@ enum Start {
     Other,
 }
 
+/// Whether the start that counts is in the file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+enum Saving {
+    #[default]
+    Due,
+    Done,
+    /// The disk refused. The start counts all the same, because a majority must not depend on this file.
+    Failed,
+}
+
 #[derive(Default)]
 struct PeerState {
     remembered: PeerHistory,
+    saving: Saving,
     /// Since when this start counts.
     since: Option<Instant>,
     /// The start that counts was heard.
@@ -221,14 +234,24 @@ impl PeerState {
     /// Another start counts from now on: nothing is known of its machine.
     fn begin(&mut self) {
         (self.since, self.heard, self.worked, self.connection) = (None, None, None, None);
+        self.saving = Saving::Due;
         self.address.clear();
+    }
+
+    /// Whether `start` came before the one that counts, and may simply have ended. The leader then names it only because
+    /// it has not noticed that yet, and going back to it would forget a start that this node has confirmed.
+    fn may_have_ended(&self, start: NodeStart, asked: Instant) -> bool {
+        let Some(since) = self.since.filter(|_| start.starts < self.remembered.starts) else { return false };
+        let refused = self.refused.as_ref();
+        let is_heard = refused.is_some_and(|refused| refused.start_id == start.start_id && refused.last >= since);
+        !is_heard && is_young(Some(since), CONNECTED_MAX, asked)
     }
 
     /// The leader, which was asked at `asked`, works with this start; gives whether another one had counted here.
     fn follow(&mut self, start: NodeStart, asked: Instant, now: Instant) -> bool {
         let is_other = self.remembered.start_id != start.start_id;
         if is_other {
-            if self.since.is_some_and(|since| since > asked) {
+            if self.since.is_some_and(|since| since > asked) || self.may_have_ended(start, asked) {
                 // The node may have started again since: the next answer tells.
                 return false;
             }
@@ -427,36 +450,76 @@ impl PeerMemory {
         let record = file.content().filter(|record| record.is_of(self.us));
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
-            peers.insert(peer.node, PeerState { remembered: peer.remembered(), ..PeerState::default() });
+            let known = PeerState { remembered: peer.remembered(), saving: Saving::Done, ..PeerState::default() };
+            peers.insert(peer.node, known);
         }
         drop(peers);
-        Ok(PeersFile(Arc::new(Mutex::new(file))))
+        Ok(PeersFile(Arc::new(tokio::sync::Mutex::new(OpenFile { file, is_failing: false }))))
     }
 
-    /// Keeps the file up to date for as long as the node runs. Without it a restart forgets; nothing else depends on it.
+    /// Keeps the file up to date for as long as the node runs.
     pub async fn keep(self, file: PeersFile) {
         let mut urgent = self.urgent.subscribe();
-        let mut written = None;
         loop {
             urgent.mark_unchanged();
-            let record = self.record();
-            if written.as_ref() != Some(&record) {
-                let (file, content) = (file.clone(), record.clone());
-                let wrote = plantao_node_base::work::blocking(move || {
-                    file.0.lock().unwrap_or_else(PoisonError::into_inner).write(content)
-                });
-                match wrote.await {
-                    Ok(Ok(())) => written = Some(record),
-                    Ok(Err(error)) => {
-                        tracing::warn!(%error, "what this node remembers of the others cannot be written")
-                    }
-                    Err(_) => {}
-                }
-            }
+            self.save(&file).await;
             tokio::select! {
                 // An error cannot come: this task has a sender.
                 _ = urgent.changed() => {}
                 () = sleep(WRITE_EVERY) => {}
+            }
+        }
+    }
+
+    /// Brings the file up to date. Cancel safe.
+    pub(super) async fn save(&self, file: &PeersFile) {
+        self.write(Arc::clone(&file.0).lock_owned().await).await;
+    }
+
+    /// The same, unless the start of `node` was written already, or that was tried.
+    pub(super) async fn save_start(&self, node: u64, file: &PeersFile) {
+        let is_due = || {
+            let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+            peers.get(&node).is_some_and(|known| known.saving == Saving::Due)
+        };
+        if is_due() {
+            let open = Arc::clone(&file.0).lock_owned().await;
+            if is_due() {
+                self.write(open).await;
+            }
+        }
+    }
+
+    /// The random number of the start of `node` that counts, if it is in the file.
+    pub(super) fn saved_start(&self, node: u64) -> Option<u32> {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        peers.get(&node).filter(|known| known.saving == Saving::Done).map(|known| known.remembered.start_id)
+    }
+
+    /// The lock goes with the write, so a disk that hangs takes one thread, however many callers give up.
+    async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
+        let (memory, record) = (self.clone(), self.record());
+        if !open.is_failing && open.file.content() == Some(&record) {
+            return self.note_saving(&record, Saving::Done);
+        }
+        let writing = plantao_node_base::work::blocking(move || {
+            let written = open.file.write(record.clone());
+            if let (Err(error), false) = (&written, open.is_failing) {
+                tracing::warn!(%error, "what this node remembers of the others cannot be written");
+            }
+            open.is_failing = written.is_err();
+            memory.note_saving(&record, if written.is_ok() { Saving::Done } else { Saving::Failed });
+        });
+        // An error means that the runtime ends.
+        let _ = writing.await;
+    }
+
+    fn note_saving(&self, record: &Record, saving: Saving) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        for peer in &record.peers {
+            let known = peers.get_mut(&peer.node).filter(|known| known.remembered.start_id == peer.start_id);
+            if let Some(known) = known.filter(|known| known.saving != Saving::Done) {
+                known.saving = saving;
             }
         }
     }
@@ -474,7 +537,14 @@ impl PeerMemory {
 
 /// The open file `peers`.
 #[derive(Clone, Debug)]
-pub struct PeersFile(Arc<Mutex<DoubleFile<Record>>>);
+pub struct PeersFile(Arc<tokio::sync::Mutex<OpenFile>>);
+
+#[derive(Debug)]
+struct OpenFile {
+    file: DoubleFile<Record>,
+    /// The last write failed, and the log has said so.
+    is_failing: bool,
+}
 
 /// The content of the file `peers`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

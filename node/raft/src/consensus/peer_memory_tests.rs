@@ -276,7 +276,7 @@ async fn a_restart_remembers_and_another_incarnation_does_not() {
     disk.write(20);
     hear(&memory, &disk.progress(), None, now).unwrap();
     let keeping = tokio::spawn(memory.clone().keep(file));
-    while PeerMemory::new(US).load(&path).unwrap().0.lock().unwrap().content() != Some(&memory.record()) {
+    while memory.saved_start(2) != Some(12) {
         tokio::task::yield_now().await;
     }
     keeping.abort();
@@ -288,6 +288,37 @@ async fn a_restart_remembers_and_another_incarnation_does_not() {
     let recovered = PeerMemory::new(Affiliation { incarnation: 2, ..US });
     recovered.load(&path).unwrap();
     assert_eq!(hear(&recovered, &put_back.progress(), None, now), Ok(()));
+}
+
+#[tokio::test]
+async fn a_disk_that_refuses_confirms_no_start_and_holds_nobody_up() {
+    let directory = tempfile::tempdir().unwrap();
+    let (memory, folder) = (PeerMemory::new(US), directory.path().join("data"));
+    let file = memory.load(&folder.join("peers")).unwrap();
+    hear(&memory, &disk().progress(), None, Instant::now()).unwrap();
+    memory.save_start(2, &file).await;
+    assert_eq!(memory.saved_start(2), None);
+    let busy = file.0.lock().await;
+    assert!(futures_util::FutureExt::now_or_never(memory.save_start(2, &file)).is_some(), "only one message tries");
+    drop(busy);
+    std::fs::create_dir(&folder).unwrap();
+    memory.save(&file).await;
+    assert_eq!(memory.saved_start(2), Some(11));
+}
+
+/// The connection of the previous start still looks open to the leader.
+#[test]
+fn a_leader_that_has_not_noticed_a_restart_makes_nobody_forget_it() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let mut disk = disk();
+    hear(&memory, &disk.progress(), None, begin).unwrap();
+    disk.start(12);
+    hear(&memory, &disk.progress(), None, at(begin, 100)).unwrap();
+    let previous = [NodeStart { node: 2, starts: 1, start_id: 11 }];
+    memory.follow(&previous, at(begin, 200), at(begin, 300));
+    assert_eq!(memory.known(2).start_id, 12);
+    memory.follow(&previous, at(begin, 3_200), at(begin, 3_300));
+    assert_eq!(memory.known(2).start_id, 11, "the leader still hears it, so the later one is a clone");
 }
 
 #[test]

@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! our calls, our answers ─► how far this node is                       calls, answers ─► `peer_memory` ─► do they count?
-//! start ─► Hello to every member, 1 s at most ─► an objection? ─► `suspension`: no votes, no acknowledgements, no lead
+//! start ─► `announcement` to every member ─► an objection? ─► `suspension`: no votes, no acknowledgements, no lead
 //! ```
 //! If two machines run under one number, each peer accepts the one that it hears first, so peers may disagree. The
 //! leader decides: its Hello says which start of each node it works with.
@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use plantao_proto::peer::v1 as wire;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::convert::{self, Affiliation};
 use super::log_conflict::{contradicts, entry_at};
@@ -65,6 +65,8 @@ pub struct Begun {
 
 /// How long it counts that another node heard a leader.
 const LED_AGE_MAX: Duration = Duration::from_secs(5);
+/// How long the answer to a Hello waits for the disk. A longer wait would make a slow disk look like a cut link.
+const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// What this node knew of a peer before it sent a request. The response must show at least this much progress.
 #[derive(Clone, Copy, Debug)]
@@ -180,6 +182,28 @@ impl Recognition {
             Some(file) => self.0.peers.clone().keep(file).await,
             None => std::future::pending().await,
         }
+    }
+
+    /// Writes down now how far the others are.
+    pub(super) async fn save_peers(&self) {
+        if let Some(file) = &self.0.file {
+            self.0.peers.save(file).await;
+        }
+    }
+
+    /// Waits until the start of `node` that counts here is on disk, or the disk has refused it. Nothing that the start says
+    /// may count before. Only the first messages of a start wait.
+    pub(super) async fn save_start(&self, node: u64) {
+        if let Some(file) = &self.0.file {
+            self.0.peers.save_start(node, file).await;
+        }
+    }
+
+    /// Whether this start of `node` is on disk, for the answer to its Hello. It waits a moment for that.
+    pub(crate) async fn confirm_start(&self, node: u64, start_id: Option<u32>) -> bool {
+        let Some(start_id) = start_id.filter(|_| self.0.file.is_some()) else { return true };
+        let _ = timeout(CONFIRM_TIME_MAX, self.save_start(node)).await;
+        self.0.peers.saved_start(node) == Some(start_id)
     }
 
     /// From now on Raft says how far this node is.

@@ -329,6 +329,34 @@ async fn an_old_copy_that_caught_up_with_a_majority_is_accepted_by_a_node_that_w
     assert_eq!(centro.admit_call(2, copy.standing()), Ok(()));
 }
 
+/// No task writes the file here, as if `cofre` were killed at the moment of its answer.
+#[tokio::test]
+async fn a_start_that_was_confirmed_exposes_an_old_copy_after_a_kill() {
+    let directory = tempfile::tempdir().unwrap();
+    let log = log(directory.path()).await;
+    let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
+    tokio::time::pause();
+    let start_id = |of: &Recognition| of.start().map(|(_, start_id)| start_id);
+    let cofre = start(directory.path(), 3, 3, &log, progress);
+    let first = start(directory.path(), 2, 1, &log, progress);
+    // `cofre` has only called it, so it cannot see the connection of this start end.
+    hello((&cofre, 3, true), (&first, 2, true)).await;
+    let starts = directory.path().join("node-2/starts");
+    let copy = std::fs::read(&starts).unwrap();
+
+    let second = start(directory.path(), 2, 2, &log, progress);
+    hello((&second, 2, false), (&cofre, 3, true)).await;
+    assert!(!cofre.confirm_start(2, start_id(&second)).await, "it takes the restart for another machine");
+    tokio::time::advance(Duration::from_millis(3_100)).await;
+    hello((&second, 2, false), (&cofre, 3, true)).await;
+    assert!(cofre.confirm_start(2, start_id(&second)).await);
+
+    let cofre = start(directory.path(), 3, 4, &log, progress);
+    std::fs::write(&starts, copy).unwrap();
+    let old = start(directory.path(), 2, 5, &log, progress);
+    assert_eq!(cofre.admit_call(2, old.standing()), Err(Objection::OldCopy(Lacks::Start)));
+}
+
 #[tokio::test]
 async fn a_log_that_is_opened_again_is_no_new_start() {
     let directory = tempfile::tempdir().unwrap();

@@ -155,7 +155,9 @@ impl ForwardService for PeerForwardService {
         let is_led = status.leader.is_some();
         let recognition = consensus.recognition();
         let in_place = recognition.in_place(standing.as_ref()).await;
+        let start_id = standing.as_ref().and_then(|standing| standing.start_ids.first().copied());
         let objection = recognition.on_hello(from, standing, request.objection, &connection, is_led).await;
+        let start_unsaved = !recognition.confirm_start(from, start_id).await;
         let now = std::time::Instant::now();
         if takes_part && objection.is_none() {
             consensus.reachability().learn(links(request.links), now);
@@ -175,6 +177,7 @@ impl ForwardService for PeerForwardService {
             in_place,
             verified_percent: consensus.verified_percent(consensus.node()),
             works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
+            start_unsaved,
         }))
     }
 }

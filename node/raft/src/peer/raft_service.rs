@@ -1,4 +1,5 @@
-//! `plantao.peer.v1.RaftService`: Raft's own calls. Heartbeats and votes pass through without a lock or a disk of ours.
+//! `plantao.peer.v1.RaftService`: Raft's own calls. Heartbeats and votes wait for no disk of ours, except for the first
+//! one of a peer's new start.
 
 use std::sync::{Arc, OnceLock};
 
