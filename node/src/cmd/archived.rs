@@ -56,6 +56,14 @@ pub(super) fn past_time(text: &str) -> Result<i64, String> {
     Ok(at_ms)
 }
 
+/// Says on the standard error if a bucket was attacked, or if that cannot be seen.
+#[expect(clippy::print_stderr, reason = "a warning is no result")]
+pub(super) fn warn_of_buckets(sources: &Sources) {
+    for warning in sources.bucket_warnings() {
+        eprintln!("{}", super::console::Console::current().translate(warning));
+    }
+}
+
 /// A line on the standard error now and then, so short work prints nothing.
 pub(super) struct Progress(Cell<Instant>);
 

@@ -2,13 +2,30 @@
 
 use super::{Clinic, Process};
 use crate::machine::skip;
+use plantao_client::archive::DAY_MS;
+use plantao_client::time::{parse_rfc3339, unix_ms};
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use std::process::{Command, Stdio};
+use std::time::SystemTime;
 
 const USERS: &str = r#"{"identities": [{"name": "teste", "credentials": [{"accessKey": "chave", "secretKey": "segredo"}], "actions": ["Admin"]}]}"#;
-const LOCK: &str = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>\
-                    <Mode>COMPLIANCE</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
+const FORGETFUL_RULE: &str = "<LifecycleConfiguration><Rule><ID>limpeza</ID><Status>Enabled</Status><Filter><Prefix>rede/</Prefix></Filter>\
+                              <NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration>\
+                              </Rule></LifecycleConfiguration>";
+const EARLIER_VERSIONS: &str = "foram lidas as versões anteriores";
+
+fn lock(mode: &str) -> String {
+    format!(
+        "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>\
+         <Mode>{mode}</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>"
+    )
+}
+
+/// The text of each XML element of this name.
+fn elements(xml: &str, name: &str) -> Vec<String> {
+    xml.split(&format!("<{name}>")).skip(1).map(|rest| rest.split('<').next().unwrap().to_owned()).collect()
+}
 
 pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     clinic.says(
@@ -34,13 +51,13 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
         return skip("weed (SeaweedFS) is not on this machine");
     };
     let url = format!("http://{host}:8333");
-    let put = |words: &str| {
+    let curl = |method: &str, words: &str| {
         format!(
-            "curl -fsS -X PUT --aws-sigv4 aws:amz:sa-east-1:s3 -u chave:segredo -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' {url}/{words}"
+            "curl -fsS -X {method} --aws-sigv4 aws:amz:sa-east-1:s3 -u chave:segredo -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' {url}/{words}"
         )
     };
     until("the S3 server", || async {
-        let made = clinic.desk.run(&clinic.world, &put("cofre -H 'x-amz-bucket-object-lock-enabled: true'"));
+        let made = clinic.desk.run(&clinic.world, &curl("PUT", "cofre -H 'x-amz-bucket-object-lock-enabled: true'"));
         if made.status.success() { Ok(()) } else { Err(text(&made)) }
     })
     .await;
@@ -53,17 +70,61 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
         ]);
         let output = shell.output().unwrap();
         assert!(output.status.code() == Some(code) && text(&output).contains(words), "{command}: {}", text(&output));
+        text(&output)
     };
+    let call = |method: &str, words: &str| text(&clinic.output(0, &curl(method, words)));
+    let configure =
+        |what: &str, xml: &str| call("PUT", &format!("cofre?{what}= -H 'content-type: application/xml' -d '{xml}'"));
+    let keys = |folder: &str| elements(&call("GET", &format!("'cofre?list-type=2&prefix=rede%2F{folder}'")), "Key");
     let attach = "plantao archive attach s3://cofre/rede";
     says(1, "segredo", attach, "o bucket precisa de object lock");
-    clinic.output(0, &put(&format!("cofre?object-lock= -H 'content-type: application/xml' -d '{LOCK}'")));
+
+    // A weak lock and a harmful rule are named, and the copy is made all the same.
+    configure("object-lock", &lock("GOVERNANCE"));
+    configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "fraca/"));
+    let weak = says(0, "segredo", "plantao archive attach s3://cofre/fraca", "está no modo GOVERNANCE");
+    assert!(weak.contains("\"limpeza\" faz expirar versões não atuais de imagens"), "{weak}");
+
+    configure("object-lock", &lock("COMPLIANCE"));
+    configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "rede/archive/"));
     says(1, "errado", attach, "HTTP 403");
+    let began_ms = unix_ms(SystemTime::now());
     says(0, "segredo", attach, "A cópia está em dia");
     says(1, "errado", attach, "PLT-9080");
     clinic.status_says("o último backup em s3://cofre/rede falhou").await;
     clinic.add_records(20).await;
-    says(0, "segredo", attach, "A cópia está em dia");
+    let attached = says(0, "segredo", attach, "A cópia está em dia");
+    assert!(!attached.contains("aviso"), "{attached}");
     assert!(!text(&clinic.output(0, "plantao archive status")).contains("falhou"));
-    says(0, "segredo", "plantao archive verify s3://cofre/rede", "íntegros");
-    says(0, "segredo", &clinic.restore("do-bucket", "--from s3://cofre/rede"), "1 images");
+    let images = keys("chunks");
+    assert!(!images.is_empty());
+    for key in &images {
+        let until = elements(&call("GET", &format!("cofre/{key}?retention=")), "RetainUntilDate");
+        let until_ms = parse_rfc3339(&until[0]).unwrap();
+        assert!(
+            until_ms >= began_ms + 30 * DAY_MS && until_ms % DAY_MS == 0,
+            "{key} has only its first lock: {until:?}"
+        );
+    }
+    let verify = "plantao archive verify s3://cofre/rede";
+    assert!(!says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
+
+    // With a stolen key, every file is deleted, overwritten, or both.
+    for (nth, key) in keys("").iter().enumerate() {
+        if nth % 3 != 0 {
+            call("PUT", &format!("cofre/{key} -H 'content-type: text/plain' -d lixo"));
+        }
+        if nth % 3 != 1 {
+            call("DELETE", &format!("cofre/{key}"));
+        }
+    }
+    assert!(says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
+    let restored = says(0, "segredo", &clinic.restore("do-bucket", "--from s3://cofre/rede"), "1 image");
+    assert!(restored.contains("attach --verify"), "{restored}");
+    let extract = "plantaod extract --from s3://cofre/rede --recovery-file papel.txt --out do-bucket-extraido";
+    says(0, "segredo", extract, "attach --verify");
+
+    // A network that still runs uploads them again.
+    says(0, "segredo", &format!("{attach} --verify"), "A cópia está em dia");
+    assert!(!says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
 }

@@ -161,6 +161,7 @@ async fn write(
         session.out.line(&ArchiveSay::NotNoted { why: why.trim_end() }.say(session.out.lang));
     }
     held.automatic = recorded.is_ok() && job.network.records_kinds && !held.volume.is_empty();
+    super::bucket::warn(&place.protect(when::now_ms().min(catalog.head.until_ms)).await, session);
     let reader = Reader::of(session);
     let mut report = holding.added_to(reader.attached(&held, progress), &reader);
     report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(session.out.lang)));

@@ -2,6 +2,7 @@
 
 mod attach;
 mod auto;
+mod bucket;
 mod feed;
 mod holding;
 mod identity;

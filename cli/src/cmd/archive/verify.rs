@@ -88,6 +88,7 @@ async fn read(place: &Place, recheck: Recheck, session: &Session) -> Result<Veri
     };
     let found = archive::verify(place, recheck, &on_file).await;
     bar.finish_and_clear();
+    super::bucket::warn(&place.read_warnings(), session);
     Ok(found?)
 }
 

@@ -12,6 +12,7 @@
 
 #[cfg(feature = "s3")]
 mod bucket;
+mod bucket_warning;
 mod catalog;
 mod chunk_lists;
 mod copy;
@@ -33,6 +34,7 @@ mod survey;
 mod tests;
 mod verify;
 
+pub use bucket_warning::BucketWarning;
 pub use catalog::{Catalog, Period, periods};
 pub use copy::{ArchiveCopy, OtherHistories, Progress, Recheck};
 pub use copy_id::COPY_ID_FILE;

@@ -1,10 +1,10 @@
 //! Where files of an archive lie: a directory or a bucket. Paths are relative, with `/` between their parts.
 
-use super::Error;
 #[cfg(feature = "s3")]
 use super::bucket::Bucket;
 use super::disk::Disk;
 use super::sums::{Digest, sha256};
+use super::{BucketWarning, Error};
 use crate::files::Readers;
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -41,6 +41,12 @@ pub(super) trait Backend: Files {
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error>;
     /// Checks that the place suits a copy, and keeps other writers out for as long as the result lives.
     async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
+    async fn protect(&self, _now_ms: i64) -> Vec<BucketWarning> {
+        Vec::new()
+    }
+    fn read_warnings(&self) -> Vec<BucketWarning> {
+        Vec::new()
+    }
 }
 
 /// A directory or a bucket. Cheap to clone.
@@ -107,12 +113,27 @@ impl Place {
     pub async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error> {
         self.backend.list(folder).await
     }
+
+    /// Renews the locks of a bucket's images, and says how a stolen key or the provider could still destroy the copy.
+    /// A disk has nothing to renew.
+    pub async fn protect(&self, now_ms: i64) -> Vec<BucketWarning> {
+        self.backend.protect(now_ms).await
+    }
+
+    /// What the reads so far have shown about a bucket.
+    pub fn read_warnings(&self) -> Vec<BucketWarning> {
+        self.backend.read_warnings()
+    }
 }
 
 #[tonic::async_trait]
 impl Files for Place {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
         self.backend.read(path).await
+    }
+
+    async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
+        self.backend.read_verified(path, digest).await
     }
 }
 

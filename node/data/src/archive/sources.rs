@@ -157,6 +157,11 @@ impl Sources {
         self.findings().damaged.iter().cloned().collect()
     }
 
+    /// What the reads so far have shown about the buckets among the places.
+    pub fn bucket_warnings(&self) -> Vec<archive::BucketWarning> {
+        self.places.iter().flat_map(Place::read_warnings).collect()
+    }
+
     /// Records something that is needed and that no copy has.
     pub fn note_loss(&self, lost: impl IntoIterator<Item = String>) {
         self.findings().lost.extend(lost);

@@ -66,6 +66,7 @@ impl Extract {
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         lost.extend(self.write(&state, sources.cluster(), RootKey::from_bytes(&sources.root().to_bytes()), &chunks)?);
         histories::say_others(&sources);
+        super::archived::warn_of_buckets(&sources);
         self.report_loss(lost)
     }
 

@@ -78,6 +78,7 @@ pub(super) fn restore(
     let node = NewNode::from_archive(config, &sources, archive.at)?;
     put_chunks(config, &sources, &node.state, |_| true)?;
     let revoked = sources.revoked_certificates()?;
+    super::archived::warn_of_buckets(&sources);
     let lost = sources.check_loss()?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);

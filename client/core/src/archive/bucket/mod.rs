@@ -1,15 +1,32 @@
-//! An S3 bucket as a place. Its object lock keeps each file for 30 days, even against somebody who has our keys.
+//! An S3 bucket as a place. Its object lock keeps each version of a file, even against somebody who has our keys.
+//!
+//! ```text
+//! api        the calls that `object_store` lacks
+//! versions   reads past what a stolen key deleted or overwrote
+//! lock       checks the lock, and renews that of the images
+//! lifecycle  finds rules by which the provider would remove what a restore needs
+//! ```
+//! A program that has claimed the bucket for writing sees only current versions, so it uploads hidden files again.
+
+mod api;
+mod lifecycle;
+mod lock;
+mod versions;
+mod xml;
 
 use super::place::{Backend, Entry, Files};
-use super::{Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, Unfit};
+use super::sums::{Digest, sha256};
+use super::{BucketWarning, Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, Unfit};
+use api::Api;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
-use object_store::aws::{AmazonS3, AmazonS3Builder, AwsAuthorizer, Checksum};
-use object_store::client::{HttpConnector as _, HttpRequestBody, ReqwestConnector};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::path::Path;
-use object_store::{ClientOptions, ObjectStore as _, ObjectStoreExt as _, RetryConfig};
+use object_store::{ClientOptions, GetOptions, ObjectStore as _, ObjectStoreExt as _, RetryConfig};
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Several files of 3 MiB share a line of 1 Mbit/s in this time.
@@ -23,9 +40,9 @@ pub(super) struct Bucket {
     name: String,
     /// Empty, or ends with `/`.
     prefix: String,
-    url: String,
-    region: String,
-    options: ClientOptions,
+    api: Api,
+    is_claimed: AtomicBool,
+    findings: Mutex<versions::Findings>,
 }
 
 impl Bucket {
@@ -66,7 +83,8 @@ impl Bucket {
             builder = builder.with_token(token);
         }
         let store = builder.build().map_err(|error| invalid(error.into()))?;
-        Ok(Self { store, name, prefix, url, region, options })
+        let api = Api::new(url, region, store.credentials().clone(), &options).map_err(invalid)?;
+        Ok(Self { store, name, prefix, api, is_claimed: AtomicBool::new(false), findings: Mutex::default() })
     }
 
     fn key(&self, path: &str) -> Result<Path, Error> {
@@ -77,34 +95,36 @@ impl Bucket {
         Error::Io { path: format!("{}/{path}", self.name), source: io::Error::other(error) }
     }
 
-    /// For how many days the bucket locks each new object. `object_store` has no call for this.
-    async fn locked_days(&self) -> Result<u32, Failure> {
-        let mut request = http::Request::get(format!("{}?object-lock=", self.url)).body(HttpRequestBody::empty())?;
-        let credential = self.store.credentials().get_credential().await?;
-        AwsAuthorizer::new(&credential, "s3", &self.region).try_authorize(&mut request, None)?;
-        let response = ReqwestConnector::default().connect(&self.options)?.execute(request).await?;
-        let status = response.status();
-        let body = response.into_body().bytes().await?;
-        let body = String::from_utf8_lossy(&body);
-        let element = |name: &str| Some(body.split_once(&format!("<{name}>"))?.1.split_once('<')?.0.trim().to_owned());
-        let code = element("Code").unwrap_or_default();
-        if !status.is_success() && !code.contains("ObjectLock") {
-            return Err(format!("HTTP {} {code}", status.as_u16()).into());
+    /// One version of a file, or the current one.
+    async fn get(&self, path: &str, version: Option<String>) -> Result<Option<Bytes>, Error> {
+        match self.store.get_opts(&self.key(path)?, GetOptions { version, ..GetOptions::default() }).await {
+            Ok(found) if found.meta.size > FILE_BYTES_MAX => Ok(None),
+            Ok(found) => found.bytes().await.map(Some).map_err(|error| self.failed(path, error)),
+            Err(object_store::Error::NotFound { .. }) => Ok(None),
+            Err(error) => Err(self.failed(path, error)),
         }
-        let number = |name| element(name).and_then(|text| text.parse::<u32>().ok()).unwrap_or(0);
-        Ok(number("Days").max(number("Years").saturating_mul(365)))
     }
 }
 
 #[tonic::async_trait]
 impl Files for Bucket {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
-        match self.store.get(&self.key(path)?).await {
-            Ok(found) if found.meta.size > FILE_BYTES_MAX => Ok(None),
-            Ok(found) => found.bytes().await.map(Some).map_err(|error| self.failed(path, error)),
-            Err(object_store::Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(self.failed(path, error)),
+        let current = self.get(path, None).await?;
+        if self.is_claimed.load(Ordering::Relaxed)
+            || current.as_ref().is_some_and(|bytes| versions::is_final(path, bytes))
+        {
+            return Ok(current);
         }
+        self.original(path, current, &|bytes| versions::fits_name(path, bytes) != Some(false)).await
+    }
+
+    async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
+        let is_good = |bytes: &Bytes| sha256(bytes) == *digest;
+        let mut found = self.get(path, None).await?;
+        if !self.is_claimed.load(Ordering::Relaxed) && !found.as_ref().is_some_and(is_good) {
+            found = self.original(path, found, &is_good).await?;
+        }
+        Ok(found.filter(is_good))
     }
 }
 
@@ -119,6 +139,11 @@ impl Backend for Bucket {
     }
 
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error> {
+        if !self.is_claimed.load(Ordering::Relaxed)
+            && let Some(found) = self.list_with_hidden(folder).await?
+        {
+            return Ok(found);
+        }
         let (mut found, mut objects) = (BTreeMap::new(), self.store.list(Some(&self.key(folder)?)));
         while let Some(object) = objects.try_next().await.map_err(|error| self.failed(folder, error))? {
             if let Some(path) = object.location.as_ref().strip_prefix(&self.prefix) {
@@ -126,13 +151,29 @@ impl Backend for Bucket {
                 found.insert(path.to_owned(), Entry { bytes: object.size, written_ms });
             }
         }
-        Ok(found)
+        // "No archive" would be a guess: a thief may have deleted it.
+        let unread = self.findings().unread().filter(|_| found.is_empty() && folder == "archive");
+        match unread.filter(|_| !self.is_claimed.load(Ordering::Relaxed)) {
+            Some(unread) => Err(self.failed(folder, unread)),
+            None => Ok(found),
+        }
     }
 
     async fn claim(&self) -> Result<Option<std::fs::File>, Error> {
-        if self.locked_days().await.map_err(|error| self.failed("", error))? < KEPT_DAYS_MIN {
+        if self.default_lock().await.map_err(|error| self.failed("", error))?.days < KEPT_DAYS_MIN {
             return Err(Error::Unfit { place: self.name.clone(), why: Unfit::NoObjectLock });
         }
+        self.is_claimed.store(true, Ordering::Relaxed);
         Ok(None)
+    }
+
+    async fn protect(&self, now_ms: i64) -> Vec<BucketWarning> {
+        let mut warnings = self.check_lifecycle().await;
+        warnings.extend(self.keep_locked(now_ms).await);
+        warnings
+    }
+
+    fn read_warnings(&self) -> Vec<BucketWarning> {
+        self.findings().warnings()
     }
 }

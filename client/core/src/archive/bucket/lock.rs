@@ -1,0 +1,150 @@
+//! Checks the bucket's object lock, and renews that of the images. An image is uploaded once and is needed for years, but
+//! the default retention counts from its upload.
+//!
+//! ```text
+//! chunks, from the oldest upload:   locked until the goal │ still to renew │ locked by the default retention
+//! ```
+//! All chunks are renewed to the same date, in that order. So a few questions to the server find where the last run
+//! ended, and the bucket needs no record of ours.
+
+use super::api::CallError;
+use super::versions::Version;
+use super::{Bucket, xml};
+use crate::archive::{BucketWarning, DAY_MS, KEPT_DAYS_MIN};
+use crate::time::{format_rfc3339, parse_rfc3339};
+use futures_util::future::try_join_all;
+
+const COMPLIANCE: &str = "COMPLIANCE";
+/// The goal moves on by this much. Each move costs one request for each chunk, and no lock can be shortened again.
+const RENEW_EVERY_MS: i64 = 60 * DAY_MS;
+/// Chunks that are renewed at once. A run that fails leaves gaps only within one such batch.
+const BATCH: usize = 16;
+
+/// How the bucket locks each new version.
+pub(super) struct DefaultLock {
+    /// 0 without a lock.
+    pub(super) days: u32,
+    mode: String,
+}
+
+/// The key of a chunk or of a list of chunks, and one of its versions.
+type Chunk = (String, Version);
+
+impl Bucket {
+    pub(super) async fn default_lock(&self) -> Result<DefaultLock, CallError> {
+        let answer = match self.api.get("", &[("object-lock", "")]).await {
+            Err(error) if error.names("ObjectLock") => String::new(),
+            answer => answer?,
+        };
+        let number = |name| xml::number(&answer, name).unwrap_or(0);
+        let mode = xml::label(&answer, "Mode").unwrap_or_else(|| "?".to_owned()).to_uppercase();
+        Ok(DefaultLock { days: number("Days").max(number("Years").saturating_mul(365)), mode })
+    }
+
+    /// Leaves every image locked for at least 30 more days, or says why not.
+    pub(super) async fn keep_locked(&self, now_ms: i64) -> Vec<BucketWarning> {
+        let not_renewed = |error: CallError| BucketWarning::LocksNotRenewed { why: error.to_string() };
+        let lock = match self.default_lock().await {
+            Ok(lock) => lock,
+            Err(error) => return vec![not_renewed(error)],
+        };
+        let weak = (lock.mode != COMPLIANCE).then(|| BucketWarning::WeakLock { mode: lock.mode.clone() });
+        let images = match self.renew(&lock, goal_ms(now_ms)).await {
+            Ok(mode) => {
+                let mode = mode.filter(|mode| weak.is_none() && mode != COMPLIANCE);
+                mode.map(|mode| BucketWarning::WeakImageLocks { mode })
+            }
+            Err(error) => Some(not_renewed(error)),
+        };
+        weak.into_iter().chain(images).collect()
+    }
+
+    /// Gives the mode in which the oldest chunk is locked afterwards.
+    async fn renew(&self, lock: &DefaultLock, goal_ms: i64) -> Result<Option<String>, CallError> {
+        let mut chunks: Vec<Chunk> = Vec::new();
+        for (path, mut history) in self.histories("chunks/").await? {
+            // The oldest version is ours, and the newest may be our repair. Those between are not worth paying for.
+            let ends = [history.versions.pop(), history.versions.into_iter().next()];
+            chunks.extend(ends.into_iter().flatten().map(|version| (format!("{}{path}", self.prefix), version)));
+        }
+        chunks.sort_by_key(|(_, version)| version.entry.written_ms);
+        let Some(oldest) = chunks.first().cloned() else { return Ok(None) };
+        let default_ms = i64::from(lock.days) * DAY_MS;
+        let due = chunks.partition_point(|(_, version)| version.entry.written_ms + default_ms < goal_ms);
+        // The default retention may have been shorter when the others were uploaded.
+        if let Some(first) = chunks.get(due)
+            && self.is_locked(first, goal_ms).await?
+        {
+            chunks.truncate(due);
+        }
+        let (mut low, mut high) = (0, chunks.len());
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.is_locked(&chunks[middle], goal_ms).await? { low = middle + 1 } else { high = middle }
+        }
+        let rest = &chunks[low.saturating_sub(BATCH)..];
+        for batch in rest.chunks(BATCH) {
+            try_join_all(batch.iter().map(|chunk| self.ensure(chunk, lock, goal_ms))).await?;
+        }
+        // A provider may accept the call and do nothing.
+        if let Some(last) = rest.last()
+            && !self.is_locked(last, goal_ms).await?
+        {
+            return Err(CallError::Unanswered("the server does not extend a lock".into()));
+        }
+        Ok(self.retention(&oldest).await?.map(|(mode, _)| mode))
+    }
+
+    async fn is_locked(&self, chunk: &Chunk, goal_ms: i64) -> Result<bool, CallError> {
+        Ok(self.retention(chunk).await?.is_some_and(|(_, until_ms)| until_ms >= goal_ms))
+    }
+
+    /// The mode and the end of a version's lock, if it has one.
+    async fn retention(&self, (key, version): &Chunk) -> Result<Option<(String, i64)>, CallError> {
+        let answer = match self.api.get(key, &[("retention", ""), ("versionId", &version.id)]).await {
+            Err(error) if error.names("ObjectLock") => return Ok(None),
+            answer => answer?,
+        };
+        let until_ms = xml::text(&answer, "RetainUntilDate").and_then(|date| parse_rfc3339(&date).ok());
+        Ok(xml::label(&answer, "Mode").zip(until_ms))
+    }
+
+    /// Locks one version until the goal, unless it is locked for longer.
+    async fn ensure(&self, chunk: &Chunk, lock: &DefaultLock, goal_ms: i64) -> Result<(), CallError> {
+        let Err(refusal) = self.extend(chunk, &lock.mode, goal_ms).await else { return Ok(()) };
+        // A server refuses to shorten a lock, and to change the mode of one that still runs.
+        match self.retention(chunk).await? {
+            Some((_, until_ms)) if until_ms >= goal_ms => Ok(()),
+            Some((mode, _)) if mode != lock.mode => self.extend(chunk, &mode, goal_ms).await,
+            _ => Err(refusal),
+        }
+    }
+
+    async fn extend(&self, (key, version): &Chunk, mode: &str, until_ms: i64) -> Result<(), CallError> {
+        let until = format_rfc3339(until_ms).unwrap_or_default();
+        let body = format!(
+            "<Retention xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\
+             <Mode>{mode}</Mode><RetainUntilDate>{until}</RetainUntilDate></Retention>"
+        );
+        self.api.put(key, &[("retention", ""), ("versionId", &version.id)], body).await
+    }
+}
+
+/// The date until which all images are to be locked: 30 to 90 days ahead, and the same for 60 days.
+fn goal_ms(now_ms: i64) -> i64 {
+    let soonest_ms = now_ms + i64::from(KEPT_DAYS_MIN) * DAY_MS;
+    (soonest_ms.div_euclid(RENEW_EVERY_MS) + 1) * RENEW_EVERY_MS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn the_goal_is_always_a_month_ahead_and_moves_six_times_a_year() {
+        let days = (20_000..20_360).map(|day| day * DAY_MS + 5);
+        assert!(days.clone().all(|now_ms| (30 * DAY_MS..=90 * DAY_MS).contains(&(goal_ms(now_ms) - now_ms))));
+        assert_eq!(days.map(goal_ms).collect::<BTreeSet<_>>().len(), 7);
+    }
+}

@@ -1,0 +1,297 @@
+//! Reads past delete markers and overwritten files. A lock keeps the versions of a file, but any key that may write can
+//! hide them behind a newer one. No file of an archive ever changes, so its oldest version is the one that we wrote.
+//!
+//! Our own pruning leaves delete markers too. Readers go by heads, so only a pruned head has to stay hidden. The server's
+//! times tell it from one that a thief deleted, because a thief cannot choose them.
+
+use super::api::CallError;
+use super::{Bucket, xml};
+use crate::archive::chunk_lists::ChunkCount;
+use crate::archive::name::parse_chunk_path;
+use crate::archive::place::Entry;
+use crate::archive::sums::sha256;
+use crate::archive::survey::split_head;
+use crate::archive::{BucketWarning, DAY_MS, Error, KEPT_DAYS_MIN};
+use crate::time::parse_rfc3339;
+use bytes::Bytes;
+use data_encoding::HEXLOWER;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{MutexGuard, PoisonError};
+
+/// How many versions of one file are tried, from the oldest. A thief may add any number of newer ones.
+const TRIES_MAX: usize = 8;
+/// Pages of one listing, each of 1,000 versions.
+const PAGES_MAX: usize = 100_000;
+/// Pruning removes a head once another is this much younger. The day less allows for the clocks of node and provider.
+const PRUNED_AFTER_MS: i64 = (KEPT_DAYS_MIN as i64 - 1) * DAY_MS;
+
+/// A version with content.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Version {
+    pub(super) id: String,
+    pub(super) entry: Entry,
+}
+
+/// What the bucket has under one path.
+#[derive(Default, Debug)]
+pub(super) struct History {
+    /// The newest first, as S3 lists them.
+    pub(super) versions: Vec<Version>,
+    /// When the first delete marker was set.
+    deleted_ms: Option<i64>,
+    /// The current version is a delete marker.
+    is_hidden: bool,
+}
+
+/// What the reads have shown.
+#[derive(Default)]
+pub(super) struct Findings {
+    /// Files of which an earlier version had to be read.
+    recovered: BTreeSet<String>,
+    /// Why the server shows no earlier versions. It is not asked again then.
+    refusal: Option<String>,
+}
+
+impl Findings {
+    pub(super) fn warnings(&self) -> Vec<BucketWarning> {
+        let files = self.recovered.len();
+        let recovered = (files > 0).then_some(BucketWarning::EarlierVersionsRead { files });
+        recovered.into_iter().chain(self.unread()).collect()
+    }
+
+    pub(super) fn unread(&self) -> Option<BucketWarning> {
+        self.refusal.clone().map(|why| BucketWarning::VersionsUnread { why })
+    }
+}
+
+impl Bucket {
+    pub(super) fn findings(&self) -> MutexGuard<'_, Findings> {
+        self.findings.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The files below a folder, with those that somebody else deleted. `None`: the server does not show versions.
+    pub(super) async fn list_with_hidden(&self, folder: &str) -> Result<Option<BTreeMap<String, Entry>>, Error> {
+        Ok(self.histories_if_allowed(&format!("{}/", folder.trim_end_matches('/'))).await?.map(unpruned))
+    }
+
+    /// The oldest version of a file that `is_good`, or the newest if the file may change. Without one it gives `current`, which is what a plain read gave.
+    pub(super) async fn original(
+        &self,
+        path: &str,
+        current: Option<Bytes>,
+        is_good: &(dyn Fn(&Bytes) -> bool + Sync),
+    ) -> Result<Option<Bytes>, Error> {
+        let history = self.histories_if_allowed(path).await?.and_then(|mut found| found.remove(path));
+        let Some(History { mut versions, is_hidden, .. }) = history else { return Ok(current) };
+        if versions.len() == 1 && !is_hidden {
+            return Ok(current);
+        }
+        if never_changes(path) {
+            versions.reverse();
+        }
+        for version in versions.into_iter().take(TRIES_MAX) {
+            let found = match self.get(path, Some(version.id)).await {
+                Err(error) if is_denied(&error) => {
+                    self.findings().refusal = Some("HTTP 403".to_owned());
+                    break;
+                }
+                found => found?,
+            };
+            if let Some(bytes) = found.filter(is_good) {
+                // A repair lists the chunks anew, so their hidden lists would be reported for ever.
+                if current.as_ref() != Some(&bytes) && !path.starts_with("chunks/lists/") {
+                    self.findings().recovered.insert(path.to_owned());
+                }
+                return Ok(Some(bytes));
+            }
+        }
+        Ok(current)
+    }
+
+    /// A key that may not list versions still restores from a bucket that nobody attacked.
+    async fn histories_if_allowed(&self, start: &str) -> Result<Option<BTreeMap<String, History>>, Error> {
+        if self.findings().refusal.is_some() {
+            return Ok(None);
+        }
+        match self.histories(start).await {
+            Ok(found) => Ok(Some(found)),
+            Err(error) if error.is_final() => {
+                self.findings().refusal = Some(error.to_string());
+                Ok(None)
+            }
+            Err(error) => Err(self.failed(start, error)),
+        }
+    }
+
+    /// All versions of the files whose paths begin with `start`.
+    pub(super) async fn histories(&self, start: &str) -> Result<BTreeMap<String, History>, CallError> {
+        let (prefix, mut found) = (format!("{}{start}", self.prefix), BTreeMap::new());
+        let mut after = [String::new(), String::new()];
+        for _ in 0..PAGES_MAX {
+            let mut query = vec![("versions", ""), ("prefix", prefix.as_str())];
+            let markers = [("key-marker", after[0].as_str()), ("version-id-marker", after[1].as_str())];
+            query.extend(markers.into_iter().filter(|(_, marker)| !marker.is_empty()));
+            let page = self.api.get("", &query).await?;
+            read_page(&page, &self.prefix, &mut found);
+            if xml::text(&page, "IsTruncated").as_deref() != Some("true") {
+                return Ok(found);
+            }
+            let next = ["NextKeyMarker", "NextVersionIdMarker"].map(|name| xml::text(&page, name).unwrap_or_default());
+            if next == after {
+                break;
+            }
+            after = next;
+        }
+        Err(CallError::Unanswered("the server's list of versions does not end".into()))
+    }
+}
+
+fn is_denied(error: &Error) -> bool {
+    let Error::Io { source, .. } = error else { return false };
+    let cause = source.get_ref().and_then(|cause| cause.downcast_ref::<object_store::Error>());
+    matches!(cause, Some(object_store::Error::PermissionDenied { .. }))
+}
+
+fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, History>) {
+    let path_and_time = |element: &str| {
+        let path = xml::text(element, "Key")?.strip_prefix(prefix)?.to_owned();
+        Some((path, parse_rfc3339(&xml::text(element, "LastModified")?).ok()?))
+    };
+    for element in xml::elements(page, "Version") {
+        let (Some((path, written_ms)), Some(id)) = (path_and_time(element), xml::text(element, "VersionId")) else {
+            continue;
+        };
+        let bytes = xml::text(element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
+        found.entry(path).or_default().versions.push(Version { id, entry: Entry { bytes, written_ms } });
+    }
+    for element in xml::elements(page, "DeleteMarker") {
+        let Some((path, deleted_ms)) = path_and_time(element) else { continue };
+        let history = found.entry(path).or_default();
+        history.deleted_ms = Some(history.deleted_ms.map_or(deleted_ms, |first| first.min(deleted_ms)));
+        history.is_hidden |= xml::text(element, "IsLatest").as_deref() == Some("true");
+    }
+}
+
+/// Each file as it was first written, without the heads that our own pruning removed.
+fn unpruned(histories: BTreeMap<String, History>) -> BTreeMap<String, Entry> {
+    let first = |history: &History| Some(history.versions.last()?.entry);
+    let heads = histories.iter().filter(|(path, _)| split_head(path).is_some());
+    let heads_ms: BTreeSet<i64> = heads.filter_map(|(_, history)| Some(first(history)?.written_ms)).collect();
+    let listed = |(path, history): (String, History)| {
+        let entry = first(&history)?;
+        // Pruning follows the upload of a head, so a head that was deleted without a much younger one was not pruned.
+        let younger_ms = heads_ms.range(entry.written_ms.saturating_add(PRUNED_AFTER_MS)..).next();
+        let was_due =
+            younger_ms.zip(history.deleted_ms).is_some_and(|(younger_ms, deleted_ms)| *younger_ms <= deleted_ms);
+        let is_pruned = history.is_hidden && was_due && split_head(&path).is_some();
+        (!is_pruned).then_some((path, entry))
+    };
+    histories.into_iter().filter_map(listed).collect()
+}
+
+/// The id of a copy may change, and so may its count of chunks when a later run finds the missing ones.
+fn never_changes(path: &str) -> bool {
+    (path.starts_with("archive/") || path.starts_with("chunks/")) && !path.ends_with(".images")
+}
+
+/// Whether these bytes have the digest or the form that the name of their file asks for; `None` if it asks for none.
+pub(super) fn fits_name(path: &str, bytes: &[u8]) -> Option<bool> {
+    if let Some(id) = parse_chunk_path(path) {
+        return Some(blake3::hash(bytes) == id);
+    }
+    if path == "copy.id" {
+        return Some(std::str::from_utf8(bytes).is_ok_and(|id| id.trim().parse::<crate::Id>().is_ok()));
+    }
+    if path.ends_with(".images") {
+        return Some(ChunkCount::decode(bytes).is_some());
+    }
+    let stem =
+        path.strip_suffix(".plt").or_else(|| path.strip_suffix(".sha256").filter(|_| path.contains("/lists/")))?;
+    let start = HEXLOWER.decode(stem.rsplit(['/', '-']).next()?.as_bytes()).ok()?;
+    Some(sha256(bytes).starts_with(&start))
+}
+
+/// Whether no earlier version can be better than this current one.
+pub(super) fn is_final(path: &str, bytes: &[u8]) -> bool {
+    // The four bytes of a digest in the name of an encrypted file are few enough to be forged.
+    !path.ends_with(".plt") && fits_name(path, bytes).unwrap_or_else(|| !never_changes(path))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::archive::chunk_path;
+    use crate::time::format_rfc3339;
+
+    /// The files that a reader sees. Each is given with the day of its upload and the days of its delete markers.
+    fn seen(files: &[(&str, i64, &[i64])]) -> Vec<String> {
+        let mut page = String::new();
+        for (path, written, deleted) in files {
+            let mut add = |kind: &str, day: i64, is_latest: bool| {
+                let time = format_rfc3339(day * DAY_MS).unwrap();
+                page.push_str(&format!(
+                    "<{kind}><Key>rede/archive/node-{path}</Key><VersionId>v{day}</VersionId><IsLatest>{is_latest}</IsLatest>\
+                     <LastModified>{time}</LastModified><Size>7</Size></{kind}>"
+                ));
+            };
+            for day in deleted.iter().rev() {
+                add("DeleteMarker", *day, Some(day) == deleted.last());
+            }
+            add("Version", *written, deleted.is_empty());
+        }
+        let mut found = BTreeMap::new();
+        read_page(&page, "rede/", &mut found);
+        unpruned(found).into_keys().map(|path| path.replace("archive/node-", "")).collect()
+    }
+
+    #[test]
+    fn what_a_thief_deleted_is_listed_and_a_pruned_head_is_not() {
+        // Node 1 was replaced, and its series was pruned on day 31. The thief came on day 40.
+        let attacked = seen(&[
+            ("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[31, 40]),
+            ("1-aaaaaaaa/spare/heads/0000000001-20261222T175501.250Z.sha256", 0, &[31]),
+            ("4-bbbbbbbb/heads/0000000001-20261222T175501.250Z.sha256", 20, &[40]),
+            ("4-bbbbbbbb/heads/0000000002-20261222T175501.250Z.sha256", 31, &[40]),
+            ("4-bbbbbbbb/keys/old.plt", 1, &[40]),
+        ]);
+        assert_eq!(
+            attacked,
+            [
+                "4-bbbbbbbb/heads/0000000001-20261222T175501.250Z.sha256",
+                "4-bbbbbbbb/heads/0000000002-20261222T175501.250Z.sha256",
+                "4-bbbbbbbb/keys/old.plt"
+            ]
+        );
+    }
+
+    #[test]
+    fn the_last_head_is_listed_however_old_it_was_and_whatever_the_thief_adds_later() {
+        assert_eq!(seen(&[("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[90])]).len(), 1);
+        assert_eq!(
+            seen(&[
+                ("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[1, 30]),
+                ("1-aaaaaaaa/heads/0000000009-20261222T175501.250Z.sha256", 30, &[])
+            ])
+            .len(),
+            2
+        );
+    }
+
+    #[test]
+    fn names_tell_rubbish_from_the_file_where_they_hold_a_digest() {
+        let hex = HEXLOWER.encode(&sha256(b"good"));
+        let list = format!("archive/node-1-aaaaaaaa/spare/lists/{}.sha256", &hex[..16]);
+        let log = format!("archive/node-1-aaaaaaaa/log/20261222T175501.250Z-1-2-0-{}.plt", &hex[..8]);
+        let chunk = chunk_path(blake3::hash(b"good").as_bytes());
+        for path in [&list, &log, &chunk] {
+            assert_eq!((fits_name(path, b"good"), fits_name(path, b"bad")), (Some(true), Some(false)), "{path}");
+        }
+        let head = "archive/node-1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256";
+        assert_eq!(fits_name(head, b"good"), None);
+        let is_final = [&list, &chunk, "copy.id", &log, head].map(|path| is_final(path, b"good"));
+        assert_eq!(is_final, [true, true, false, false, false]);
+        let count = head.replace("sha256", "images");
+        assert!(super::is_final(&count, &ChunkCount::default().encode()) && !super::is_final(&count, b"bad"));
+    }
+}
