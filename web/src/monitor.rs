@@ -9,7 +9,7 @@ use plantao_client::config::Ports;
 use plantao_client::identity::Kind;
 use plantao_client::pki::RootFollower;
 use plantao_client::retry::RetryPolicy;
-use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, TlsVersions};
+use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, Distrust, TlsVersions};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1::{BackupDisk, GetConditionRequest, GetConditionResponse};
 use std::collections::BTreeMap;
@@ -166,7 +166,7 @@ impl Monitor {
     async fn look(&mut self) {
         let own = self.ask(0).await;
         self.is_watched = own.as_ref().is_ok_and(|own| own.watches_pages);
-        self.log_fault(own.as_ref().err());
+        self.log_fault(own.as_ref().err()).await;
         let mut answers = vec![own.ok()];
         let disk = answers[0].as_ref().map(GetConditionResponse::backup_disk).unwrap_or_default();
         self.sight.send_if_modified(|sight| std::mem::replace(&mut sight.disk, disk) != disk);
@@ -193,7 +193,7 @@ impl Monitor {
     }
 
     /// Logs why the own node does not answer, once a minute, and when it answers again.
-    fn log_fault(&mut self, error: Option<&anyhow::Error>) {
+    async fn log_fault(&mut self, error: Option<&anyhow::Error>) {
         let Some(error) = error else {
             if self.fault.take().is_some_and(|fault| fault.logged.is_some()) {
                 crate::log(format_args!("the node answers again"));
@@ -203,12 +203,12 @@ impl Monitor {
         let fault = self.fault.get_or_insert(Fault { since: Instant::now(), logged: None });
         if fault.since.elapsed() > SILENCE_MAX && fault.logged.is_none_or(|at| at.elapsed() >= RELOAD_EVERY) {
             fault.logged = Some(Instant::now());
-            let (node, certificate) =
-                (self.given_nodes.first().map_or("", String::as_str), &self.credentials.certificate);
-            crate::log(format_args!(
-                "warning: this page cannot use its node {node}: {error:#}; its certificate is {}; see plantao status and plantao pki list",
-                certificate.display()
-            ));
+            let (node, nodes) =
+                (self.given_nodes.first().map_or("", String::as_str), self.sight.borrow().nodes.clone());
+            // A refused certificate reaches a call only as a closed connection.
+            let distrust = tokio::time::timeout(ANSWER_TIME_MAX, nodes.distrust_at(node)).await.ok().flatten();
+            let why = distrust.map_or_else(|| format!("{error:#}; see plantao status"), |it| reason(it).to_owned());
+            crate::log(format_args!("warning: this page cannot use its node {node}: {why}"));
         }
     }
 
@@ -267,6 +267,18 @@ impl Monitor {
                 sight.nodes = nodes;
             }
         });
+    }
+}
+
+const fn reason(distrust: Distrust) -> &'static str {
+    match distrust {
+        Distrust::Revoked => "the page's certificate was revoked; issue a new one: plantao pki issue --role web",
+        Distrust::Expired => "the page's certificate has expired; issue a new one: plantao pki issue --role web",
+        Distrust::NodeExpired => "the node's certificate has expired; renew it: plantao pki renew",
+        Distrust::Clock => "a certificate is not valid at this date; look at both clocks: timedatectl",
+        Distrust::OtherNetwork => {
+            "the page's certificate and the node's have different roots; give the page a new one with its ca.crt: plantao pki issue --role web"
+        }
     }
 }
 

@@ -80,7 +80,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     site.until(OFFICE, "plantao status --check", 4, ":7443 parou");
     site.until(OFFICE, "plantao doctor", 4, "D26");
     expect(&site, "] a página de jardins", "dona");
-    site.run(OFFICE, "plantao person invite renata --name Renata --role manager && plantao person reset renata");
+    site.run(OFFICE, "plantao person reset renata");
     expect(&site, "gerência foi redefinida", "dona");
     site.until(OFFICE, "plantao events", 0, "PLT-2344");
 
@@ -94,12 +94,12 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     expect(&site, "Resolvido: a página de jardins", "dona rh ti");
 
     // A page that runs, but that the nodes refuse.
-    site.run(OFFICE, "plantao maintenance start --until 1h --reason teste");
+    site.run(OFFICE, "plantao maintenance start --until 1h --reason teste --yes");
     let identity = site.run("jardins", "cut -d ' ' -f 2 $(find . -name pages)");
     site.run(OFFICE, &format!("plantao pki revoke {} --yes", identity.trim().rsplit('/').next().unwrap()));
     site.until(OFFICE, "plantao status --check", 4, ":7443 parou");
     site.until("jardins", "grep 'cannot use its node' web.log", 0, "revoked");
-    site.run(OFFICE, "plantao notice retire-page jardins && plantao maintenance stop");
+    site.run(OFFICE, "plantao notice retire-page jardins && plantao maintenance stop --yes");
     site.until(OFFICE, "plantao status --check", 0, "");
 
     site.run(OFFICE, "plantao notice set --to outro@c.example && plantao notice set --off");
