@@ -100,7 +100,9 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     }
     let others = left(session, &nodes, &authority, &root).await?.len();
     let names = old.iter().map(|one| one.status.node_name.clone()).collect();
-    session.out.note(&Say::Certificates(CertificateSay::Switches { nodes: names, others }));
+    if !old.is_empty() {
+        session.out.note(&Say::Certificates(CertificateSay::Switches { nodes: names, others }));
+    }
     session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
     authority.switch_root()?;
     let mut done = renew(session, &authority, &old, None).await;
