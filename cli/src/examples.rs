@@ -338,11 +338,11 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao restore apply --patient paciente-7 --at '2026-12-22 17:55' --reason engano --yes -o json",
         RESTORE,
     ),
-    of("archive", "plantao archive status", "plantao archive attach /media/cofre", ATTACH),
+    of("archive", "plantao archive status", "plantao archive attach /media/backup", ATTACH),
     of("archive status", "plantao archive status", "plantao archive status -o json", READ),
     of(
         "archive attach",
-        "plantao archive attach /media/cofre",
+        "plantao archive attach /media/backup",
         "plantao archive attach s3://clinica/plantao --node centro",
         ATTACH,
     ),
@@ -352,11 +352,11 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao archive auto --device /dev/sdb1",
         &[Failed, Usage, Interrupted],
     ),
-    of("archive detach", "plantao archive detach /media/cofre", "plantao archive detach /media/cofre -o json", COPY),
+    of("archive detach", "plantao archive detach /media/backup", "plantao archive detach /media/backup -o json", COPY),
     of(
         "archive verify",
-        "plantao archive verify /media/cofre",
-        "plantao archive verify /media/cofre --recovery-file papel.txt",
+        "plantao archive verify /media/backup",
+        "plantao archive verify /media/backup --recovery-file papel.txt",
         &[Done, Failed, Usage, Degraded, Refused, NotFound, Integrity, Busy],
     ),
     of("archive forget", "plantao archive forget 3f9a01c2", "plantao archive forget 3f9a01c2 -o json", READ),
@@ -364,7 +364,7 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of(
         "drill run",
         "plantao drill run storage-failure",
-        "plantao drill run ransomware --node centro --from /media/cofre",
+        "plantao drill run ransomware --node centro --from /media/backup",
         DRILL,
     ),
     of(
@@ -406,7 +406,7 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of(
         "pki init",
         "plantao pki init --dir ./autoridade --network estetica-sul",
-        "plantao pki init --dir /media/cofre/autoridade --network estetica-sul -o json",
+        "plantao pki init --dir /media/backup/autoridade --network estetica-sul -o json",
         LOCAL,
     ),
     of(

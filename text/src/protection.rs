@@ -181,7 +181,7 @@ impl Facts {
             Some(..=OVERDUE_MS) => None,
             _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
             Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao archive status"),
-            None => Some("Peça à TI para conectar o disco: plantao archive attach /media/cofre"),
+            None => Some("Peça à TI para conectar o disco: plantao archive attach /media/backup"),
         };
         line(
             "Backup fora da rede",

@@ -52,7 +52,7 @@ Exit codes: 0 done, 1 failed, 2 usage or configuration";
 /// Of `plantaod verify`.
 pub const VERIFY: &str = "Examples:
   plantaod verify --config /etc/plantao/plantaod.toml
-  plantaod verify --from /media/cofre --recovery-file papel.txt -o json
+  plantaod verify --from /media/backup --recovery-file papel.txt -o json
 Exit codes: 0 whole, 1 failed, 2 usage or configuration, 9 damage found";
 
 /// Of `plantaod log-copies`.
@@ -64,19 +64,19 @@ Exit codes: 0 each entry is whole somewhere, 1 failed, 2 usage, 9 an entry is wh
 /// Of `plantaod extract`.
 pub const EXTRACT: &str = "Examples:
   plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --out documentos
-  plantaod extract --from /media/cofre --recovery-file papel.txt --at \"2026-12-22 17:55\" --versions --out documentos
+  plantaod extract --from /media/backup --recovery-file papel.txt --at \"2026-12-22 17:55\" --versions --out documentos
 Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 something is damaged or missing";
 
 /// Of `plantaod restore`.
 pub const RESTORE: &str = "Examples:
-  plantaod restore --from /media/cofre --recovery-file papel.txt
-  plantaod restore --from /media/cofre --from s3://clinica/plantao --recovery-file papel.txt --at \"2026-12-22 17:55\"
+  plantaod restore --from /media/backup --recovery-file papel.txt
+  plantaod restore --from /media/backup --from s3://clinica/plantao --recovery-file papel.txt --at \"2026-12-22 17:55\"
 Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the archive, 9 damaged or foreign files";
 
 /// Of `plantaod unseal`.
 pub const UNSEAL: &str = "Examples:
   plantaod unseal --config centro/plantaod.toml --recovery-file papel.txt
-  plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/cofre/papel.txt
+  plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/papel.txt
 Exit codes: 0 done, 1 failed, 2 usage or configuration";
 
 /// Of `plantaod quorum`.

@@ -80,7 +80,7 @@ impl Clinic {
 
     #[track_caller]
     fn output(&self, code: i32, command: &str) -> Output {
-        let command = command.replace("/media/cofre", "disco").replace("estetica-sul", CLUSTER);
+        let command = command.replace("/media/backup", "disco").replace("estetica-sul", CLUSTER);
         let output = self.desk.run(&self.world, &command);
         assert_eq!(output.status.code(), Some(code), "{command}: {}", text(&output));
         output

@@ -53,10 +53,10 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     site.follow(include_str!("../../../docs/operations/maioria-perdida.md"));
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
-    site.until(OFFICE, "mkdir -p /media/cofre && plantao archive attach /media/cofre", 0, "");
+    site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");
     ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
-                    --restore /media/cofre --recovery-file papel.txt";
+                    --restore /media/backup --recovery-file papel.txt";
     site.until("engano", mistyped, 1, "este backup é da rede estetica-sul, e não de estetica-sol");
     let said = site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
     assert!(said.contains("(America/Sao_Paulo): quem saiu") && said.contains("  julia  Júlia Reis ("), "{said}");

@@ -12,7 +12,7 @@ settings! {
         /// The quiet hour for that, in links.zone.
         hour: u16 = "hour", default("3"), number(0..=23);
         /// The disk or bucket for the ransomware drill, as this node reaches it; absent: that drill runs on request only.
-        copy: Option<String> = "copy", optional("\"/media/cofre\""),
+        copy: Option<String> = "copy", optional("\"/media/backup\""),
             text("an absolute path or s3://BUCKET/PREFIX", |text| {
                 (text.starts_with('/') || text.starts_with("s3://")).then(|| text.to_owned())
             });
