@@ -342,9 +342,11 @@ fn capital(text: &str) -> String {
 fn majority(network: &Network) -> Page {
     let voters: Vec<&Place> = network.places.iter().filter(|place| place.votes).collect();
     let list: String = voters.iter().map(|place| format!("- {} ({})\n", place.name, place.site)).collect();
+    let survivor = voters.first().map_or("NÓ", |place| place.name.as_str());
+    let other = network.places.iter().find(|place| place.keyed && place.name != survivor);
+    let other = other.map_or("unidade-nova", |place| place.name.as_str());
     let revocation = |place: &Place| format!("   - {}: `plantao pki revoke {} --machine`\n", place.name, place.number);
     let revocations: String = network.places.iter().map(revocation).collect();
-    let survivor = voters.first().map_or("NÓ", |place| place.name.as_str());
     let body = format!(
         "A rede tem {} e só grava se pelo menos {} funcionarem. A agenda continua disponível para consulta em cada nó que \
          funciona.\n\n{list}\n\
@@ -362,7 +364,7 @@ fn majority(network: &Network) -> Page {
          ```console\n$ plantao quorum show --stale\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida' \
          --dry-run\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida'\n```\n\n\
          3. Antes disso, guarde os discos dos nós perdidos, se existirem: não os apague e **não os ligue depois**.\n\
-         4. Convide cada computador novo, por exemplo: `plantao member add {survivor}`. Para o nó externo, acrescente \
+         4. Convide cada computador novo, por exemplo: `plantao member add {other}`. Para o nó externo, acrescente \
          `--off-site`. Se não sobrou nenhuma unidade, o primeiro computador novo pede a senha de papel.\n\
          5. Revogue os certificados de cada computador perdido, e só deles:\n\n{revocations}\n\
          A chave raiz das unidades perdidas continua válida. Em caso de furto, avise hoje o encarregado de dados.\n\n\

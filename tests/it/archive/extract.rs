@@ -74,8 +74,7 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     clinic.output(0, &format!("{tool} patient merge de-novo --into helena --undo --yes"));
     clinic.says(3, &format!("{tool} import unidos"), "PLT-9127");
     clinic.output(0, &format!("{tool} patient merge de-novo --into helena --yes"));
-    let grant =
-        "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document termo.txt";
+    let grant = "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document termo.txt";
     std::fs::write(clinic.path("termo.txt"), "termo").unwrap();
     clinic.output(0, &format!("{tool} {grant}"));
 

@@ -180,6 +180,7 @@ fn every_step_of_the_printed_runbooks_works() {
         for step in page.lines().filter_map(|line| line.strip_prefix("$ ")) {
             match step.split(' ').nth(1).unwrap() {
                 "member" => drop(site.join(site.spawn(OFFICE, &format!("{step} --confirm jardins")), "novo", "")),
+                "--cert" if step.contains("apply") => drop(site.run(OFFICE, &format!("{step} --yes"))),
                 "switchover" => drop(site.until(OFFICE, &format!("{step} --yes"), 0, "")),
                 "quorum" if step.contains("recover") && !step.ends_with("--dry-run") => {
                     drop(site.run(OFFICE, &format!("{step} --confirm estetica-sul")))
@@ -193,6 +194,8 @@ fn every_step_of_the_printed_runbooks_works() {
     };
     follow(&mut site, "leia-primeiro.md");
     follow(&mut site, "troca-planejada.md");
+    follow(&mut site, "desfazer.md");
+    site.until(OFFICE, "plantao pki list | grep manager/desfazer", 0, "revogado");
     site.stop("jardins", Signal::KILL);
     follow(&mut site, "queda-jardins.md");
     let survivor = site.run("centro", r"grep -m1 -oP -- '--keep \K\w+' roteiros/maioria-perdida.md");

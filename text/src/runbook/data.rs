@@ -58,7 +58,7 @@ pub(super) fn everything_lost(network: &Network) -> Page {
          ```console\n$ plantaod setup --network {name} --name {first} --authority /media/nova --restore /media/backup \
          --recovery-file papel.txt\n```\n\n\
          3. Anote até que horário o comando restaurou: a equipe lança de novo o que veio depois. Apague `papel.txt`.\n\
-         4. Convide os outros computadores:\n{invitations}\
+         4. Convide cada um dos outros computadores com `member add`.\n{invitations}\
          5. Os certificados antigos não valem mais. Emita outros para os programas e repita o `context setup` no computador de \
          cada operador. Instale nos navegadores o `raiz.crt` de cada página.\n\
          6. Peça a um gestor que revise o acesso de todas as pessoas, na página Pessoas.\n\

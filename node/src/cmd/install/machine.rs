@@ -234,10 +234,12 @@ impl Machine<'_> {
         write_durably(&Unfinished::file(&self.file), by.text().as_bytes())?;
         rename_durably(&self.draft(), &self.file)?;
         self.written.clear();
-        let (keys, lang) = (defaults::device(&self.keys), self.console.lang);
-        if keys == defaults::device(&self.data) {
+        let (keys, lang) = (Volume::of(&self.keys), self.console.lang);
+        if defaults::device(&self.keys) == defaults::device(&self.data)
+            || keys.shares_a_disk_with(&Volume::of(&self.data))
+        {
             self.console.say(say::keys_beside_data(lang, self.keys.display()));
-        } else if [Path::new("/"), &self.file].into_iter().any(|system| defaults::device(system) == keys) {
+        } else if keys.kind == VolumeKind::Own {
             self.console.say(say::keys_on_system_disk(lang, self.keys.display()));
         }
         Ok(())
