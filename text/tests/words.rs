@@ -69,6 +69,7 @@ fn sentences(text: &str, before: &str) -> Vec<String> {
             match chars.next()? {
                 '"' => return Some(out),
                 '\\' if chars.next_if_eq(&'\n').is_some() => while chars.next_if(|c| c.is_whitespace()).is_some() {},
+                '\\' if chars.next_if_eq(&'n').is_some() => out.push('\n'),
                 '\\' => out.push(chars.next()?),
                 '{' => {
                     while chars.next()? != '}' {}
@@ -78,7 +79,10 @@ fn sentences(text: &str, before: &str) -> Vec<String> {
             }
         }
     };
-    code.split(before).skip(1).filter_map(literal).filter(|text| text.chars().any(char::is_alphabetic)).collect()
+    // Each line is translated by itself.
+    let literals: Vec<String> = code.split(before).skip(1).filter_map(literal).collect();
+    let lines = literals.iter().flat_map(|text| text.lines());
+    lines.filter(|line| line.chars().any(char::is_alphabetic)).map(str::to_owned).collect()
 }
 
 /// Whoever reads Portuguese gets no half of an error in English. What a node says with a number has its Portuguese by that
