@@ -76,6 +76,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     site.until("jardins", "cat $(find . -name pages)", 0, ":7443");
     site.until(OFFICE, "plantao notice retire-page jardins", 6, "PLT-2346");
 
+    let next = if leader(&site) == "centro" { "jardins" } else { "centro" };
     kill_page(&mut site);
     site.until(OFFICE, "plantao status --check", 4, ":7443 parou");
     site.until(OFFICE, "plantao doctor", 4, "D26");
@@ -85,7 +86,6 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     site.until(OFFICE, "plantao events", 0, "PLT-2344");
 
     // The next leader knows who has been served.
-    let next = if leader(&site) == "centro" { "jardins" } else { "centro" };
     site.until(OFFICE, &format!("plantao switchover --to {next} --yes --reason teste"), 0, "");
     site.run("centro", "rm full");
     expect(&site, "] a página de jardins", "dona rh ti");
