@@ -246,7 +246,8 @@ impl Service<'_> {
     ) -> Result<DiskState, Failure> {
         let (place, owner) = (folder.display().to_string(), mount::owner(folder));
         // The network keeps the path that the operator uses.
-        let target = ArchiveCopy { connection: disk.connection, failure_code: 0, overdue: false, ..copy.clone() };
+        let (connection, plugged_node_id) = (disk.connection, network.node_id);
+        let target = ArchiveCopy { connection, plugged_node_id, failure_code: 0, overdue: false, ..copy.clone() };
         let job = Job {
             place: &place,
             target,

@@ -109,10 +109,11 @@ impl<'a> Reader<'a> {
         };
         let mut footer = vec![outcome.say(self.lang)];
         footer.extend(self.folder_warning(copy));
-        footer.extend(
-            (medium(copy) == "disk").then(|| ArchiveSay::DetachNext { place: &shell_word(&copy.place) }.say(self.lang)),
-        );
-        footer.extend(copy.automatic.then(|| say::starts_by_itself(self.lang)));
+        // The backup service unmounts its disk by itself.
+        if medium(copy) == "disk" && copy.plugged_node_id == 0 {
+            footer.push(ArchiveSay::DetachNext { place: &shell_word(&copy.place) }.say(self.lang));
+            footer.extend(copy.automatic.then(|| say::starts_by_itself(self.lang)));
+        }
         Report {
             kind: "archive_attach",
             head: Map::from_iter([

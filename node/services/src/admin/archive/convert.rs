@@ -58,10 +58,17 @@ pub(super) fn archive(
         image_backlog_bytes: backlog.map_or(0, |backlog| backlog.amount.bytes),
         image_backlog_ms: u64::try_from(backlog_time.as_millis()).unwrap_or(u64::MAX),
         applied_index,
-        has_leader: requests.consensus().leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX),
+        has_leader: has_leader(requests),
         copies: copies.collect(),
         records_kinds: requests.level()? >= LEVEL_HISTORIES,
     })
+}
+
+fn has_leader(requests: &Requests) -> bool {
+    let (consensus, status) = (requests.consensus(), requests.consensus().status());
+    // The only voter is its own majority, and hears from nobody.
+    let leads_alone = consensus.leads() && status.members.iter().filter(|member| member.voter).count() == 1;
+    leads_alone || consensus.leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX)
 }
 
 fn copy(backup: &Backup) -> v1::ArchiveCopy {
