@@ -40,6 +40,7 @@ pub enum HistorySay<'a> {
     Gap { from: &'a str, to: &'a str },
     Filled { node: &'a str },
     CutOff { node: &'a str },
+    Repaired(u64),
     DamageRemains { files: usize, place: &'a str },
     LacksImages { chunks: u64, place: &'a str },
     WithoutPaper,
@@ -94,6 +95,10 @@ impl HistorySay<'_> {
                     "{node} está sem contato com o líder, então podem faltar alterações feitas em outras unidades."
                 ),
                 format!("{node} has no contact with a leader, so changes from other units may be missing."),
+            ),
+            Self::Repaired(files) => (
+                format!("Arquivos danificados que foram substituídos: {files}. Se isso se repetir, troque o disco."),
+                format!("Damaged files that were replaced: {files}. If this happens again, replace the disk."),
             ),
             Self::DamageRemains { files, place } => (
                 format!(

@@ -34,7 +34,7 @@ enum Step {
     TakeOver(Role, usize),
     /// The disk is pulled out during `attach`.
     Pull(usize),
-    /// A snapshot and a chunk become empty or short.
+    /// A snapshot and a chunk become empty or short, or get other bytes.
     Spoil(usize),
     /// Files are copied by hand from one disk to another, which is wiped first.
     Copy(usize, usize),
@@ -331,9 +331,9 @@ impl Life {
         if self.disks[disk].attached.is_some()
             && self.disks[disk].writers == [self.networks[&Role::Real].history].into()
         {
-            let bytes = [0, 100][self.below(2)];
+            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.below(3)];
             let files = "$(ls -t archive/*/snapshots/*.plt | head -n 1) $(ls chunks/??/* | head -n 1)";
-            self.site.run(LAPTOP, &format!("cd /media/{disk} && truncate -s {bytes} {files}"));
+            self.site.run(LAPTOP, &format!("cd /media/{disk} && {how} {files}"));
             self.disks[disk].is_spoiled = true;
         }
     }

@@ -177,6 +177,8 @@ impl Fed {
         let remains = HistorySay::DamageRemains { files: damaged.len(), place: &quoted };
         holding.remarks =
             self.remarks.iter().cloned().chain((!damaged.is_empty()).then(|| remains.say(lang))).collect();
+        let repaired = self.progress.repaired_files;
+        holding.remarks.extend((repaired > 0).then(|| HistorySay::Repaired(repaired).say(lang)));
         Ok(holding)
     }
 }

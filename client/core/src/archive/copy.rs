@@ -24,10 +24,13 @@ const TRANSFERS_MAX: usize = 4;
 /// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
 const HEADS_MIN: usize = 2;
 
+/// Of the chunks that a disk has already, a run reads about this much: ten seconds of a USB disk.
+const SCRUB_BYTES: u64 = 1 << 30;
+
 /// How to check the files that a copy already has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Recheck {
-    /// They count by their names and lengths.
+    /// They count by their names and lengths. A run on a disk still reads all rows and a sample of the chunks.
     Names,
     /// They are read, and damaged ones are copied again.
     Content,
@@ -49,6 +52,8 @@ pub struct Progress {
     pub written_files: u64,
     /// Their bytes.
     pub written_bytes: u64,
+    /// Those of them that replaced a damaged file.
+    pub repaired_files: u64,
     /// Bytes that the copy holds of the current archive, whether written or found.
     pub held_bytes: u64,
     /// Chunks that no node could give.
@@ -62,15 +67,40 @@ pub struct ArchiveCopy {
     /// Chunks that are in a list.
     chunks: BTreeMap<[u8; 32], Lengths>,
     damaged_lists: Vec<String>,
+    sample: Sample,
     recheck: Recheck,
     progress: Progress,
     _lock: Option<std::fs::File>,
+}
+
+/// The chunks that a run reads although their lengths are right. Each run draws anew, so rot is found sooner or later.
+#[derive(Clone, Copy)]
+struct Sample {
+    parts: u64,
+    part: u64,
+}
+
+impl Sample {
+    fn draw(chunk_bytes: u64) -> Result<Self, Error> {
+        let parts = chunk_bytes.div_ceil(SCRUB_BYTES).max(1);
+        let chance = Id::random().map_err(crate::Error::Randomness)?;
+        Ok(Self { parts, part: Self::number(chance.as_bytes()) % parts })
+    }
+
+    fn has(self, id: &[u8; 32]) -> bool {
+        Self::number(id) % self.parts == self.part
+    }
+
+    fn number(bytes: &[u8]) -> u64 {
+        bytes.iter().take(6).fold(0, |number, byte| (number << 8) | u64::from(*byte))
+    }
 }
 
 /// What became of one file.
 enum Transfer {
     Kept(Bytes),
     Written(Bytes),
+    Repaired(Bytes),
     Unavailable,
 }
 
@@ -83,7 +113,8 @@ impl ArchiveCopy {
         let lock = place.backend.claim().await?;
         let survey = Survey::of(&place).await?;
         let ChunkListing { chunks, damaged_lists } = ChunkListing::of(&place).await?;
-        Ok(Self { place, survey, chunks, damaged_lists, recheck, progress: Progress::default(), _lock: lock })
+        let sample = Sample::draw(chunks.values().filter_map(|lengths| lengths.found).sum())?;
+        Ok(Self { place, survey, chunks, damaged_lists, sample, recheck, progress: Progress::default(), _lock: lock })
     }
 
     /// Its most recent catalog.
@@ -171,7 +202,8 @@ impl ArchiveCopy {
             let found = self.survey.entries.get(&path).map(|entry| entry.bytes);
             match (ours.get(&path), self.trusted_bytes(Lengths { listed, found })) {
                 (Some(ours), _) if *ours != digest => return Err(Error::Damaged { path }),
-                (Some(_), Some(bytes)) => self.progress.held_bytes += bytes,
+                // One flipped bit in these files can cost the whole restore, and they are small beside the images.
+                (Some(_), Some(bytes)) if self.place.is_bucket() => self.progress.held_bytes += bytes,
                 _ => wanted.push((path, digest)),
             }
         }
@@ -214,8 +246,8 @@ impl ArchiveCopy {
         let mut wanted = Vec::new();
         for id in ids {
             match self.chunks.get(id).and_then(|lengths| self.trusted_bytes(*lengths)) {
-                Some(bytes) => self.progress.held_bytes += bytes,
-                None => wanted.push(*id),
+                Some(bytes) if self.place.is_bucket() || !self.sample.has(id) => self.progress.held_bytes += bytes,
+                _ => wanted.push(*id),
             }
         }
         let place = &self.place;
@@ -224,7 +256,7 @@ impl ArchiveCopy {
         };
         let (mut transfers, mut list) = (stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX), String::new());
         while let Some((id, done)) = transfers.try_next().await? {
-            if let Transfer::Kept(chunk) | Transfer::Written(chunk) = &done {
+            if let Transfer::Kept(chunk) | Transfer::Written(chunk) | Transfer::Repaired(chunk) = &done {
                 let bytes = Some(chunk.len() as u64);
                 let before = self.chunks.insert(id, Lengths { listed: bytes, found: bytes });
                 if before.is_none_or(|before| before.listed.is_none()) {
@@ -331,7 +363,8 @@ impl Progress {
     fn count(&mut self, done: &Transfer) {
         match done {
             Transfer::Kept(bytes) => self.held_bytes += bytes.len() as u64,
-            Transfer::Written(bytes) => {
+            Transfer::Written(bytes) | Transfer::Repaired(bytes) => {
+                self.repaired_files += u64::from(matches!(done, Transfer::Repaired(_)));
                 self.held_bytes += bytes.len() as u64;
                 self.written_bytes += bytes.len() as u64;
                 self.written_files += 1;
@@ -347,10 +380,12 @@ async fn transfer(
     path: &str,
     is_good: impl Fn(&Bytes) -> bool,
 ) -> Result<Transfer, Error> {
-    if let Some(bytes) = to.read(path).await?.filter(&is_good) {
+    let found = to.read(path).await?;
+    let was_there = found.is_some();
+    if let Some(bytes) = found.filter(&is_good) {
         return Ok(Transfer::Kept(bytes));
     }
     let Some(bytes) = from.read(path).await?.filter(&is_good) else { return Ok(Transfer::Unavailable) };
     to.write(path, bytes.clone()).await?;
-    Ok(Transfer::Written(bytes))
+    Ok(if was_there { Transfer::Repaired(bytes) } else { Transfer::Written(bytes) })
 }

@@ -141,18 +141,19 @@ async fn damage_to_any_file_is_named_and_repaired_and_hides_no_other_file() {
     let (_directory, place) = disk_with(&archive).await;
     for path in place.list("").await.unwrap().into_keys() {
         let mut bytes = place.read(&path).await.unwrap().unwrap().to_vec();
+        let is_content = path.ends_with(".plt") || parse_chunk_path(&path).is_some();
         let near_the_end = bytes.len() - 2;
         bytes[near_the_end] ^= 1;
         place.write(&path, bytes.into()).await.unwrap();
         let found = check(&place).await;
         assert_eq!((found.damaged, &found.newest.files), (vec![path], &archive.0.files));
-        attach(&place, &archive, Recheck::Content, 0).await.unwrap();
+        assert_eq!(attach(&place, &archive, Recheck::Names, 0).await.unwrap().repaired_files, u64::from(is_content));
     }
     assert!(check(&place).await.damaged.is_empty());
 }
 
 #[tokio::test]
-async fn a_short_file_is_noticed_and_copied_again_without_reading_the_others() {
+async fn a_short_file_is_noticed_by_its_length_and_copied_again() {
     let with_lengths = archive(1, 1, 2);
     let signer = Signer::from_seed(&[!1; 32]);
     let of_an_older_node =
