@@ -144,8 +144,9 @@ impl ArchiveSay<'_> {
                 format!("Before you unplug the disk: plantao archive detach {place}"),
             ),
             Self::SafeToUnplug => (
-                "Tudo está gravado. Pode ejetar o disco. Guarde-o longe da senha de papel.".into(),
-                "Everything is on the disk. You can eject it. Keep it apart from the paper passphrase.".into(),
+                "Nenhuma gravação está em andamento. Pode ejetar o disco. Guarde-o longe da senha de papel.".into(),
+                "Nothing is being written to the disk. You can eject it. Keep it apart from the paper passphrase."
+                    .into(),
             ),
             Self::Intact { files } => {
                 (format!("Os {files} arquivos estão íntegros."), format!("All {files} files are intact."))

@@ -7,7 +7,7 @@ crate::sentences::sentences! {
     shared_folder(place) =
         "{place} é uma pasta em um servidor de arquivos. Ela não conta como cópia fora da rede: um ransomware a alcança.",
         "{place} is a folder on a file server. It is not an offline copy: ransomware can reach it.";
-    all_written() = "Tudo está gravado.", "Everything is written.";
+    all_written() = "Nenhuma gravação está em andamento.", "Nothing is being written.";
     clone_found() =
         "Esta cópia foi duplicada de outra. A rede passa a acompanhar as duas, cada uma com o seu id.",
         "This copy and another one had the same id. The network tracks both, each under an id of its own.";

@@ -201,12 +201,18 @@ impl Service<'_> {
         mount::mount(&device, &kind, at, Access::Read).await?;
         let found = self.identify(disk, network).await;
         mount::unmount(at).await?;
+        let nodes = [self.node.clone()];
+        // A known disk that lost its copy is a failed backup too.
+        if let Err(failure) = &found
+            && let Some(copy) = network.copies.iter().find(|copy| copy.automatic && disk.may_hold(copy))
+        {
+            record::failed(&nodes, copy, failure, self.session).await;
+        }
         let (copy, folder) = found?;
         disk.copy = Some(copy.clone());
         if !copy.automatic {
             return Ok(DiskState::Unconfirmed);
         }
-        let nodes = [self.node.clone()];
         if let Err(failure) = mount::mount(&device, &kind, at, Access::Write).await {
             record::failed(&nodes, &copy, &failure, self.session).await;
             return Err(failure);

@@ -10,7 +10,7 @@ const GUARDS: &str = "nodev,nosuid,noexec,nosymfollow";
 
 #[derive(Clone, Copy)]
 pub(super) enum Access {
-    /// Not one byte of the disk changes.
+    /// No file of the disk changes.
     Read,
     Write,
 }
@@ -22,8 +22,7 @@ pub(super) fn is_supported(kind: &str) -> bool {
 
 pub(super) async fn mount(device: &Path, kind: &str, at: &Path, access: Access) -> Result<(), Failure> {
     let access = match access {
-        // Even a read-only mount would replay the journal.
-        Access::Read if kind.starts_with("ext") => "ro,noload",
+        // This still replays a journal. Without that, a disk that was pulled out would show none of its last files.
         Access::Read => "ro",
         Access::Write => "rw",
     };

@@ -171,9 +171,9 @@ impl Check<'_> {
             Depth::Names => ArchiveSay::SafeToUnplug.say(lang),
             _ => ArchiveSay::Intact { files: *files }.say(lang),
         });
-        if let Some(holding) = holding.filter(|_| is_whole && matches!(self.depth, Depth::Content | Depth::Replayed(_)))
-        {
-            lines.extend(holding.gaps.is_empty().then(|| HistorySay::Continuous.say(lang)));
+        if let Some(holding) = holding.filter(|_| is_whole && !matches!(self.depth, Depth::ReplayFailed(_))) {
+            let is_continuous = holding.gaps.is_empty() && !matches!(self.depth, Depth::Names);
+            lines.extend(is_continuous.then(|| HistorySay::Continuous.say(lang)));
             let time = holding.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
         }
@@ -182,7 +182,7 @@ impl Check<'_> {
                 lines.extend([HistorySay::WithoutPaper, HistorySay::ReplayNext { place }].map(|one| one.say(lang)));
             }
             Depth::Replayed(told) => {
-                lines.push(HistorySay::Replayed { counts: &counts(&told["counts"], lang) }.say(lang))
+                lines.push(HistorySay::Replayed { counts: &counts(&told["counts"], lang) }.say(lang));
             }
             Depth::ReplayFailed(_) => lines.push(HistorySay::NotReplayed.say(lang)),
             Depth::Names | Depth::Content => {}

@@ -99,6 +99,14 @@ pub enum Error {
         /// Directory or bucket.
         place: String,
     },
+    /// There is no head, but a copy lies one folder further down.
+    #[error("{place} is not the folder of the copy; give {folder} instead")]
+    Below {
+        /// The directory.
+        place: String,
+        /// The directory in it that holds a copy.
+        folder: String,
+    },
     /// One writer at a time.
     #[error("another program writes to {place}")]
     InUse {

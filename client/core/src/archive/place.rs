@@ -12,6 +12,9 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
+/// Entries of a directory that are looked at for a copy in one of them.
+const FOLDERS_MAX: usize = 1_000;
+
 /// Something that gives files: a place, or a node over the network.
 #[tonic::async_trait]
 pub trait Files: Send + Sync {
@@ -83,6 +86,16 @@ impl Place {
     fn directory(path: &Path, readers: Readers) -> Result<Self, Error> {
         let disk = Disk::open(path, readers)?;
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
+    }
+
+    /// The error for a place without an archive. On the day of a restore, nobody remembers the folder of the copy.
+    pub fn has_no_archive(&self) -> Error {
+        let folders = std::fs::read_dir(&self.name).into_iter().flatten().flatten().take(FOLDERS_MAX);
+        let below = folders.map(|entry| entry.path()).find(|folder| folder.join(super::COPY_ID_FILE).is_file());
+        match below.filter(|_| !self.is_bucket()) {
+            Some(folder) => Error::Below { place: self.to_string(), folder: folder.display().to_string() },
+            None => Error::Empty { place: self.to_string() },
+        }
     }
 
     /// Whether it is a bucket.

@@ -206,6 +206,16 @@ async fn files_of_other_systems_are_no_damage_and_stay() {
 }
 
 #[tokio::test]
+async fn a_copy_in_a_folder_of_the_disk_is_named() {
+    let disk = tempfile::tempdir().unwrap();
+    let place = Place::private(disk.path()).unwrap();
+    assert!(matches!(place.has_no_archive(), Error::Empty { .. }));
+    place.write(&format!("Cópia/{COPY_ID_FILE}"), "x".into()).await.unwrap();
+    let refusal = verify(&place, Recheck::Names, &|_, _| ()).await.unwrap_err();
+    assert!(matches!(&refusal, Error::Below { folder, .. } if folder.ends_with("/Cópia")), "{refusal}");
+}
+
+#[tokio::test]
 async fn a_node_that_was_put_back_cannot_continue_a_copy() {
     let (_directory, place) = disk_with(&archive(1, 1, 5)).await;
     let copy = ArchiveCopy::open(place, Recheck::Names).await.unwrap();

@@ -37,7 +37,7 @@ pub async fn verify(
 ) -> Result<Verification, Error> {
     let Survey { mut catalogs, damaged_heads: mut damaged, entries } = Survey::of(place).await?;
     let Some(newest) = catalogs.last().cloned() else {
-        return Err(damaged.pop().map_or(Error::Empty { place: place.to_string() }, |path| Error::Damaged { path }));
+        return Err(damaged.pop().map_or_else(|| place.has_no_archive(), |path| Error::Damaged { path }));
     };
     catalogs.sort_by_key(|catalog| catalog.head.until_ms);
     let ChunkListing { chunks, damaged_lists } = ChunkListing::of(place).await?;

@@ -94,6 +94,7 @@ impl Sources {
         found.sort_by_key(|(_, catalog)| std::cmp::Reverse((catalog.head.incarnation, catalog.head.until_ms)));
         let newest = match found.first() {
             Some((_, newest)) => &newest.head,
+            None if damaged_heads.is_empty() && places.len() == 1 => return Err(places[0].has_no_archive().into()),
             None if damaged_heads.is_empty() => return Err(archive::Error::Empty { place: names.join(", ") }.into()),
             None => return Err(ReadError::NoSnapshot(damaged_heads)),
         };
