@@ -11,6 +11,7 @@ use super::name::{chunk_path, parse_chunk_path};
 use super::place::{Files as _, Place};
 use super::sums::{self, sha256};
 use bytes::Bytes;
+use data_encoding::HEXLOWER;
 use std::collections::BTreeMap;
 
 /// The folder of the lists.
@@ -72,11 +73,13 @@ pub(super) struct ChunkCount {
 
 impl ChunkCount {
     pub(super) fn encode(self) -> Bytes {
-        format!("listed {}\nmissing {}\n", self.listed, self.missing).into()
+        let counts = format!("listed {}\nmissing {}\n", self.listed, self.missing);
+        format!("{counts}sha256 {}\n", HEXLOWER.encode(&sha256(counts.as_bytes()))).into()
     }
 
     pub(super) fn decode(file: &[u8]) -> Option<Self> {
-        let (listed, missing) = std::str::from_utf8(file).ok()?.strip_suffix('\n')?.split_once("\nmissing ")?;
-        Some(Self { listed: listed.strip_prefix("listed ")?.parse().ok()?, missing: missing.parse().ok()? })
+        let mut lines = std::str::from_utf8(file).ok()?.lines();
+        let mut number = |name: &str| lines.next()?.strip_prefix(name)?.parse().ok();
+        Some(Self { listed: number("listed ")?, missing: number("missing ")? }).filter(|count| count.encode() == file)
     }
 }
