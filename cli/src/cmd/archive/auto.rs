@@ -198,11 +198,14 @@ impl Service<'_> {
     async fn back_up(&self, disk: &mut Plugged, network: &GetArchiveResponse) -> Result<DiskState, Failure> {
         let (device, at) = (disk.device.node(), &self.args.mount_point);
         let kind = disk.file_system.clone().unwrap_or_default().1;
-        mount::mount(&device, &kind, at, Access::Read).await?;
-        let found = self.identify(disk, network).await;
-        mount::unmount(at).await?;
+        let looking = async {
+            mount::mount(&device, &kind, at, Access::Read).await?;
+            let found = self.identify(disk, network).await;
+            mount::unmount(at).await.and(found)
+        };
+        let found = looking.await;
         let nodes = [self.node.clone()];
-        // A known disk that lost its copy is a failed backup too.
+        // A known disk that does not mount, or that lost its copy, is a failed backup too.
         if let Err(failure) = &found
             && let Some(copy) = network.copies.iter().find(|copy| copy.automatic && disk.may_hold(copy))
         {

@@ -35,8 +35,13 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
         return;
     }
     // Rows that cannot be read stop the node.
-    for copy in Backup::all(&**requests.state(), requests.consensus().time()).unwrap_or_default() {
-        warn_of_copy(&copy, warn);
+    let copies = Backup::all(&**requests.state(), requests.consensus().time()).unwrap_or_default();
+    for copy in &copies {
+        // Disks that take turns at one path are separate incidents, and the operator must know which one is meant.
+        let is_ambiguous = copies.iter().any(|other| other.id != copy.id && other.place() == copy.place());
+        let id: String = copy.id.to_string().chars().take(8).collect();
+        let name = if is_ambiguous { format!("{} ({id})", copy.place()) } else { copy.place().to_string() };
+        warn_of_copy(copy, &name, warn);
     }
     let drills = rows::drills(requests.state(), DRILLS_READ_MAX).unwrap_or_default();
     for scenario in Scenario::ALL {
@@ -47,8 +52,7 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
     }
 }
 
-fn warn_of_copy(copy: &Backup, warn: &mut dyn FnMut(u32, String, &str)) {
-    let place = copy.place();
+fn warn_of_copy(copy: &Backup, place: &str, warn: &mut dyn FnMut(u32, String, &str)) {
     if let Some(code) = copy.row.failure {
         let message = format!("the last backup to {place} failed with PLT-{code}");
         warn(2336, message, "run plantao archive attach for this copy to see why, and remove the cause");
