@@ -108,7 +108,7 @@ impl Exit {
             9126 | 9127 => Self::Partial,
             9006 | 9032 => Self::Interrupted,
             9008 | 9009 => Self::NotFound,
-            9013 | 9022 | 9037 | 9046 | 9047 | 9051 | 9052 | 9054 | 9090 | 9092 | 9135 => Self::Refused,
+            9013 | 9022 | 9037 | 9046 | 9047 | 9051 | 9052 | 9054 | 9090 | 9092 => Self::Refused,
             9004 | 9015 | 9041..=9045 => Self::Connect,
             9016 => Self::Denied,
             9017 | 9023 => Self::NoLeader,

@@ -297,9 +297,6 @@ pub(crate) enum Failure {
     /// The paper passphrase does not open the authority.
     #[error("this paper passphrase does not open the authority")]
     WrongPaper,
-    /// A unit, room or professional of this id has other data, which was kept.
-    #[error("this id exists with other data")]
-    KeptOther,
     /// Certificates are not touched while a node is away or nobody leads.
     #[error("this is not the moment to touch certificates")]
     NotNow {
@@ -396,7 +393,6 @@ impl Failure {
             Self::ReadBackDiffers { .. } => 9026,
             Self::Compacted { .. } => 9027,
             Self::Authority { .. } | Self::WrongPaper => 9028,
-            Self::KeptOther => 9135,
             Self::UnknownCode { .. } => 9029,
             Self::OutputClosed | Self::Output(_) => 9030,
             Self::Work { .. } => 9031,

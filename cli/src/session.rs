@@ -189,8 +189,7 @@ impl Session {
     ) -> Result<Exit, Failure> {
         let is_other = |done: &Written| !done.changed && done.kept_content == KeptContent::Different;
         match &written {
-            Ok(done) if is_other(done) => self.written(change, header, written).and(Err(Failure::KeptOther)),
-            Ok(done) if !self.out.format.is_json() => {
+            Ok(done) if !is_other(done) && !self.out.format.is_json() => {
                 let (lang, outcome) = (self.out.lang, if done.changed { Word::Confirmed } else { Word::AlreadySo });
                 let (outcome, id) = (lang.word(outcome), change.object.to_string());
                 let fields = vec![(Word::Outcome, outcome.into()), (what, name.into()), (Word::Id, id.into())];

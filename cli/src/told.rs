@@ -114,7 +114,6 @@ impl Told {
             Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
             Failure::NoArchive
-            | Failure::KeptOther
             | Failure::InvitationOver
             | Failure::Declined
             | Failure::NeedsReason

@@ -30,9 +30,9 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     let room = |name: &str| format!("plantao room add centro-sala-1 --unit centro --name '{name}'");
     let same = site.run(OFFICE, &room("Sala 1"));
     assert!(same.contains("já estava assim") && same.contains("Sala 1 (centro-sala-1)"), "{same}");
-    site.until(OFFICE, &room("Laser"), 6, "PLT-9135");
+    assert!(site.run(OFFICE, &room("Laser")).contains("NÃO gravado"));
     assert_eq!(site.json(OFFICE, &room("Sala 1"))["write"]["differs"], false);
-    site.until(OFFICE, &(room("Laser") + " -o json"), 6, "\"differs\": true");
+    assert_eq!(site.json(OFFICE, &room("Laser"))["write"]["differs"], true);
 
     let warning = run("patient register --id outra --unit centro --name 'MARIA SILVA' --birth-date 1980-01-01");
     run("unit zone centro America/Manaus");

@@ -324,7 +324,7 @@ pub(crate) mod samples {
             files: 11,
         };
         let chosen = found.histories.choose(None).ok();
-        Check { place: "/media/cofre".into(), found: &found, chosen, depth: Depth::Content }
+        Check { place: "/media/backup".into(), found: &found, chosen, depth: Depth::Content }
             .report(&Reader { lang, zone: &zone() })
     }
 }
