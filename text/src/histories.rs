@@ -34,6 +34,7 @@ pub enum HistorySay<'a> {
     Which,
     Others,
     NotOurs,
+    Restored { began: &'a str, before: Option<&'a str> },
     ChooseWithFlag { place: &'a str },
     Gives { time: &'a str },
     Continuous,
@@ -64,6 +65,20 @@ impl HistorySay<'_> {
             Self::Others => (
                 "O backup também tem estes históricos, que só são restaurados com --history ID:".into(),
                 "The archive also holds these histories, which a restore gives only with --history ID:".into(),
+            ),
+            Self::Restored { began, before: Some(before) } => (
+                format!(
+                    "Esta cópia vem de uma rede restaurada em {began}. Se aquilo foi só um ensaio, o trabalho da clínica nesta cópia termina em {before}."
+                ),
+                format!(
+                    "This copy comes from a network that was restored at {began}. If that was only a rehearsal, the clinic's work on this copy ends at {before}."
+                ),
+            ),
+            Self::Restored { began, before: None } => (
+                format!("Esta cópia vem de uma rede restaurada em {began}. Se aquilo foi só um ensaio, use outra cópia."),
+                format!(
+                    "This copy comes from a network that was restored at {began}. If that was only a rehearsal, use another copy."
+                ),
             ),
             Self::NotOurs => (
                 "Estes históricos da cópia têm alterações que esta rede não tem:".into(),

@@ -28,8 +28,13 @@ pub(super) fn choose(
     opened
 }
 
-/// Names the histories that were not read.
-pub(super) fn say_others(sources: &Sources) {
+/// Says if the history that was read began with a restore, which may have been a rehearsal, and names those that were not read.
+pub(super) fn describe(sources: &Sources) {
+    if let Some(began) = sources.history().began_ms().map(time) {
+        let before = sources.ancestors_end_ms().map(time);
+        let origin = HistorySay::Restored { began: &began, before: before.as_deref() };
+        let _ = writeln!(std::io::stderr(), "{}", origin.say(Console::current().lang));
+    }
     let others = sources.other_histories();
     if !others.is_empty() {
         list(HistorySay::Others, others, Console::current().lang);
@@ -37,7 +42,6 @@ pub(super) fn say_others(sources: &Sources) {
 }
 
 fn list<'a>(title: HistorySay<'_>, histories: impl IntoIterator<Item = &'a History>, lang: Lang) {
-    let time = |ms| Console { lang }.translate(format_rfc3339(ms).unwrap_or_default());
     let mut out = std::io::stderr().lock();
     let _ = writeln!(out, "{}", title.say(lang));
     for one in histories {
@@ -48,4 +52,8 @@ fn list<'a>(title: HistorySay<'_>, histories: impl IntoIterator<Item = &'a Histo
         };
         let _ = writeln!(out, "{}", summary.say(lang));
     }
+}
+
+fn time(ms: i64) -> String {
+    Console::current().translate(format_rfc3339(ms).unwrap_or_default())
 }

@@ -60,7 +60,7 @@ impl ReplayArguments {
             writeln!(out, "{} patients have no key and are unreadable", replayed.erased_patients)?;
         }
         sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
-        histories::say_others(&sources);
+        histories::describe(&sources);
         Ok(())
     }
 }

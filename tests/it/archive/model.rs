@@ -416,8 +416,16 @@ fn whatever_happens_to_a_backup_success_means_that_it_restores() {
 #[test]
 fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
     use {Role::*, Step::*};
-    let mut life =
-        live(&[Attach(Real, 0), Restore(Spare, 0, When::Newest), Attach(Spare, 0), Write(Real), Attach(Real, 0)]);
+    let mut life = live(&[Attach(Real, 0), Restore(Spare, 0, When::Newest), Attach(Spare, 0)]);
+    for reader in ["plantao archive verify /media/0", "plantaod verify --from /media/0 --recovery-file papel.txt"] {
+        life.site.until(
+            LAPTOP,
+            &format!("{reader} --lang en"),
+            0,
+            "only a rehearsal, the clinic's work on this copy ends at",
+        );
+    }
+    [Write(Real), Attach(Real, 0)].into_iter().for_each(|step| life.take(step));
     let [real, rehearsal] = [0, 1].map(|history| life.histories[history].at(i64::MAX));
     life.take(TakeOver(Real, 0));
     let checked = life.told(LAPTOP, "plantao archive verify /media/0 --recovery-file papel.txt").unwrap();

@@ -15,6 +15,8 @@ pub(super) struct Holding {
     pub(super) periods: Vec<ArchivePeriod>,
     pub(super) gaps: Vec<ArchivePeriod>,
     others: Vec<History>,
+    /// When a restore or a quorum recovery began the history, and where the copy's earlier data ends.
+    origin: Option<(i64, Option<i64>)>,
     /// Further sentences for the report.
     pub(super) remarks: Vec<String>,
 }
@@ -28,6 +30,7 @@ impl Holding {
             periods: periods.map(|one| ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms }).collect(),
             gaps: gaps.map(|one| ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms }).collect(),
             others: histories.others(chosen).into_iter().cloned().collect(),
+            origin: chosen.began_ms().map(|began_ms| (began_ms, histories.ancestors_end_ms(chosen))),
             remarks: Vec::new(),
         }
     }
@@ -41,18 +44,27 @@ impl Holding {
         self.remarks.iter().cloned().chain(gaps).chain(others).collect()
     }
 
+    /// A rehearsal makes an old disk look like the newest one, and only a person knows whether a restore was one.
+    pub(super) fn origin_line(&self, reader: &Reader<'_>) -> Option<String> {
+        let (began_ms, before_ms) = self.origin?;
+        let (began, before) = (reader.time(began_ms), before_ms.map(|ms| reader.time(ms)));
+        Some(HistorySay::Restored { began: &began, before: before.as_deref() }.say(reader.lang))
+    }
+
     /// The `restore` of a JSON report.
     pub(super) fn value(&self) -> Value {
         json!({
             "history": self.history, "periods": periods(&self.periods), "gaps": periods(&self.gaps),
-            "other_histories": values(&self.others),
+            "other_histories": values(&self.others), "began_at": self.origin.map(|(began_ms, _)| rfc3339(began_ms)),
         })
     }
 
     /// Puts it before the last words of a report.
     pub(super) fn added_to(&self, mut report: Report, reader: &Reader<'_>) -> Report {
         report.head.insert("restore".to_owned(), self.value());
-        report.table.footer.splice(..0, self.lines(reader));
+        // Only while the copy still holds the parent, because that is when a rehearsal can hide the clinic's own data.
+        let origin = self.origin_line(reader).filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
+        report.table.footer.splice(..0, self.lines(reader).into_iter().chain(origin));
         report
     }
 }

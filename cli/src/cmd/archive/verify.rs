@@ -176,6 +176,7 @@ impl Check<'_> {
             lines.extend(is_continuous.then(|| HistorySay::Continuous.say(lang)));
             let time = holding.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
+            lines.extend(holding.origin_line(reader).filter(|_| !matches!(self.depth, Depth::Names)));
         }
         match &self.depth {
             Depth::Content if is_whole && holding.is_some() => {

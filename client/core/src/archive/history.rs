@@ -225,6 +225,11 @@ impl Histories {
         all
     }
 
+    /// Where the copy's data from before `chosen` began ends. If `chosen` was a rehearsal, the clinic's work ends there.
+    pub fn ancestors_end_ms(&self, chosen: &History) -> Option<i64> {
+        self.line(chosen).iter().skip(1).filter_map(|(_, periods)| Some(periods.last()?.to_ms)).max()
+    }
+
     /// The gaps between those periods. The wait for a restore is none, because nothing changed in that time.
     pub fn gaps(&self, chosen: &History) -> Vec<Gap> {
         let mut gaps = Vec::new();

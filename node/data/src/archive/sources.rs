@@ -133,6 +133,11 @@ impl Sources {
         self.histories.others(&self.chosen)
     }
 
+    /// See [`Histories::ancestors_end_ms`].
+    pub fn ancestors_end_ms(&self) -> Option<i64> {
+        self.histories.ancestors_end_ms(&self.chosen)
+    }
+
     /// The highest incarnation of any history in these places.
     pub fn incarnation_max(&self) -> u32 {
         self.histories.all().iter().map(History::incarnation).max().unwrap_or_default()

@@ -65,7 +65,7 @@ impl Extract {
         let mut lost = sources.check_loss()?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         lost.extend(self.write(&state, sources.cluster(), RootKey::from_bytes(&sources.root().to_bytes()), &chunks)?);
-        histories::say_others(&sources);
+        histories::describe(&sources);
         super::archived::warn_of_buckets(&sources);
         self.report_loss(lost)
     }

@@ -100,7 +100,7 @@ pub(super) fn restore(
     let NodeIdentity { cluster_name, node, name, .. } = identity;
     writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
     writeln!(out, "{counts}")?;
-    histories::say_others(&sources);
+    histories::describe(&sources);
     for (count, what) in [
         (consents, "consents revoked since then stay revoked"),
         (replayed.erased_patients, "patients have no key and are unreadable"),
