@@ -154,7 +154,12 @@ async fn cofre_alone_refuses(world: &mut World, old: &Path) {
 
 /// As a snapshot of a virtual machine is taken: its starts then count on by right, and only what it lacks shows what it is.
 pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(world: &mut World) {
+    // A snapshot shows one moment. A copy file by file would get a log that is behind its own watermark.
+    let pid = world.network.node("jardins").pid().unwrap().to_string();
+    let signal = |name: &str| assert!(Command::new("kill").arg(name).arg(&pid).status().unwrap().success());
+    signal("-STOP");
     let old = photograph(world, "jardins", "running");
+    signal("-CONT");
     records(world, "centro", 5).await;
     world.network.digests_agree().await;
     world.network.stop("cofre").await;
