@@ -19,7 +19,7 @@ const FIRST_RETRY_AFTER: Duration = Duration::from_millis(100);
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CallError {
     /// The server answered, and `code` is its name for the reason.
-    #[error("HTTP {} {code}", status.as_u16())]
+    #[error("the server answered HTTP {} {code}", status.as_u16())]
     Refused { status: StatusCode, code: String },
     #[error("{0}")]
     Unanswered(Failure),

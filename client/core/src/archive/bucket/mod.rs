@@ -17,7 +17,7 @@ mod xml;
 use super::place::{Backend, Entry, Files};
 use super::sums::{Digest, sha256};
 use super::{BucketWarning, Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, Unfit};
-use api::Api;
+use api::{Api, CallError};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
@@ -92,6 +92,12 @@ impl Bucket {
     }
 
     fn failed(&self, path: &str, error: impl Into<Failure>) -> Error {
+        let mut error: Failure = error.into();
+        // The library's message holds the whole answer of the server.
+        if matches!(error.downcast_ref(), Some(object_store::Error::PermissionDenied { .. })) {
+            let code = xml::label(&error.to_string(), "Code").unwrap_or_default();
+            error = CallError::Refused { status: http::StatusCode::FORBIDDEN, code }.into();
+        }
         Error::Io { path: format!("{}/{path}", self.name), source: io::Error::other(error) }
     }
 

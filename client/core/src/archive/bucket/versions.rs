@@ -11,7 +11,7 @@ use crate::archive::name::parse_chunk_path;
 use crate::archive::place::Entry;
 use crate::archive::sums::sha256;
 use crate::archive::survey::split_head;
-use crate::archive::{BucketWarning, DAY_MS, Error, KEPT_DAYS_MIN};
+use crate::archive::{BucketWarning, COPY_ID_FILE, DAY_MS, Error, KEPT_DAYS_MIN};
 use crate::time::parse_rfc3339;
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -148,8 +148,7 @@ impl Bucket {
 
 fn is_denied(error: &Error) -> bool {
     let Error::Io { source, .. } = error else { return false };
-    let cause = source.get_ref().and_then(|cause| cause.downcast_ref::<object_store::Error>());
-    matches!(cause, Some(object_store::Error::PermissionDenied { .. }))
+    source.get_ref().and_then(|cause| cause.downcast_ref::<CallError>()).is_some_and(CallError::is_final)
 }
 
 fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, History>) {
@@ -199,7 +198,7 @@ pub(super) fn fits_name(path: &str, bytes: &[u8]) -> Option<bool> {
     if let Some(id) = parse_chunk_path(path) {
         return Some(blake3::hash(bytes) == id);
     }
-    if path == "copy.id" {
+    if path == COPY_ID_FILE {
         return Some(std::str::from_utf8(bytes).is_ok_and(|id| id.trim().parse::<crate::Id>().is_ok()));
     }
     if path.ends_with(".images") {
