@@ -105,11 +105,16 @@ pub(super) async fn update(
     let mut tracked = buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms);
     let updating = async {
         let place = Place::open(job.place)?;
+        let opened = match ArchiveCopy::open(place.clone(), job.recheck).await {
+            Err(error) if place.is_bucket() => return Err(Failure::from(error)),
+            // A disk that cannot be opened may still give its id.
+            opened => opened,
+        };
         let identity = identity::recognise(&place, &job.target, known).await?;
         if let Identity::Same(id) = identity {
             tracked = known.iter().find(|copy| copy.id == id.to_wire());
         }
-        write(&job, &place, identity, nodes, session).await
+        write(&job, &place, opened?, identity, nodes, session).await
     };
     let updated = Box::pin(updating).await;
     match (&updated, tracked) {
@@ -126,11 +131,11 @@ pub(super) async fn update(
 async fn write(
     job: &Job<'_>,
     place: &Place,
+    mut copy: ArchiveCopy,
     identity: Identity,
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
 ) -> Result<Updated, Failure> {
-    let mut copy = ArchiveCopy::open(place.clone(), job.recheck).await?;
     let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
     let fed = feed_from_any(&mut copy, nodes, job.others, &bar, session).await;
     bar.finish_and_clear();
