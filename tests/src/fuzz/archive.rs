@@ -8,7 +8,7 @@ pub(super) mod archive_text {
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let seeds = [
-            "# history 3f9a01c2b7e4 incarnation 2 after 918204 at 2026-12-22T20:54:41.401Z\n",
+            "# history 3f9a01c2b7e4 incarnation 2 after 918204 at 2026-12-22T20:54:41.401Z known 918300\n",
             "log/20261222T175501.250Z-000000001201-000000001344-00000-9f2c01ab.plt",
             "heads/0000000007-20261222T175501.250Z.sha256",
         ];

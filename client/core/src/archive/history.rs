@@ -89,7 +89,7 @@ impl History {
             return None;
         }
         if !self.is_named {
-            return Some(Departure { index: None, at_ms: self.began_ms()? });
+            return Some(Departure { index: None, known: None, at_ms: self.began_ms()? });
         }
         let lineage = self.lineage();
         let next = lineage.iter().position(|fork| fork.incarnation > ancestor.incarnation())?;
@@ -98,14 +98,15 @@ impl History {
             Some(own) if ancestor.is_named => own.history == ancestor.id,
             Some(own) => own.incarnation == ancestor.incarnation() && own.at_ms <= ancestor.until_ms(),
         };
-        is_ancestor.then_some(Departure { index: Some(lineage[next].index), at_ms: lineage[next].at_ms })
+        let Fork { index, known, at_ms, .. } = lineage[next];
+        is_ancestor.then_some(Departure { index: Some(index), known, at_ms })
     }
 
-    /// Whether `other` is an ancestor that did not go on after the fork, so that choosing this history loses nothing.
+    /// Whether `other` is an ancestor that did not go on after this history was made from it.
     fn continues(&self, other: &Self) -> bool {
-        self.departure_from(other).is_some_and(|departure| match departure.index {
-            Some(index) => other.last_index() <= index,
-            None => other.until_ms() <= departure.at_ms,
+        self.departure_from(other).is_some_and(|Departure { index, known, at_ms }| match known {
+            Some(known) => other.last_index() <= known,
+            None => Some(other.last_index()) <= index || other.until_ms() <= at_ms,
         })
     }
 }
@@ -114,6 +115,7 @@ impl History {
 struct Departure {
     /// The last shared entry, if the heads state it.
     index: Option<u64>,
+    known: Option<u64>,
     at_ms: i64,
 }
 
@@ -202,7 +204,7 @@ impl Histories {
         self.0.iter().find(|history| history.catalogs.iter().any(|catalog| catalog.head.series() == series))
     }
 
-    /// The histories with entries that a restore of `chosen` leaves out.
+    /// The histories that `chosen` does not continue.
     pub fn others(&self, chosen: &History) -> Vec<&History> {
         self.0.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
     }
@@ -235,7 +237,7 @@ impl Histories {
         let mut gaps = Vec::new();
         for (history, periods) in self.line(chosen) {
             gaps.extend(periods.windows(2).map(|pair| Gap { from_ms: pair[0].to_ms, to_ms: pair[1].from_ms }));
-            if let (Some(Departure { index: Some(index), at_ms }), Some(last)) =
+            if let (Some(Departure { index: Some(index), at_ms, .. }), Some(last)) =
                 (chosen.departure_from(history), periods.last())
                 && last.last < index
             {

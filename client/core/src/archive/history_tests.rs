@@ -31,7 +31,7 @@ fn series(
 }
 
 fn fork(incarnation: u32, index: u64, at_ms: i64) -> Fork {
-    Fork { history: HistoryId::of(&at_ms.to_be_bytes()), incarnation, index, at_ms }
+    Fork { history: HistoryId::of(&at_ms.to_be_bytes()), incarnation, index, at_ms, known: Some(index) }
 }
 
 /// The time of the last change of each branch.
@@ -41,7 +41,7 @@ fn branches(catalogs: &[&Catalog]) -> Vec<i64> {
 }
 
 #[test]
-fn a_history_replaces_only_ancestors_that_ended_at_its_fork() {
+fn a_history_replaces_only_ancestors_that_did_not_go_on_after_its_restore() {
     let (first, longer) = (series((1, 1), 1, &[], 1..=10, 1), series((2, 2), 1, &[], 5..=11, 5));
     let child = series((1, 3), 2, &[fork(2, 10, 100)], 12..=15, 100);
     let sibling = series((1, 4), 2, &[fork(2, 10, 200)], 12..=15, 200);
@@ -51,6 +51,10 @@ fn a_history_replaces_only_ancestors_that_ended_at_its_fork() {
     assert_eq!(branches(&[&first, &grandchild]), [301]);
     assert_eq!(branches(&[&first, &child, &grandchild]), [301]);
     assert_eq!(branches(&[&longer, &child]), [103, 11]);
+    for (known, expected) in [(Some(10), &[103][..]), (Some(9), &[103, 10]), (None, &[103])] {
+        let earlier = series((1, 3), 2, &[Fork { known, ..fork(2, 5, 100) }], 7..=10, 100);
+        assert_eq!(branches(&[&first, &earlier]), expected, "restored to entry 5, knowing {known:?}");
+    }
     assert_eq!(branches(&[&first, &child, &sibling]), [203, 103]);
     assert_eq!(branches(&[&child, &sibling, &grandchild]), [301, 203]);
 }

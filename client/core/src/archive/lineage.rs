@@ -43,20 +43,25 @@ pub struct Fork {
     pub index: u64,
     /// When it began.
     pub at_ms: i64,
+    /// The parent's last entry in the copies that the restore read. A restore to an earlier time leaves the entries
+    /// up to here out on purpose. Quorum recoveries and older programs do not record it.
+    pub known: Option<u64>,
 }
 
 impl Fork {
     /// Its line in a head.
     pub fn line(&self) -> String {
-        let Self { history, incarnation, index, at_ms } = self;
+        let Self { history, incarnation, index, at_ms, known } = self;
         let at = format_rfc3339(*at_ms).unwrap_or_default();
-        format!("# history {history} incarnation {incarnation} after {index} at {at}\n")
+        let known = known.map(|known| format!(" known {known}")).unwrap_or_default();
+        format!("# history {history} incarnation {incarnation} after {index} at {at}{known}\n")
     }
 
     /// The inverse of [`Self::line`]; `None` for every other line.
     pub fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.trim_end_matches('\n').split(' ').collect();
-        let ["#", "history", history, "incarnation", incarnation, "after", index, "at", at, ..] = words[..] else {
+        let ["#", "history", history, "incarnation", incarnation, "after", index, "at", at, ref rest @ ..] = words[..]
+        else {
             return None;
         };
         Some(Self {
@@ -64,6 +69,7 @@ impl Fork {
             incarnation: incarnation.parse().ok()?,
             index: index.parse().ok()?,
             at_ms: parse_rfc3339(at).ok()?,
+            known: if let ["known", known, ..] = rest { Some(known.parse().ok()?) } else { None },
         })
     }
 }

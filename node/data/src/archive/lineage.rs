@@ -2,6 +2,9 @@
 //! all state the same lineage, at any format level.
 
 use plantao_client_core::archive::{Fork, HistoryId};
+use plantao_domain::archive::reason_of_restore;
+use plantao_domain::command::Tag;
+use plantao_domain::digest;
 use plantao_domain::recovery::{ClusterRow, RecoveryRow};
 
 /// The forks that led to `incarnation`. It is empty while the node has not yet applied the last of them.
@@ -14,5 +17,18 @@ pub(super) fn of(cluster: &ClusterRow, incarnation: u32) -> Vec<Fork> {
 fn fork(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
     let (incarnation, index, at_ms) = (recovery.incarnation, recovery.last_index, at.millis());
     let unique = [&recovery.reason.0[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
-    Fork { history: HistoryId::of(&unique.concat()), incarnation, index, at_ms }
+    Fork { history: HistoryId::of(&unique.concat()), incarnation, index, at_ms, known: known_index(recovery.reason) }
+}
+
+/// The tag of a restore that read its parent up to the entry `known`. The random bytes make its history unique.
+pub fn tag_of_restore(known: u64, random: [u8; 8]) -> Tag {
+    let bytes = [known.to_be_bytes(), random].concat();
+    reason_of_restore(std::array::from_fn(|at| bytes[at]))
+}
+
+/// The inverse of [`tag_of_restore`]. Older programs gave every restore one tag.
+fn known_index(tag: Tag) -> Option<u64> {
+    let known = u64::from_be_bytes(std::array::from_fn(|at| tag.0[16 + at]));
+    let is_ours = tag == tag_of_restore(known, std::array::from_fn(|at| tag.0[24 + at]));
+    (is_ours && tag.0 != digest::of_bytes(b"restored from an archive")).then_some(known)
 }

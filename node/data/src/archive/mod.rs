@@ -23,6 +23,7 @@ mod writer;
 
 pub use archiver::{Archiver, ArchiverOptions, Parts, State, Status};
 pub use error::ReadError;
+pub use lineage::tag_of_restore;
 pub use peers::{ArchivePeers, PeerArchiveService};
 pub use replay::{Replayed, replay, scratch_state};
 pub use sender::{ArchiveSender, chunks_of_image};

@@ -35,6 +35,8 @@ pub struct Replayed {
     pub time: ClusterTime,
     /// Patients whose key is in no key file.
     pub erased_patients: u64,
+    /// The last entry that the sources have of the replayed history, whatever time was asked for.
+    pub known_index: u64,
 }
 
 /// An empty store under a key that ends with the process.
@@ -82,6 +84,10 @@ pub fn replay(
         last: LogId { term, index },
         time: ClusterTime::saturating_from_millis(meta.last_time),
         erased_patients,
+        known_index: catalogs
+            .iter()
+            .filter_map(|catalog| catalog.files.keys().map(|name| name.last).max())
+            .fold(index, u64::max),
     })
 }
 

@@ -4,7 +4,7 @@
 //! machine cannot disturb a network that still works.
 
 use crate::app::Platform;
-use crate::archive::{Replayed, Sources, replay, scratch_state};
+use crate::archive::{Replayed, Sources, replay, scratch_state, tag_of_restore};
 use crate::cmd::archived::Progress;
 use crate::cmd::init::first_node;
 use crate::config::Config;
@@ -16,7 +16,7 @@ use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
 use plantao_domain::Changes;
-use plantao_domain::archive::{FirstNode, prepare_restore, reason_of_restore};
+use plantao_domain::archive::{FirstNode, prepare_restore};
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
@@ -98,8 +98,7 @@ pub(super) fn begin(
         last_term: replayed.last.term,
         last_index: replayed.last.index,
         dropped_voters: voters.map(|(id, _)| id).collect(),
-        // It makes the id of this history differ from that of any other restore.
-        reason: reason_of_restore(crate::entropy::random(&*platform.entropy)),
+        reason: tag_of_restore(replayed.known_index, crate::entropy::random(&*platform.entropy)),
     };
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);
