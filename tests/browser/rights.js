@@ -137,7 +137,8 @@ try {
   assert((await until(async () => (await idle.get("/agenda", { "plantao-background": "1" })).status === 303)) > 1_000);
 
   // A named proxy is outside without any header, and so is a private address that is not the clinic's.
-  for (const [localAddress, why] of [["127.0.1.250", /proxy/], ["127.0.2.2", /127.0.2.2.*PLANTAO_WEB_INSIDE/]]) {
+  const reasons = { "127.0.1.250": /proxy/, "127.0.2.2": /127.0.2.2.*PLANTAO_WEB_INSIDE/ };
+  for (const [localAddress, why] of Object.entries(reasons)) {
     const visitor = Object.assign(new Client("centro", idle.base, "tls/ca.crt"), { localAddress });
     await visitor.post("/entrar", { usuario: "reception.centro", senha: PASSWORD }, 422);
     const { status, text } = await visitor.get(`http://${world.hosts.centro}:7481`);
