@@ -126,6 +126,10 @@ writes! {
     register_room(RegisterRoomRequest);
     /// Sets a unit's time zone.
     set_unit_zone(SetUnitZoneRequest);
+    /// Renames a unit, a professional or a room.
+    rename_entry(RenameEntryRequest);
+    /// Retires one, or puts it back into use.
+    retire_entry(RetireEntryRequest);
     /// Links two registrations.
     merge_patients(MergePatientsRequest);
     /// Registers a patient.

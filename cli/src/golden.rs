@@ -115,8 +115,8 @@ fn reports_are_as_in_their_files() {
     check("audit-list.txt", &every_format(cmd::audit::samples::list));
     check("audit-list-named.txt", &every_format(cmd::audit::samples::named));
     check("audit-verify.txt", &every_format(cmd::audit::samples::verify));
-    check("unit-list.txt", &every_format(|_| cmd::directory::samples::units()));
-    check("room-list.txt", &every_format(|_| cmd::directory::samples::rooms()));
+    check("unit-list.txt", &every_format(cmd::directory::samples::units));
+    check("room-list.txt", &every_format(cmd::directory::samples::rooms));
     check("pki-list.txt", &every_format(cmd::pki::samples::list));
     check("pki-push.txt", &every_format(cmd::pki::samples::pushed));
     check("import.txt", &every_format(cmd::import::samples::some_refused));

@@ -215,6 +215,14 @@ fn rule(
     }
 }
 
+/// Whether the table of rights lets the envelope's actor send its command. The rule may still refuse it.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_allowed(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
+    Ok(has(&envelope.actor, &envelope.command.right(view)?))
+}
+
 /// What is not known is nowhere: whoever has the right at all learns that from the rule, nobody else learns it.
 fn has(actor: &Actor, right: &Right) -> bool {
     let allowed = |unit: Option<UnitId>| decide(actor, right.module, right.action, unit) == Decision::Allowed;

@@ -14,7 +14,7 @@ use crate::members::layout::MemberChange;
 use crate::members::recovery::Recovery;
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
-use crate::{agenda, archive, certificates, directory, notices, patients, people};
+use crate::{agenda, archive, certificates, directory, notices, patients, people, retirement};
 use minicbor::{Decode, Encode};
 
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
@@ -653,6 +653,18 @@ pub enum Command {
     /// A unit's time zone.
     #[n(52)]
     SetUnitZone(#[n(0)] directory::SetUnitZone),
+    /// Another name for a unit, a professional or a room.
+    #[n(80)]
+    Rename(#[n(0)] directory::Rename),
+    /// A unit, a professional or a room goes out of use, or comes back.
+    #[n(81)]
+    Retire(#[n(0)] retirement::Retire),
+    /// Changes a person's name, duties or column in the agenda.
+    #[n(82)]
+    AmendPerson(#[n(0)] people::Amend),
+    /// Confirms or declines the duties that were proposed for a person.
+    #[n(83)]
+    SettleDuties(#[n(0)] people::Settle),
     /// A new person.
     #[n(53)]
     InvitePerson(#[n(0)] people::Invite),

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! people, notices, certificates,
+//! people, retirement, notices, certificates,
 //! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
@@ -45,6 +45,7 @@ pub mod patients;
 pub mod people;
 pub mod planted;
 mod records;
+pub mod retirement;
 mod row;
 pub mod rows;
 mod rule;
@@ -54,7 +55,7 @@ mod trail;
 pub mod upgrade;
 pub mod view;
 
-pub use apply::{Applied, apply};
+pub use apply::{Applied, apply, is_allowed};
 pub use command::{Actor, Command, Envelope, Role, Sealed};
 pub use id::*;
 pub use members::{cluster, layout, recovery};

@@ -314,6 +314,26 @@ pub enum Rejection {
     #[n(52)]
     #[error("the sign-in was refused")]
     SignInRefused,
+    /// The unit, professional or room takes no bookings any more.
+    #[n(90)]
+    #[error("{what} is retired")]
+    Retired {
+        /// Which of the three.
+        #[n(0)]
+        what: What,
+    },
+    /// A retirement would leave patients with a booking that nobody keeps.
+    #[n(91)]
+    #[error("there are still bookings to come")]
+    StillBooked {
+        /// The earliest of them.
+        #[n(0)]
+        first: AppointmentId,
+    },
+    /// The second person answered another proposal than the one that waits.
+    #[n(92)]
+    #[error("this change of roles or units is not the one that waits")]
+    OtherProposal,
     /// Nobody approves their own request or access.
     #[n(53)]
     #[error("this needs a second person")]
@@ -487,6 +507,9 @@ impl Rejection {
             Self::CertificateEnded => 1751,
             Self::TooManyCertificates => 1752,
             Self::NotOnePerson => 1213,
+            Self::Retired { .. } => 1230,
+            Self::StillBooked { .. } => 1231,
+            Self::OtherProposal => 1810,
             Self::SignInRefused => 1801,
             Self::NeedsSecondPerson => 1802,
         }
@@ -535,6 +558,9 @@ impl Rejection {
             Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
             Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
             Self::NotOnePerson => "check who they are, and first correct a wrong CPF or undo the other merge",
+            Self::Retired { .. } => "choose another one, or ask a manager to put it back into use",
+            Self::StillBooked { .. } => "move or cancel those bookings first",
+            Self::OtherProposal => "look at the person again, and answer what waits now",
             Self::SignInRefused => {
                 "check what you typed and, with a code, the phone's clock; after ten failures, wait 15 minutes or ask a manager"
             }

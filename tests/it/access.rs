@@ -73,7 +73,7 @@ async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> 
                 unit_id,
                 name: "Sala".to_owned(),
                 label: String::new(),
-                document: Vec::new().into(),
+                ..Default::default()
             };
             who.register_room(wire::RegisterRoomRequest { header: None, room: Some(room) }).await.map(drop)
         }

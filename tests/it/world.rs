@@ -151,7 +151,7 @@ impl Place {
             id: place.unit.to_wire(),
             slug: name.to_owned(),
             name: format!("Unidade {name}"),
-            document: Vec::new().into(),
+            ..Unit::default()
         };
         software.register_unit(RegisterUnitRequest { header: None, unit: Some(unit) }).await.unwrap();
         for (n, practitioner) in place.practitioners.iter().enumerate() {
@@ -160,7 +160,7 @@ impl Place {
                 unit_id: place.unit.to_wire(),
                 name: format!("Profissional {n}"),
                 label: format!("{name}-prof-{n}"),
-                document: Vec::new().into(),
+                ..Practitioner::default()
             };
             let request = RegisterPractitionerRequest { header: None, practitioner: Some(practitioner) };
             software.register_practitioner(request).await.unwrap();
@@ -171,7 +171,7 @@ impl Place {
                 unit_id: place.unit.to_wire(),
                 name: format!("Sala {n}"),
                 label: format!("{name}-sala-{n}"),
-                document: Vec::new().into(),
+                ..Room::default()
             };
             software.register_room(RegisterRoomRequest { header: None, room: Some(room) }).await.unwrap();
         }

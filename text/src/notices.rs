@@ -119,6 +119,16 @@ pub const MANAGER_RESET: Sensitive = (
     "a senha de uma pessoa da gerência foi redefinida",
     "Quem usar o novo link de convite entra com o login dela e pode dar a outros acesso aos prontuários.",
 );
+/// Somebody's own roles or units changed; the message names the role of the second person.
+pub const OWN_DUTIES_CHANGED: Sensitive = (
+    "a mudança que uma pessoa fez nos próprios perfis ou unidades foi confirmada",
+    "Com outro perfil, essa pessoa pode ter passado a abrir prontuários. A página Pessoas mostra quem pode o quê.",
+);
+/// A manager's roles or units changed, or a person became a manager.
+pub const MANAGER_DUTIES_CHANGED: Sensitive = (
+    "os perfis ou as unidades de uma pessoa da gerência foram alterados",
+    "Quem é da gerência pode dar a outros acesso aos prontuários. A página Pessoas mostra quem pode o quê.",
+);
 /// For the former recipients.
 pub const MAIL_CHANGED: Sensitive = (
     "a configuração dos avisos por e-mail foi alterada",
@@ -131,6 +141,8 @@ pub const MAIL_ENDED: Sensitive =
 pub const BY_OPERATOR: &str = "alguém da TI";
 /// Who made a sensitive change.
 pub const BY_MANAGER: &str = "alguém da gerência";
+/// Who confirmed a sensitive change.
+pub const BY_OFFICER: &str = "quem é encarregado de dados";
 
 /// Subject and body of the message about a sensitive change. It names no person.
 #[must_use]

@@ -37,7 +37,18 @@ crate::sentences::sentences! {
         "Se a unidade abre a página por outro endereço, troque só o começo do link, até a porta.",
         "If the unit opens its page at another address, change only the start of the link, up to the port.";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
-    end_person(name) = "Encerrar em definitivo o acesso de {name}? [s/N]", "End the access of {name} for good? [y/N]";
+    end_person(name) = "Encerrar o acesso de {name}? [s/N]", "End the access of {name}? [y/N]";
+    named_then(name, then) = "{name} (na época, {then})", "{name} (then {then})";
+    former_names(login, names) =
+        "O usuário {login} já teve estes nomes: {names}. Tudo o que ele fez continua sendo dele.",
+        "The login {login} has had these names: {names}. Everything that it did is still its own.";
+    proposed(login, roles, units) =
+        "Aguarda uma segunda pessoa: {login} como {roles}, em {units} → plantao person confirm {login}",
+        "Waits for a second person: {login} as {roles}, in {units} → plantao person confirm {login}";
+    needs_authenticator() =
+        "O novo perfil exige um aplicativo autenticador. Quando a mudança valer, a senha antiga deixa de funcionar e o link passa a valer.",
+        "The new role needs an authenticator app. When the change takes effect, the old password stops working and the link starts to.";
+    retired(name) = "{name} (fora de uso)", "{name} (retired)";
 }
 
 /// How many changes a node lacks.

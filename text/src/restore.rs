@@ -43,6 +43,7 @@ pub enum Obstacle {
     CircleTooLarge,
     DuplicatePatient,
     NotKept,
+    Retired,
 }
 
 /// A sentence about a restore.
@@ -107,6 +108,7 @@ impl RestoreSay {
                 Obstacle::WaitsForAnother => "fica: depende de outro que fica",
                 Obstacle::CircleTooLarge => "fica: trocas demais de uma vez",
                 Obstacle::DuplicatePatient => "fica: o CPF agora é de outro paciente",
+                Obstacle::Retired => "fica: a unidade, a sala ou o profissional saiu de uso",
                 Obstacle::NotKept => "fica: a versão antiga não foi guardada",
             }
             .to_owned(),
@@ -153,6 +155,7 @@ impl RestoreSay {
                 Obstacle::WaitsForAnother => "stays: it depends on another that stays",
                 Obstacle::CircleTooLarge => "stays: too many exchanges at once",
                 Obstacle::DuplicatePatient => "stays: another patient has the CPF now",
+                Obstacle::Retired => "stays: its unit, room or professional is retired",
                 Obstacle::NotKept => "stays: the old version was not kept",
             }
             .to_owned(),

@@ -10,7 +10,7 @@ use askama::Template;
 use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::identity::Kind::{self, Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
-use plantao_client::services::Acting;
+use plantao_client::services::{Acting, roles_of};
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1::{Person, SessionUnit};
 use std::sync::Arc;
@@ -29,6 +29,7 @@ const MENU: [(&str, &str, &[Kind]); 5] = [
 pub(crate) struct Visit {
     pub(crate) call: Call,
     pub(crate) person: Person,
+    /// The strictest one. Ask [`Visit::has_role`] for what the person may do.
     pub(crate) role: Kind,
     pub(crate) units: Vec<SessionUnit>,
     pub(crate) unit: SessionUnit,
@@ -66,9 +67,12 @@ impl Visit {
             _ => return Ok(None),
         };
         let (person, mut units) = (session.person.unwrap_or_default(), session.units);
-        units.sort_by(|a, b| a.name.cmp(&b.name));
+        units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
         let role = person.role.parse().map_err(|_| Error::Protocol("an unknown role"))?;
-        let wishes = [call.fields.get("unidade"), &desk.unit, &call.sight.name];
+        // A retired unit opens only where the address names it.
+        let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
+        let usual = [desk.unit.as_str(), call.sight.name.as_str()].into_iter().find(is_in_use);
+        let wishes = [call.fields.get("unidade"), usual.unwrap_or_default()];
         let unit = wishes
             .iter()
             .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))
@@ -78,7 +82,7 @@ impl Visit {
         if !call.head.headers.contains_key(BACKGROUND) {
             call.app.desks.touch(call.cookie(Cookie::Desk), &unit.slug);
         }
-        let is_everywhere = person.unit_ids.is_empty() && role != Manager;
+        let is_everywhere = !works_in_a_unit(&person);
         let cluster = call
             .sight
             .cluster()
@@ -116,27 +120,35 @@ impl Visit {
 
     /// Address and title.
     pub(crate) fn menu(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        MENU.iter().filter(|(.., roles)| roles.contains(&self.role)).map(|(path, title, _)| (*path, *title))
+        MENU.iter().filter(|(.., roles)| self.has_any_role(roles)).map(|(path, title, _)| (*path, *title))
     }
 
     pub(crate) fn offers(&self, path: &str) -> bool {
         self.menu().any(|(offered, _)| offered == path)
     }
 
+    pub(crate) fn has_role(&self, role: Kind) -> bool {
+        self.has_any_role(&[role])
+    }
+
+    pub(crate) fn has_any_role(&self, roles: &[Kind]) -> bool {
+        has_any_role(&self.person, roles)
+    }
+
     pub(crate) fn can_book(&self) -> bool {
-        matches!(self.role, Reception | Clinician | Manager) && self.call.sight.can_write()
+        self.has_any_role(&[Reception, Clinician, Manager]) && self.call.sight.can_write()
     }
 
     pub(crate) fn can_squeeze_in(&self) -> bool {
-        matches!(self.role, Clinician | Manager)
+        self.has_any_role(&[Clinician, Manager])
     }
 
     pub(crate) fn is_clinician(&self) -> bool {
-        self.role == Clinician
+        self.has_role(Clinician)
     }
 
     pub(crate) fn chooses_unit(&self) -> bool {
-        self.units.len() > 1 && (self.role == Manager || !self.person.unit_ids.is_empty())
+        self.units.len() > 1 && works_in_a_unit(&self.person)
     }
 
     pub(crate) fn id(&self) -> String {
@@ -146,4 +158,13 @@ impl Visit {
     pub(crate) fn version(&self) -> String {
         self.call.sight.version(Some(&self.unit.id))
     }
+}
+
+fn has_any_role(person: &Person, roles: &[Kind]) -> bool {
+    roles_of(person).iter().any(|own| roles.iter().any(|role| role.as_str() == own))
+}
+
+/// Officers, auditors and operators of the whole network act in no unit.
+fn works_in_a_unit(person: &Person) -> bool {
+    !person.unit_ids.is_empty() || has_any_role(person, &[Reception, Clinician, Finance, Manager])
 }

@@ -100,7 +100,7 @@ async fn write(through: Cluster) -> anyhow::Result<()> {
             id: id.to_wire(),
             slug: format!("start-{}", &id.to_string()[..8]),
             name: "Start".to_owned(),
-            document: Vec::new().into(),
+            ..Unit::default()
         };
         if through.register_unit(RegisterUnitRequest { header: None, unit: Some(unit) }).await.is_ok() {
             return Ok(());

@@ -46,7 +46,7 @@ async fn send(
     let name = || NEEDLE.to_owned();
     Some(match operation {
         Operation::RegisterUnit { unit, slug } => {
-            let unit = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: name(), document: Bytes::new() };
+            let unit = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: name(), ..v1::Unit::default() };
             cluster.register_unit(v1::RegisterUnitRequest { header, unit: Some(unit) }).await
         }
         Operation::RegisterPractitioner { practitioner, unit } => {

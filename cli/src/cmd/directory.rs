@@ -1,6 +1,7 @@
-//! `plantao unit|practitioner|room list|add`: the structure that bookings refer to.
+//! `plantao unit|practitioner|room list|add|rename|retire`: the structure that bookings refer to.
 
 mod add;
+mod change;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -9,10 +10,10 @@ use crate::names::Names;
 use crate::output::json::list_head;
 use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
-use crate::when::{ZONE_DEFAULT, Zone};
+use crate::when::{self, ZONE_DEFAULT, Zone};
 use clap::{Args, Subcommand};
-use plantao_proto::public::v1::{AsOf, Practitioner, Room, Unit};
-use plantao_text::Word;
+use plantao_proto::public::v1::{AsOf, EntryKind, FormerName, Practitioner, Room, Unit};
+use plantao_text::{Lang, Word, remarks};
 use serde_json::json;
 
 /// Units.
@@ -22,6 +23,10 @@ pub(crate) enum UnitCommand {
     List,
     /// Add a unit
     Add(add::UnitArgs),
+    /// Give a unit another name
+    Rename(change::RenameArgs),
+    /// Take a unit out of use; the past stays
+    Retire(change::RetireArgs),
     /// Set the time zone of a unit's agenda
     Zone(add::ZoneArgs),
 }
@@ -33,6 +38,10 @@ pub(crate) enum PractitionerCommand {
     List(OfUnit),
     /// Add a professional
     Add(add::InUnitArgs),
+    /// Give a professional another name
+    Rename(change::RenameArgs),
+    /// Take a professional out of use; the past stays
+    Retire(change::RetireArgs),
 }
 
 /// Rooms.
@@ -42,6 +51,10 @@ pub(crate) enum RoomCommand {
     List(OfUnit),
     /// Add a room
     Add(add::InUnitArgs),
+    /// Give a room another name
+    Rename(change::RenameArgs),
+    /// Take a room out of use; the past stays
+    Retire(change::RetireArgs),
 }
 
 /// Of which unit.
@@ -56,6 +69,8 @@ pub(crate) struct OfUnit {
 pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         UnitCommand::Add(args) => add::unit(args, session).await,
+        UnitCommand::Rename(args) => change::rename(EntryKind::Unit, args, session).await,
+        UnitCommand::Retire(args) => change::retire(EntryKind::Unit, args, session).await,
         UnitCommand::Zone(args) => add::zone(args, session).await,
         UnitCommand::List => {
             let cluster = session.cluster()?;
@@ -64,6 +79,7 @@ pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exi
                 &Zone::named(ZONE_DEFAULT)?.with_units(&cluster.zones().await?),
                 at.as_ref(),
                 &units,
+                session.out.lang,
             ))
         }
     }
@@ -73,6 +89,8 @@ pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exi
 pub(crate) async fn practitioners(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
     let unit = match command {
         PractitionerCommand::List(OfUnit { unit }) => unit,
+        PractitionerCommand::Rename(args) => return change::rename(EntryKind::Practitioner, args, session).await,
+        PractitionerCommand::Retire(args) => return change::retire(EntryKind::Practitioner, args, session).await,
         PractitionerCommand::Add(args) => return add::practitioner(args, session).await,
     };
     let cluster = session.cluster()?;
@@ -80,13 +98,15 @@ pub(crate) async fn practitioners(command: PractitionerCommand, session: &Sessio
     let (at, practitioners) = cluster.practitioners(unit).await?;
     let names = Names::of_directory(session, &cluster).await;
     let rows = practitioners.iter().map(Labelled::of_practitioner).collect::<Vec<_>>();
-    session.list(&labelled_view("practitioner_list", "practitioners", at.as_ref(), &rows, &names))
+    session.list(&labelled_view("practitioner_list", "practitioners", at.as_ref(), &rows, &names, session.out.lang))
 }
 
 /// `room list`.
 pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
     let unit = match command {
         RoomCommand::List(OfUnit { unit }) => unit,
+        RoomCommand::Rename(args) => return change::rename(EntryKind::Room, args, session).await,
+        RoomCommand::Retire(args) => return change::retire(EntryKind::Room, args, session).await,
         RoomCommand::Add(args) => return add::room(args, session).await,
     };
     let cluster = session.cluster()?;
@@ -94,23 +114,26 @@ pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exi
     let (at, rooms) = cluster.rooms(unit).await?;
     let names = Names::of_directory(session, &cluster).await;
     let rows = rooms.iter().map(Labelled::of_room).collect::<Vec<_>>();
-    session.list(&labelled_view("room_list", "rooms", at.as_ref(), &rows, &names))
+    session.list(&labelled_view("room_list", "rooms", at.as_ref(), &rows, &names, session.out.lang))
 }
 
-fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit]) -> Report {
+fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
     let values = units.iter().map(|unit| {
         let own = zone.of_unit(&unit.id);
-        json!({"id": ids::text(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": own.name()})
+        json!({
+            "id": ids::text(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": own.name(),
+            "retired_at": retired_at(unit.retired_ms), "former_names": former_names(&unit.former_names),
+        })
     });
     let mut sorted: Vec<&Unit> = units.iter().collect();
-    sorted.sort_by_cached_key(|unit| in_order(&unit.slug));
+    sorted.sort_by_cached_key(|unit| (unit.retired_ms != 0, in_order(&unit.slug)));
     // No column, because scripts read these three as TSV.
     let zones =
         sorted.iter().map(|unit| (&unit.slug, zone.of_unit(&unit.id))).filter(|(_, own)| own.name() != zone.name());
     let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name())).collect();
-    let rows = sorted
-        .into_iter()
-        .map(|unit| vec![unit.slug.as_str().into(), unit.name.as_str().into(), ids::text(&unit.id).into()]);
+    let rows = sorted.into_iter().map(|unit| {
+        vec![unit.slug.as_str().into(), shown(&unit.name, unit.retired_ms, lang).into(), ids::text(&unit.id).into()]
+    });
     Report {
         kind: "unit_list",
         head: list_head(at),
@@ -123,6 +146,19 @@ fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit]) -> Report {
             )
         },
     }
+}
+
+fn retired_at(retired_ms: i64) -> Option<String> {
+    when::rfc3339(retired_ms).filter(|_| retired_ms != 0)
+}
+
+pub(super) fn former_names(names: &[FormerName]) -> Vec<&str> {
+    names.iter().map(|former| former.name.as_str()).collect()
+}
+
+/// A mark in the name and no column, because scripts read the columns as TSV.
+fn shown(name: &str, retired_ms: i64, lang: Lang) -> String {
+    if retired_ms == 0 { name.to_owned() } else { remarks::retired(lang, name) }
 }
 
 /// A key that sorts as people do: `sala-2` before `sala-10`, whatever the case.
@@ -147,6 +183,8 @@ struct Labelled<'a> {
     unit_id: &'a [u8],
     name: &'a str,
     label: &'a str,
+    retired_ms: i64,
+    former_names: &'a [FormerName],
 }
 
 impl<'a> Labelled<'a> {
@@ -157,6 +195,8 @@ impl<'a> Labelled<'a> {
             unit_id: &one.unit_id,
             name: &one.name,
             label: &one.label,
+            retired_ms: one.retired_ms,
+            former_names: &one.former_names,
         }
     }
 
@@ -167,6 +207,8 @@ impl<'a> Labelled<'a> {
             unit_id: &one.unit_id,
             name: &one.name,
             label: &one.label,
+            retired_ms: one.retired_ms,
+            former_names: &one.former_names,
         }
     }
 }
@@ -177,14 +219,26 @@ fn labelled_view(
     at: Option<&AsOf>,
     rows: &[Labelled<'_>],
     names: &Names,
+    lang: Lang,
 ) -> Report {
-    let values =
-        rows.iter().map(|one| json!({"id": one.id, "unit_id": one.unit, "name": one.name, "label": one.label}));
+    let values = rows.iter().map(|one| {
+        json!({
+            "id": one.id, "unit_id": one.unit, "name": one.name, "label": one.label,
+            "retired_at": retired_at(one.retired_ms), "former_names": former_names(one.former_names),
+        })
+    });
     let mut sorted: Vec<&Labelled<'_>> = rows.iter().collect();
-    sorted.sort_by_cached_key(|one| (names.of(one.unit_id), in_order(one.name), in_order(one.label)));
-    let cells = sorted
-        .into_iter()
-        .map(|one| vec![one.label.into(), one.name.into(), one.id.as_str().into(), names.of(one.unit_id).into()]);
+    sorted.sort_by_cached_key(|one| {
+        (names.of(one.unit_id), one.retired_ms != 0, in_order(one.name), in_order(one.label))
+    });
+    let cells = sorted.into_iter().map(|one| {
+        vec![
+            one.label.into(),
+            shown(one.name, one.retired_ms, lang).into(),
+            one.id.as_str().into(),
+            names.of(one.unit_id).into(),
+        ]
+    });
     Report {
         kind,
         head: list_head(at),
@@ -202,7 +256,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{at, id};
 
-    pub(crate) fn units() -> Report {
+    pub(crate) fn units(lang: Lang) -> Report {
         let unit = |byte, slug: &str, name: &str| Unit {
             id: id(byte),
             slug: slug.into(),
@@ -213,10 +267,11 @@ pub(crate) mod samples {
             &crate::golden::zone(),
             Some(&at()),
             &[unit(1, "centro", "Clínica Centro"), unit(2, "jardins", "Jardins\u{1b}[31m\u{202e}")],
+            lang,
         )
     }
 
-    pub(crate) fn rooms() -> Report {
+    pub(crate) fn rooms(lang: Lang) -> Report {
         let room = |byte, label: &str| Room {
             id: id(byte),
             unit_id: id(1),
@@ -224,9 +279,13 @@ pub(crate) mod samples {
             label: label.into(),
             ..Room::default()
         };
-        let rooms = [room(3, "centro-sala-1"), room(4, "centro-sala-2")];
+        let rooms = [
+            room(3, "centro-sala-1"),
+            room(4, "centro-sala-2"),
+            Room { retired_ms: at().time_ms, ..room(2, "centro-laser") },
+        ];
         let rows = rooms.iter().map(Labelled::of_room).collect::<Vec<_>>();
-        labelled_view("room_list", "rooms", Some(&at()), &rows, &Names::fixed([(1, "Clínica Centro")]))
+        labelled_view("room_list", "rooms", Some(&at()), &rows, &Names::fixed([(1, "Clínica Centro")]), lang)
     }
 
     #[test]

@@ -1,22 +1,21 @@
 //! `plantao person`: the first manager, and what an operator does for the others. Managers use the page.
 
+mod view;
+
 use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::ids;
 use crate::session::Session;
-use crate::{ids, when};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::Id;
-use plantao_client::config::Ports;
 use plantao_client::identity::Kind;
-use plantao_client::services::Invited;
+use plantao_client::services::{Amended, Invited, roles_of};
 use plantao_proto::public::v1::{
-    InvitePersonRequest, ListPeopleRequest, ManagePersonRequest, Person, PersonChange, PersonState,
+    AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ManagePersonRequest, Person, PersonChange,
+    PersonState, SettleDutiesRequest,
 };
-use plantao_text::audit::told;
-use plantao_text::{Word, remarks};
-use serde_json::{Map, json};
+use plantao_text::remarks;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PersonCommand {
@@ -33,18 +32,23 @@ pub(crate) enum PersonCommand {
         /// The name that people see
         #[arg(long)]
         name: String,
-        /// What the person may do
-        #[arg(long, value_name = "ROLE", value_parser = crate::options::role_of_person())]
-        role: Kind,
+        /// What the person may do; several roles are separated by commas
+        #[arg(long, required = true, value_name = "ROLE", value_delimiter = ',')]
+        #[arg(value_parser = crate::options::role_of_person())]
+        role: Vec<Kind>,
         /// Where; default: the whole network
         #[arg(long, value_name = "UNIT", value_delimiter = ',')]
         unit: Vec<String>,
     },
-    /// Agree to another person's invitation or reset
+    /// Change a person's name, roles, units or column in the agenda
+    Change(ChangeArgs),
+    /// Agree to another person's invitation, reset or change of roles
     Confirm(Login),
+    /// Drop a change of roles or units that waits for a second person
+    Decline(Login),
     /// End password and second factor, and print a new link
     Reset(Login),
-    /// End a person's access for good
+    /// End a person's access
     End {
         #[command(flatten)]
         who: Login,
@@ -60,6 +64,32 @@ pub(crate) struct Login {
     login: String,
 }
 
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("what").required(true).multiple(true)))]
+pub(crate) struct ChangeArgs {
+    #[command(flatten)]
+    who: Login,
+    /// The name that people see
+    #[arg(long, group = "what")]
+    name: Option<String>,
+    /// All roles from now on, separated by commas
+    #[arg(long, group = "what", value_name = "ROLE", value_delimiter = ',')]
+    #[arg(value_parser = crate::options::role_of_person())]
+    role: Vec<Kind>,
+    /// All units from now on, separated by commas
+    #[arg(long, group = "what", value_name = "UNIT", value_delimiter = ',')]
+    unit: Vec<String>,
+    /// The whole network instead of some units
+    #[arg(long, group = "what", conflicts_with = "unit")]
+    all_units: bool,
+    /// The professional whose column in the agenda is this person's
+    #[arg(long, group = "what", value_name = "PRACTITIONER")]
+    practitioner: Option<String>,
+    /// The person has no column in the agenda
+    #[arg(long, group = "what", conflicts_with = "practitioner")]
+    no_practitioner: bool,
+}
+
 pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
     let invited = |Invited { person, token }| (vec![person], Some(token));
@@ -68,25 +98,67 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
             (people(&calls).await?.into_iter().filter(|one| !due || one.review_due).collect(), None)
         }
         PersonCommand::Invite { who, name, role, unit } => {
-            let mut request =
-                InvitePersonRequest { login: who.login, name, role: role.to_string(), ..Default::default() };
-            for unit in &unit {
-                request.unit_ids.push(ids::unit(&calls, unit).await?.to_wire());
-            }
+            let Duties { mut roles, unit_ids } = duties(&calls, &role, &unit).await?;
+            let role = roles.pop().unwrap_or_default();
+            let request = InvitePersonRequest {
+                login: who.login,
+                name,
+                role,
+                other_roles: roles,
+                unit_ids,
+                ..Default::default()
+            };
             invited(calls.client().invite(request).await?)
         }
+        PersonCommand::Change(args) => {
+            let Amended { person, token } = change(args, &calls).await?;
+            (vec![person], token)
+        }
         PersonCommand::Reset(who) => invited(calls.client().reset(who.find(&calls).await?.0).await?),
-        PersonCommand::Confirm(who) => (vec![who.change(&calls, PersonChange::Confirm).await?], None),
+        PersonCommand::Confirm(who) => (vec![who.confirm(&calls).await?], None),
+        PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
             session.confirm_text(yes, &remarks::end_person(session.out.lang, who.find(&calls).await?.1.name))?;
-            (vec![who.change(&calls, PersonChange::End).await?], None)
+            (vec![who.manage(&calls, PersonChange::End).await?], None)
         }
     };
-    session.list(&view(&shown, token, &calls, session).await)
+    session.list(&view::report(&shown, token, &calls, session).await)
 }
 
 async fn people(calls: &ClusterCalls) -> Result<Vec<Person>, Failure> {
     Ok(calls.client().list_people(ListPeopleRequest { read: Some(calls.read()) }).await?.people)
+}
+
+async fn duties(calls: &ClusterCalls, roles: &[Kind], units: &[String]) -> Result<Duties, Failure> {
+    let mut duties = Duties { roles: roles.iter().map(Kind::to_string).collect(), unit_ids: Vec::new() };
+    for unit in units {
+        duties.unit_ids.push(ids::unit(calls, unit).await?.to_wire());
+    }
+    Ok(duties)
+}
+
+async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failure> {
+    let (_, person) = args.who.find(calls).await?;
+    let mut request = AmendPersonRequest { without_practitioner: args.no_practitioner, ..Default::default() };
+    if let Some(name) = args.name {
+        // On the wire an empty name means "unchanged", which would be a silent success here.
+        if name.is_empty() {
+            return Err(Failure::BadValue { field: "--name", why: "must not be empty".to_owned() });
+        }
+        request.name = name;
+    }
+    if let Some(practitioner) = &args.practitioner {
+        request.practitioner_id = ids::practitioner(calls, practitioner).await?.to_wire();
+    }
+    let (keeps_roles, keeps_units) = (args.role.is_empty(), args.unit.is_empty() && !args.all_units);
+    if !(keeps_roles && keeps_units) {
+        let asked = duties(calls, &args.role, &args.unit).await?;
+        request.duties = Some(Duties {
+            roles: if keeps_roles { roles_of(&person).to_vec() } else { asked.roles },
+            unit_ids: if keeps_units { person.unit_ids.clone() } else { asked.unit_ids },
+        });
+    }
+    Ok(calls.client().amend(&person, request).await?)
 }
 
 impl Login {
@@ -97,7 +169,7 @@ impl Login {
             .ok_or_else(|| Failure::NotThere { why: "the person is not known".to_owned() })
     }
 
-    async fn change(&self, calls: &ClusterCalls, change: PersonChange) -> Result<Person, Failure> {
+    async fn manage(&self, calls: &ClusterCalls, change: PersonChange) -> Result<Person, Failure> {
         let person_id = self.find(calls).await?.1.id;
         calls
             .client()
@@ -105,49 +177,27 @@ impl Login {
             .await?;
         Ok(self.find(calls).await?.1)
     }
-}
 
-async fn view(people: &[Person], token: Option<String>, calls: &ClusterCalls, session: &Session) -> Report {
-    let (lang, known) = (session.out.lang, calls.units().await.unwrap_or_default().1);
-    let (items, rows) = people
-        .iter()
-        .map(|one| {
-            let state = one.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase();
-            let units: Vec<String> = one
-                .unit_ids
-                .iter()
-                .map(|id| {
-                    known.iter().find(|unit| unit.id == id).map_or_else(|| ids::text(id), |unit| unit.slug.clone())
-                })
-                .collect();
-            let item = json!({
-                "id": ids::text(&one.id), "login": one.login, "name": one.name, "role": one.role, "units": units,
-                "state": state, "reviewed_at": when::rfc3339(one.reviewed_ms), "review_due": one.review_due,
-            });
-            let units = if units.is_empty() { remarks::whole_network(lang) } else { units.join(", ") };
-            (
-                item,
-                Vec::from([&one.name, &one.login, told(lang, &one.role), &units, told(lang, &state)].map(Cell::from)),
-            )
-        })
-        .unzip();
-    let page =
-        calls.client().addresses().first().and_then(|address| Ports::of_public(address)).map(|ports| ports.https());
-    let link = token.map(|token| format!("https://{}/convite/{token}", page.unwrap_or_default()));
-    let mut footer: Vec<String> = link
-        .iter()
-        .flat_map(|link| remarks::invitation(lang, link).lines().map(str::to_owned).collect::<Vec<_>>())
-        .collect();
-    footer.extend(link.is_some().then(|| remarks::other_address(lang)));
-    footer.extend(
-        (link.is_some() && people.iter().any(|one| one.state() == PersonState::Unconfirmed))
-            .then(|| remarks::needs_second(lang)),
-    );
-    let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
-    Report {
-        kind: "person_list",
-        head: Map::from_iter([("link".to_owned(), link.into())]),
-        items: Items::Many("people", items),
-        table: Table { footer, ..Table::new(columns, rows) },
+    /// If an invitation and a change of roles both wait, each needs a call of its own.
+    async fn confirm(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+        let (_, person) = self.find(calls).await?;
+        if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
+            return self.manage(calls, PersonChange::Confirm).await;
+        }
+        let request =
+            SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: false };
+        calls.client().settle_duties(request).await?;
+        Ok(self.find(calls).await?.1)
+    }
+
+    async fn decline(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+        let (_, person) = self.find(calls).await?;
+        if person.proposed.is_none() {
+            return Err(Failure::NotThere { why: "no change of roles or units waits for this person".to_owned() });
+        }
+        let request =
+            SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: true };
+        calls.client().settle_duties(request).await?;
+        Ok(self.find(calls).await?.1)
     }
 }

@@ -300,7 +300,7 @@ impl Stage {
             next: AtomicU64::new(0),
         };
         let slug = format!("carga-{}", &unit.to_string()[..8]);
-        let registered = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: slug, document: Bytes::new() };
+        let registered = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: slug, ..v1::Unit::default() };
         cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(registered) }).await?;
         let made = &stage;
         at_once(&made.practitioners, |nth, id| async move {

@@ -357,7 +357,7 @@ impl Known {
         let slug = slug(&resource.id, &name, id);
         let document = resource.document(DOCUMENT_BYTES_MAX)?;
         self.units.entry(resource.id).or_insert(id);
-        let unit = v1::Unit { id: id.to_wire(), slug, name, document };
+        let unit = v1::Unit { id: id.to_wire(), slug, name, document, ..Default::default() };
         Ok(Ask::Unit(v1::RegisterUnitRequest { header: None, unit: Some(unit) }))
     }
 
@@ -383,8 +383,14 @@ impl Known {
         let id = id_of(LabelKind::Practitioner, &resource.id);
         let document = resource.document(DOCUMENT_BYTES_MAX)?;
         self.practitioners.entry(id).or_insert(unit);
-        let practitioner =
-            v1::Practitioner { id: id.to_wire(), unit_id: unit.to_wire(), name, label: resource.label(), document };
+        let practitioner = v1::Practitioner {
+            id: id.to_wire(),
+            unit_id: unit.to_wire(),
+            name,
+            label: resource.label(),
+            document,
+            ..Default::default()
+        };
         Ok(Ask::Practitioner(v1::RegisterPractitionerRequest { header: None, practitioner: Some(practitioner) }))
     }
 
@@ -402,7 +408,14 @@ impl Known {
         let id = id_of(LabelKind::Room, &resource.id);
         let document = resource.document(DOCUMENT_BYTES_MAX)?;
         self.rooms.entry(id).or_insert(unit);
-        let room = v1::Room { id: id.to_wire(), unit_id: unit.to_wire(), name, label: resource.label(), document };
+        let room = v1::Room {
+            id: id.to_wire(),
+            unit_id: unit.to_wire(),
+            name,
+            label: resource.label(),
+            document,
+            ..Default::default()
+        };
         Ok(Ask::Room(v1::RegisterRoomRequest { header: None, room: Some(room) }))
     }
 

@@ -21,6 +21,7 @@ mod fhir;
 mod identity;
 mod image_rows;
 mod images;
+mod inactive;
 mod labels;
 mod lines;
 mod merges;
@@ -50,6 +51,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use futures_util::{TryStreamExt, pin_mut};
 use identity::{CODE_EXISTS, Persona, Registered};
+use inactive::Inactive;
 use labels::Labels;
 use lines::{Content, Lines};
 use merges::Merges;
@@ -204,11 +206,17 @@ impl Importer {
                 lists_patients: is_there(directory, Phase::Patients).await,
                 ..Known::default()
             };
-            let mut run =
-                Run { cluster: &self.cluster, known, merges: Merges::default(), report: ImportReport::default() };
+            let mut run = Run {
+                cluster: &self.cluster,
+                known,
+                merges: Merges::default(),
+                inactive: Vec::new(),
+                report: ImportReport::default(),
+            };
             for phase in Phase::ALL {
                 if phase == Phase::Images {
                     Box::pin(run.merge()).await;
+                    Box::pin(run.retire()).await;
                 }
                 match phase {
                     _ if run.report.stopped.is_some() => {}
@@ -383,6 +391,7 @@ enum Asked {
     Patient { patient_id: Bytes, unit_id: Bytes },
     Consent,
     Record,
+    Inactive(Inactive),
     Other,
 }
 
@@ -394,7 +403,9 @@ impl Asked {
             }
             Ask::Consent(_) => Self::Consent,
             Ask::Record(_) => Self::Record,
-            Ask::Unit(_) | Ask::Practitioner(_) | Ask::Room(_) | Ask::Book(_) => Self::Other,
+            Ask::Unit(_) | Ask::Practitioner(_) | Ask::Room(_) | Ask::Book(_) => {
+                Inactive::of(ask).map_or(Self::Other, Self::Inactive)
+            }
         }
     }
 }
@@ -403,6 +414,8 @@ struct Run<'a> {
     cluster: &'a Cluster,
     known: Known,
     merges: Merges,
+    /// Each with its line.
+    inactive: Vec<(Phase, u64, Inactive)>,
     report: ImportReport,
 }
 
@@ -484,6 +497,9 @@ impl Run<'_> {
 
     /// Counts a line that was sent, and remembers whether what refers to its patient may follow.
     fn sent(&mut self, phase: Phase, line: u64, ask: &Asked, sent: &Result<Registered, Error>) {
+        if let (Asked::Inactive(entry), Ok(Registered::New)) = (ask, sent) {
+            self.inactive.push((phase, line, entry.clone()));
+        }
         if let Asked::Patient { patient_id, unit_id } = ask {
             if matches!(sent, Ok(Registered::New)) {
                 self.merges.note_new(patient_id);
@@ -623,7 +639,7 @@ fn different_issue(file: &str, line: u64, ask: &Asked, fields: &[&'static str]) 
         Asked::Consent => {
             "compare the two; if the file is right, revoke the consent and grant it anew: plantao consent revoke"
         }
-        Asked::Other => "compare the two, and correct the source where it is wrong",
+        Asked::Inactive(_) | Asked::Other => "compare the two, and correct the source where it is wrong",
     };
     let why = "the network has other content under this id; nothing was replaced";
     Issue { code: Some(9074), fields: fields.to_vec(), ..Issue::new(file, line, IssueKind::Different, why, help) }

@@ -210,6 +210,20 @@ impl v1::directory_service_server::DirectoryService for Clinic {
         Ok(Response::new(v1::ListRoomsResponse { rooms, ..Default::default() }))
     }
 
+    async fn rename_entry(
+        &self,
+        _: Request<v1::RenameEntryRequest>,
+    ) -> Result<Response<v1::RenameEntryResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
+    }
+
+    async fn retire_entry(
+        &self,
+        _: Request<v1::RetireEntryRequest>,
+    ) -> Result<Response<v1::RetireEntryResponse>, Status> {
+        Err(Status::unimplemented("as a node of an earlier version answers"))
+    }
+
     async fn set_unit_zone(
         &self,
         _: Request<v1::SetUnitZoneRequest>,

@@ -149,6 +149,7 @@ impl Rule for ChangeAppointmentState<'_> {
             && level(case.view)? >= LEVEL_PEOPLE
         {
             // The no-show freed the slot.
+            check_places(case.view, &before.slot)?;
             check_vacancy(case.view, &before.slot, before.patient, &Overlap::with(before.encaixe.clone()), Some(id))?;
         } else if !is_step(before.state, state) {
             return Err(Rejection::NotAStep { from: before.state, to: state }.into());

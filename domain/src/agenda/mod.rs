@@ -28,4 +28,4 @@ pub use blocks::{Block, BlockTime, blocks};
 pub use commands::is_step;
 pub use restore::{Earlier, GivenBooking, RETURNED_MAX, Returned};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
-pub use vacancy::{first_overlap, holders};
+pub use vacancy::{first_overlap, holders, is_retired};

@@ -2,9 +2,9 @@
 
 use super::rows::{self, AgendaCursor, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
-use crate::directory;
+use crate::directory::{Entry, EntryId};
 use crate::id::{AppointmentId, PatientId};
-use crate::outcome::{Rejection, Resource, What};
+use crate::outcome::{Rejection, Resource};
 use crate::patients;
 use crate::planted::{Bug, planted};
 use crate::rule::Stop;
@@ -28,19 +28,38 @@ pub fn first_overlap(
     Ok(first.iter().map(|entry| entry.appointment).find(|id| Some(*id) != except))
 }
 
-/// Refuses a unit, professional or room that is not known, and a room of another unit.
+/// Whether the unit, the professional or the room of a slot was retired before the slot's end.
+pub fn is_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
+    let entries = places(view, slot)?.map(|(_, entry)| entry);
+    Ok(entries.iter().flatten().any(|entry| is_retired_during(entry, slot)))
+}
+
+/// Refuses a unit, professional or room that is not known or retired, and a room of another unit.
 pub(super) fn check_places(view: &dyn View, slot: &Slot) -> Result<(), Stop> {
-    if directory::rows::unit(view, slot.unit)?.is_none() {
-        return Err(Rejection::Unknown { what: What::Unit }.into());
+    for (place, entry) in places(view, slot)? {
+        let entry = entry.ok_or(Rejection::Unknown { what: place.what() })?;
+        if matches!(place, EntryId::Room(_)) && entry.unit != slot.unit {
+            return Err(Rejection::WrongUnit.into());
+        }
+        if is_retired_during(&entry, slot) {
+            return Err(Rejection::Retired { what: place.what() }.into());
+        }
     }
-    if directory::rows::practitioner(view, slot.practitioner)?.is_none() {
-        return Err(Rejection::Unknown { what: What::Practitioner }.into());
-    }
-    match directory::rows::room(view, slot.room)? {
-        None => Err(Rejection::Unknown { what: What::Room }.into()),
-        Some(room) if room.unit != slot.unit => Err(Rejection::WrongUnit.into()),
-        Some(_) => Ok(()),
-    }
+    Ok(())
+}
+
+/// Earlier slots stay possible, so that the past can still be imported and corrected.
+fn is_retired_during(entry: &Entry, slot: &Slot) -> bool {
+    entry.retired_at.is_some_and(|at| at < slot.interval.end)
+}
+
+fn places(view: &dyn View, slot: &Slot) -> Result<[(EntryId, Option<Entry>); 3], ViewFault> {
+    let read = |place: EntryId| place.read(view).map(|entry| (place, entry));
+    Ok([
+        read(EntryId::Unit(slot.unit))?,
+        read(EntryId::Practitioner(slot.practitioner))?,
+        read(EntryId::Room(slot.room))?,
+    ])
 }
 
 /// The professional is asked first, then the room, then the patient, so that every replica names the same holder.

@@ -47,6 +47,7 @@ impl Rule for RegisterUnit<'_> {
             registered_at: case.at,
             registered_by: case.actor.id,
             content: self.content.clone(),
+            retired_at: None,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::unit_key(id), &row);
@@ -82,7 +83,8 @@ impl Rule for RegisterPractitioner<'_> {
             return Err(Rejection::Unknown { what: What::Unit }.into());
         }
         let (registered_at, registered_by) = (case.at, case.actor.id);
-        let row = PractitionerRow { unit, registered_at, registered_by, content: self.content.clone() };
+        let row =
+            PractitionerRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::practitioner_key(id), &row);
         mark(&mut changes, rows::practitioner_by_unit_key(unit, id));
@@ -116,7 +118,7 @@ impl Rule for RegisterRoom<'_> {
             return Err(Rejection::Unknown { what: What::Unit }.into());
         }
         let (registered_at, registered_by) = (case.at, case.actor.id);
-        let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone() };
+        let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::room_key(id), &row);
         mark(&mut changes, rows::room_by_unit_key(unit, id));

@@ -45,6 +45,9 @@ pub struct UnitRow {
     /// Name, address; sealed under the unit's key.
     #[n(3)]
     pub content: Sealed,
+    /// Since when it takes no bookings; from format level 5 on.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
 }
 
 /// A professional.
@@ -62,6 +65,9 @@ pub struct PractitionerRow {
     /// Name, council number; sealed under the unit's key.
     #[n(3)]
     pub content: Sealed,
+    /// Since when they take no bookings; from format level 5 on.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
 }
 
 /// A room.
@@ -79,6 +85,9 @@ pub struct RoomRow {
     /// Its name; sealed under the unit's key.
     #[n(3)]
     pub content: Sealed,
+    /// Since when it takes no bookings; from format level 5 on.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
 }
 
 /// Key of a unit's row.

@@ -50,6 +50,12 @@ pub enum Sensitive {
     /// E-mail was turned off.
     #[n(3)]
     MailEnded,
+    /// Somebody's roles or units changed at their own request.
+    #[n(4)]
+    OwnDutiesChanged,
+    /// The roles or units of a manager changed, or a person became one.
+    #[n(5)]
+    ManagerDutiesChanged,
 }
 
 /// Records the change, and queues its e-mail for the recipients that the rows have before this entry.

@@ -1,15 +1,17 @@
 //! Giving and ending access.
 
+use super::duties::{Duties, includes};
 use super::is_staff;
 use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::directory;
 use crate::id::{ActorId, UnitId};
-use crate::level::LEVEL_PEOPLE;
+use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{Actor, Role, Sealed, Tag};
+use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -17,13 +19,13 @@ use minicbor::{Decode, Encode};
 /// Long enough for a weekend.
 const INVITATION_MS: i64 = 3 * 86_400_000;
 
-/// A new person.
+/// A new person, or from format level 5 on one who comes back.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Invite {
     /// From the login.
     #[n(0)]
     pub id: ActorId,
-    /// Not that of a program or node.
+    /// Their strictest role; not that of a program or node.
     #[n(1)]
     pub role: Role,
     /// Staff needs at least one.
@@ -35,6 +37,9 @@ pub struct Invite {
     /// Digest of the secret in the link.
     #[n(4)]
     pub invitation: Tag,
+    /// Their other roles, strictest first; from format level 5 on.
+    #[n(5)]
+    pub other_roles: Option<Vec<Role>>,
 }
 
 impl Rule for Invite {
@@ -43,25 +48,26 @@ impl Rule for Invite {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        if self.other_roles.is_some() { LEVEL_HISTORIES } else { LEVEL_PEOPLE }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(!matches!(self.role, Role::Integration | Role::Node), Field::Kind)?;
-        hold((usize::from(is_staff(self.role))..=crate::bounds::MEMBERS_MAX).contains(&self.units.len()), Field::Id)?;
+        let other_roles = self.other_roles.clone().unwrap_or_default();
+        Duties { role: self.role, other_roles, units: self.units.clone() }.check_limits()?;
         contents(&[&self.profile])
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         check_oversees(case, &self.units)?;
-        if rows::person(case.view, self.id)?.is_some() {
-            return Err(Rejection::Exists { what: What::Person }.into());
+        let former = rows::person(case.view, self.id)?;
+        match &former {
+            Some(row) if may_return(case.view, row)? => check_oversees(case, &row.units)?,
+            Some(_) => return Err(Rejection::Exists { what: What::Person }.into()),
+            None => {}
         }
-        for unit in &self.units {
-            directory::rows::unit(case.view, *unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
-        }
-        hold(rows::people(case.view)?.len() < PEOPLE_MAX, Field::Content)?;
-        let Self { id, role, units, profile, invitation } = self.clone();
+        check_units(case.view, &self.units)?;
+        hold(former.is_some() || rows::people(case.view)?.len() < PEOPLE_MAX, Field::Content)?;
+        let Self { id, role, units, profile, invitation, other_roles } = self.clone();
         let row = PersonRow {
             id,
             role,
@@ -71,6 +77,9 @@ impl Rule for Invite {
             reviewed_at: case.at,
             ended_at: None,
             access: Access::default(),
+            other_roles,
+            practitioner: former.and_then(|row| row.practitioner),
+            proposal: None,
         };
         Ok(Done::row(rows::person_key(id), &invited(case, row, invitation)?))
     }
@@ -86,7 +95,8 @@ pub enum Change {
     /// The second person agrees.
     #[n(0)]
     Confirm,
-    /// Both factors and all sessions end; this invitation sets new ones.
+    /// Both factors and all sessions end; this invitation sets new ones. From format level 5 on, it also brings back a
+    /// person who has left.
     #[n(1)]
     Reset(#[n(0)] Tag),
     /// The quarterly review finds the access right.
@@ -117,15 +127,14 @@ impl Rule for Manage {
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = rows::person(case.view, self.0)?
-            .filter(|row| row.ended_at.is_none())
-            .ok_or(Rejection::Unknown { what: What::Person })?;
-        check_oversees(case, &row.units)?;
-        // One human can hold two certificates, or an operator's certificate and an operator's login.
-        let is_same = |first: Actor| {
-            first.id == case.actor.id
-                || [first, case.actor].iter().all(|actor| actor.through.is_none() || actor.role == Role::Operator)
+        let row = match rows::person(case.view, self.0)? {
+            Some(row) if matches!(self.1, Change::Reset(_)) && may_return(case.view, &row)? => {
+                PersonRow { ended_at: None, reviewed_at: case.at, ..row }
+            }
+            _ => current(case.view, self.0)?,
         };
+        check_oversees(case, &row.units)?;
+        let is_same = |first: Actor| is_one_human(first, case.actor);
         let row = match self.1 {
             Change::Keep if case.actor.id != row.id || is_only_manager(case.view, &row)? => {
                 PersonRow { reviewed_at: case.at, ..row }
@@ -136,7 +145,7 @@ impl Rule for Manage {
             }
             Change::Confirm | Change::Keep => return Err(Rejection::NeedsSecondPerson.into()),
             Change::Reset(invitation) => invited(case, row, invitation)?,
-            Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), ..row },
+            Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },
         };
         let mut done = Done::row(rows::person_key(row.id), &row);
         match (row.role, &self.1) {
@@ -181,17 +190,43 @@ pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool
             .filter(|row| !through.is_asserted && row.ended_at.is_none())
             .map(|row| row.units),
     };
-    Ok(own.is_some_and(|own| own.is_empty() || (!units.is_empty() && units.iter().all(|unit| own.contains(unit)))))
+    Ok(own.is_some_and(|own| includes(&own, units)))
 }
 
 pub(super) fn check_oversees(case: &Case<'_>, units: &[UnitId]) -> Result<(), Stop> {
     if oversees(case.view, &case.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }
 
+pub(super) fn check_units(view: &dyn View, units: &[UnitId]) -> Result<(), Stop> {
+    for unit in units {
+        directory::rows::unit(view, *unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+    }
+    Ok(())
+}
+
+/// A person who has not left.
+pub(super) fn current(view: &dyn View, id: ActorId) -> Result<PersonRow, Stop> {
+    let row = rows::person(view, id)?.filter(|row| row.ended_at.is_none());
+    Ok(row.ok_or(Rejection::Unknown { what: What::Person })?)
+}
+
+fn may_return(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+    Ok(row.ended_at.is_some() && level(view)? >= LEVEL_HISTORIES)
+}
+
+/// One human can hold two certificates, or an operator's certificate and an operator's login.
+pub(super) fn is_one_human(first: Actor, second: Actor) -> bool {
+    first.id == second.id || [first, second].iter().all(|actor| actor.through.is_none() || actor.role == Role::Operator)
+}
+
+pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {
+    Ticket { digest: invitation, until: later(now, INVITATION_MS), has_second_factor: false }
+}
+
 /// The holder of the link can become this person, so a reset needs the same agreement as an invitation.
 fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
     let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager) || is_only_manager(case.view, &row)?;
-    let invitation = Some(Ticket { digest, until: later(case.at, INVITATION_MS), has_second_factor: false });
+    let invitation = Some(ticket(digest, case.at));
     Ok(PersonRow {
         awaits_second_to: (!is_enough).then_some(case.actor),
         access: Access { invitation, ..Access::default() },
@@ -199,8 +234,12 @@ fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, Vi
     })
 }
 
+pub(super) fn is_only_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+    Ok(row.role == Role::Manager && !has_other_manager(view, row)?)
+}
+
 /// Managers who await confirmation count too; otherwise resetting them one by one would make the last one the only one.
-fn is_only_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+pub(super) fn has_other_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
     let is_other = |one: &PersonRow| one.id != row.id && one.role == Role::Manager && one.ended_at.is_none();
-    Ok(row.role == Role::Manager && !rows::people(view)?.iter().any(is_other))
+    Ok(rows::people(view)?.iter().any(is_other))
 }

@@ -2,12 +2,16 @@
 //!
 //! ```text
 //! Invite ─► (Confirm, by a second person) ─► Enrol ─► SignIn ─► session ─► SignOut
-//!                ▲                                       Keep, each quarter ─► End, for good
-//!                └── Reset: a new invitation
+//!                ▲                                       Keep, each quarter ─► End
+//!                └── Reset: a new invitation, also after End
+//!
+//! Amend ─► (Settle, by a second person) ─► other roles or units
 //! ```
 //! A node checks passwords and codes, which are sealed. The rules count failures and spend codes, so all nodes agree on both.
 
+mod amend;
 mod chart;
+mod duties;
 mod manage;
 mod rights;
 pub(crate) mod rows;
@@ -15,7 +19,9 @@ mod sign_in;
 
 pub(crate) use rights::scope;
 
+pub use amend::{Amend, Column, Settle};
 pub use chart::{BreakGlass, ReviewEmergency, may_open_chart};
+pub use duties::{Duties, Proposal};
 pub use manage::{Change, Invite, Manage, NoteName, oversees};
 pub use rights::is_staff;
 pub use sign_in::{Authenticate, Factor, Step};

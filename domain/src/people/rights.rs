@@ -5,11 +5,11 @@ use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{Amend, Confirm, Create, Read, Reset, Review, Revoke, SignIn, SignOut};
+    use Action::{Amend, ChangeState, Confirm, Create, Discard, Read, Reset, Review, Revoke, SignIn, SignOut};
     match (role, action) {
-        (Role::Manager, Read | Create | Confirm | Reset | Review | Revoke)
-        | (Role::Operator, Read | Create | Confirm | Reset | Revoke)
-        | (Role::Dpo, Read | Confirm | Review)
+        (Role::Manager, Read | Create | ChangeState | Confirm | Discard | Reset | Review | Revoke)
+        | (Role::Operator, Read | Create | ChangeState | Confirm | Discard | Reset | Revoke)
+        | (Role::Dpo, Read | Confirm | Discard | Review)
         | (Role::Node, Amend | SignIn | SignOut) => Scope::Network,
         _ => Scope::Nowhere,
     }

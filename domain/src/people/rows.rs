@@ -5,7 +5,8 @@
 //! a1 time[8] | actor[16]       EmergencyRow       a3 day[8]          u32: failed sign-ins
 //! ```
 
-use crate::id::{ActorId, PatientId, UnitId};
+use super::duties::{Duties, Proposal};
+use crate::id::{ActorId, PatientId, PractitionerId, UnitId};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, all};
 use crate::row::{key, read};
 use crate::terms::{Actor, Role, Sealed, Tag};
@@ -32,7 +33,7 @@ pub struct PersonRow {
     /// As the trail names them.
     #[n(0)]
     pub id: ActorId,
-    /// One for each login.
+    /// The strictest of their roles.
     #[n(1)]
     pub role: Role,
     /// Empty: the whole network.
@@ -47,12 +48,21 @@ pub struct PersonRow {
     /// The invitation, or the last review.
     #[n(5)]
     pub reviewed_at: ClusterTime,
-    /// Set once, never cleared.
+    /// Only a new invitation clears it.
     #[n(6)]
     pub ended_at: Option<ClusterTime>,
     /// A reset or an end replaces all of it.
     #[n(7)]
     pub access: Access,
+    /// Their other roles, strictest first. This field and the following ones need format level 5.
+    #[n(8)]
+    pub other_roles: Option<Vec<Role>>,
+    /// Their column in the agenda.
+    #[n(9)]
+    pub practitioner: Option<PractitionerId>,
+    /// Other duties, until a second person answers.
+    #[n(10)]
+    pub proposal: Option<Proposal>,
 }
 
 /// How a person gets in.
@@ -115,7 +125,21 @@ pub struct EmergencyRow {
     pub reviewed_by: Option<ActorId>,
 }
 
+impl Access {
+    /// An enrolment with an authenticator proves one of its codes, and so spends a step.
+    #[must_use]
+    pub const fn has_authenticator(&self) -> bool {
+        self.last_step > 0
+    }
+}
+
 impl PersonRow {
+    /// Their roles and units.
+    #[must_use]
+    pub fn duties(&self) -> Duties {
+        Duties { role: self.role, other_roles: self.other_roles.clone().unwrap_or_default(), units: self.units.clone() }
+    }
+
     /// The running session with this digest.
     #[must_use]
     pub fn session(&self, digest: &Tag, now: ClusterTime) -> Option<Ticket> {
@@ -138,10 +162,13 @@ impl PersonRow {
     /// This row for a network that is restored to its time: only what opens both it and the `newest` row still works.
     #[must_use]
     pub fn restored(self, newest: Self) -> Self {
+        let keeps_duties = newest.duties().covers(&self.duties());
         let (then, mut access) = (self.access, newest.access);
         access.sessions.retain(|session| then.sessions.contains(session));
-        let is_unchanged = then.secrets == access.secrets && then.invitation == access.invitation;
-        Self { ended_at: newest.ended_at, access: if is_unchanged { access } else { Access::default() }, ..self }
+        let is_unchanged = keeps_duties && then.secrets == access.secrets && then.invitation == access.invitation;
+        let access = if is_unchanged { access } else { Access::default() };
+        let proposal = self.proposal.filter(|waiting| newest.proposal.as_ref() == Some(waiting));
+        Self { ended_at: newest.ended_at, access, proposal, ..self }
     }
 
     /// Whether the quarterly review is due.

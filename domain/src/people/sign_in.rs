@@ -1,11 +1,11 @@
-//! Enrolling, signing in and signing out.
+//! Enrolling, signing in, changing one's password and signing out.
 
 use super::is_staff;
 use super::rows::{self, Access, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::digest;
 use crate::id::ActorId;
-use crate::level::LEVEL_PEOPLE;
+use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection};
 use crate::row::{put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -57,6 +57,16 @@ pub enum Step {
     Fail,
     #[n(3)]
     SignOut(#[n(0)] Tag),
+    /// The old password fits the secrets whose digest is `checked`. All sessions but this one end.
+    #[n(4)]
+    ChangePassword {
+        #[n(0)]
+        checked: Tag,
+        #[n(1)]
+        secrets: Sealed,
+        #[n(2)]
+        session: Tag,
+    },
 }
 
 /// What came with the password.
@@ -79,7 +89,7 @@ pub enum Factor {
 impl Rule for Authenticate {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let action = match self.1 {
-            Step::Enrol { .. } => Action::Amend,
+            Step::Enrol { .. } | Step::ChangePassword { .. } => Action::Amend,
             Step::SignIn { .. } | Step::Fail => Action::SignIn,
             Step::SignOut(_) => Action::SignOut,
         };
@@ -87,13 +97,18 @@ impl Rule for Authenticate {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        if matches!(self.1, Step::ChangePassword { .. }) { LEVEL_HISTORIES } else { LEVEL_PEOPLE }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        let Step::Enrol { secrets, recovery_codes, .. } = &self.1 else { return Ok(()) };
-        hold(recovery_codes.len() <= RECOVERY_CODES_MAX, Field::Tokens)?;
-        contents(&[secrets])
+        match &self.1 {
+            Step::Enrol { secrets, recovery_codes, .. } => {
+                hold(recovery_codes.len() <= RECOVERY_CODES_MAX, Field::Tokens)?;
+                contents(&[secrets])
+            }
+            Step::ChangePassword { secrets, .. } => contents(&[secrets]),
+            Step::SignIn { .. } | Step::Fail | Step::SignOut(_) => Ok(()),
+        }
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
@@ -121,15 +136,18 @@ impl Step {
     /// The person's access afterwards; `None` refuses.
     fn accepted(&self, row: &PersonRow, now: ClusterTime) -> Option<Access> {
         let mut access = row.access.clone();
+        let opens = |checked: Tag| {
+            let secrets = &row.access.secrets.0;
+            !row.is_locked(now) && !secrets.is_empty() && checked.0 == digest::of_bytes(secrets)
+        };
         match self.clone() {
             Self::Enrol { invitation, secrets, recovery_codes, step } if row.is_invited(&invitation, now) => {
                 Some(Access { secrets, recovery_codes, last_step: step, ..Access::default() })
             }
-            Self::SignIn { checked, factor, session }
-                if !row.is_locked(now)
-                    && !access.secrets.0.is_empty()
-                    && checked.0 == digest::of_bytes(&access.secrets.0) =>
-            {
+            Self::ChangePassword { checked, secrets, session } if opens(checked) => {
+                Some(Access { secrets, failures: 0, sessions: vec![row.session(&session, now)?], ..access })
+            }
+            Self::SignIn { checked, factor, session } if opens(checked) => {
                 access.failures = 0;
                 match factor {
                     Factor::Session => return row.session(&session, now).map(|_| access),

@@ -24,4 +24,5 @@ mod requests;
 mod restore;
 mod trail;
 mod upgrade;
+mod upkeep;
 mod world;

@@ -67,6 +67,7 @@ fn take_over(level: u32) -> Vec<(Sensitive, String)> {
             units: vec![unit(1)],
             profile: sealed("n"),
             invitation: tag(n),
+            other_roles: None,
         })
     };
     let manage = |n, change| Command::ManagePerson(Manage(person(n), change));

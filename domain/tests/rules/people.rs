@@ -13,6 +13,7 @@ fn invite(n: u8, role: Role, units: &[u8]) -> Command {
         units: units.iter().copied().map(unit).collect(),
         profile: sealed("nome"),
         invitation: tag(n),
+        other_roles: None,
     })
 }
 

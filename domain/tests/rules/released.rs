@@ -98,6 +98,7 @@ fn items() -> BTreeSet<String> {
         (World::begun_at(5), crate::notices::samples_of_level_5()),
         (World::newest(), crate::desk::samples()),
         (World::newest(), crate::people::samples()),
+        (World::begun_at(5), crate::upkeep::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -150,6 +151,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(upgrade::refusals());
     refusals.extend(crate::archive::REFUSALS);
     refusals.extend(crate::certificates::REFUSALS);
+    refusals.extend(crate::upkeep::refusals());
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));

@@ -197,6 +197,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         BreakGlass(_) => return signed_in(9, Role::Clinician),
         SetMail(_) => Role::Operator,
         MergePatients(_) | SetUnitZone(_) => Role::Manager,
+        Rename(_) | Retire(_) | AmendPerson(_) | SettleDuties(_) => Role::Manager,
         _ => Role::Clinician,
     };
     who(role, None)

@@ -25,6 +25,8 @@ impl Entry {
 pub(super) struct Directory {
     pub(super) professionals: Vec<Entry>,
     pub(super) rooms: Vec<Entry>,
+    /// Professionals and rooms that no form offers. They still give their names to the bookings of the past.
+    pub(super) retired: Vec<Entry>,
 }
 
 impl Directory {
@@ -33,21 +35,31 @@ impl Directory {
         let professionals =
             visit.cluster.practitioners(v1::ListPractitionersRequest { read, unit_id: unit_id.clone(), page: None });
         let rooms = visit.cluster.rooms(v1::ListRoomsRequest { read, unit_id, page: None });
-        let mut found = Self {
-            professionals: professionals
-                .map_ok(|one| entry(ResourceKind::Practitioner, one.id, one.name))
-                .try_collect()
-                .await?,
-            rooms: rooms.map_ok(|one| entry(ResourceKind::Room, one.id, one.name)).try_collect().await?,
-        };
-        for entries in [&mut found.professionals, &mut found.rooms] {
+        let mut found = Self { professionals: Vec::new(), rooms: Vec::new(), retired: Vec::new() };
+        for one in professionals.try_collect::<Vec<_>>().await? {
+            let list = if one.retired_ms == 0 { &mut found.professionals } else { &mut found.retired };
+            list.push(entry(ResourceKind::Practitioner, one.id, one.name));
+        }
+        for one in rooms.try_collect::<Vec<_>>().await? {
+            let list = if one.retired_ms == 0 { &mut found.rooms } else { &mut found.retired };
+            list.push(entry(ResourceKind::Room, one.id, one.name));
+        }
+        for entries in [&mut found.professionals, &mut found.rooms, &mut found.retired] {
             entries.sort_by_cached_key(|entry| fold(&entry.name));
         }
         Ok(found)
     }
 
-    /// Adds professionals of other units who have a booking here.
+    /// Adds the professionals of other units, and the retired professionals and rooms, that have one of these slots.
     pub(super) async fn add_guests(&mut self, visit: &Visit, slots: &[&v1::Slot]) -> Result<(), Error> {
+        let is_booked = |one: &mut Entry| {
+            slots.iter().any(|slot| [&slot.practitioner_id, &slot.room_id].contains(&&one.resource.id))
+        };
+        for one in self.retired.extract_if(.., is_booked) {
+            let is_room = one.resource.kind() == ResourceKind::Room;
+            let list = if is_room { &mut self.rooms } else { &mut self.professionals };
+            list.push(one);
+        }
         let mut guests: Vec<_> = slots.iter().map(|slot| &slot.practitioner_id).collect();
         guests.retain(|id| self.find(id).is_none());
         if !guests.is_empty() {
@@ -66,7 +78,7 @@ impl Directory {
     }
 
     pub(super) fn find(&self, id: &[u8]) -> Option<&Entry> {
-        self.professionals.iter().chain(&self.rooms).find(|entry| entry.resource.id == id)
+        self.professionals.iter().chain(&self.rooms).chain(&self.retired).find(|entry| entry.resource.id == id)
     }
 
     pub(super) fn name(&self, id: &[u8]) -> &str {

@@ -54,7 +54,7 @@ async fn rows(visit: &Visit) -> Result<Vec<Row>, Problem> {
         patient_id: visit.call.fields.id("paciente")?,
         ..Default::default()
     };
-    let row = |v1::Access { entry, name, program, unit }| {
+    let row = |v1::Access { entry, name, program, unit, .. }| {
         let entry = entry.unwrap_or_default();
         let name = if name.is_empty() { id_text(&entry.actor_id) } else { name };
         let name = if entry.asserted { plantao_text::remarks::asserted(plantao_text::Lang::PtBr, name) } else { name };

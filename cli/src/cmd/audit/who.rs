@@ -48,15 +48,17 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
     })
 }
 
-fn view(Access { entry, name, program, unit }: Access, session: &Session) -> (Value, Vec<Cell>) {
+fn view(Access { entry, name, name_then, program, unit }: Access, session: &Session) -> (Value, Vec<Cell>) {
     let (entry, lang) = (entry.unwrap_or_default(), session.out.lang);
     let item = json!({
         "sequence": entry.sequence, "at": when::rfc3339(entry.at_ms), "actor_id": ids::text(&entry.actor_id),
         "name": name, "role": entry.role, "unit": unit, "program": program, "asserted": entry.asserted,
         "module": module_name(entry.module()), "action": entry.action, "object_kind": entry.object_kind,
         "object_id": ids::text(&entry.object_id), "refused": entry.refusal != 0,
+        "name_then": (!name_then.is_empty()).then_some(&name_then),
     });
     let name = if name.is_empty() { ids::text(&entry.actor_id) } else { name };
+    let name = if name_then.is_empty() { name } else { remarks::named_then(lang, name, name_then) };
     let name = if entry.asserted { remarks::asserted(lang, name) } else { name };
     let [role, action, object] = [&entry.role, &entry.action, &entry.object_kind].map(|key| told(lang, key).to_owned());
     let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };

@@ -272,6 +272,7 @@ fn obstacle(item: &RestoreItem) -> Obstacle {
         RestoreObstacle::WaitsForAnother => Obstacle::WaitsForAnother,
         RestoreObstacle::CircleTooLarge => Obstacle::CircleTooLarge,
         RestoreObstacle::DuplicatePatient => Obstacle::DuplicatePatient,
+        RestoreObstacle::Retired => Obstacle::Retired,
         RestoreObstacle::NotKept => Obstacle::NotKept,
     }
 }

@@ -30,7 +30,7 @@ pub use admin::TransferError;
 pub use archive::receive_file;
 pub use health::{EventFollower, Followed};
 pub use history::RestorePlan;
-pub use people::{Acting, Invited, secret};
+pub use people::{Acting, Amended, Invited, are_staff, roles_of, secret};
 pub use watch::{WatchError, WatchEvent};
 
 use crate::connect::Cluster;

@@ -44,6 +44,26 @@ pub struct Invited {
     pub token: String,
 }
 
+/// A person after a change.
+pub struct Amended {
+    /// As the network has them now.
+    pub person: v1::Person,
+    /// The end of a new link. The person needs it to set up a second factor, once the new duties hold.
+    pub token: Option<String>,
+}
+
+/// The roles of a person, strictest first, also from a node that knows one role only.
+#[must_use]
+pub fn roles_of(person: &v1::Person) -> &[String] {
+    if person.roles.is_empty() { std::slice::from_ref(&person.role) } else { &person.roles }
+}
+
+/// Whether these roles sign in inside the clinic with a password alone.
+#[must_use]
+pub fn are_staff(roles: &[String]) -> bool {
+    roles.iter().all(|role| matches!(role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
+}
+
 /// 160 random bits as 32 characters of base 32.
 pub fn secret() -> Result<String, Error> {
     let mut bytes = [0; 20];
@@ -70,6 +90,17 @@ impl Cluster {
         })
         .await?;
         self.invited(&secret, |person| person.id == id.to_wire()).await
+    }
+
+    /// Changes the person whom the caller saw as `before`.
+    pub async fn amend(&self, before: &v1::Person, request: v1::AmendPersonRequest) -> Result<Amended, Error> {
+        let is_promoted =
+            are_staff(roles_of(before)) && request.duties.as_ref().is_some_and(|new| !are_staff(&new.roles));
+        let secret = secret()?;
+        self.amend_person(v1::AmendPersonRequest { person_id: before.id.clone(), secret: secret.clone(), ..request })
+            .await?;
+        let Invited { person, token } = self.invited(&secret, |person| person.id == before.id).await?;
+        Ok(Amended { token: (is_promoted && !person.has_authenticator).then_some(token), person })
     }
 
     async fn invited(&self, secret: &str, is_meant: impl FnMut(&v1::Person) -> bool) -> Result<Invited, Error> {

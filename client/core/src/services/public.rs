@@ -87,6 +87,10 @@ writes! {
     merge_patients(PatientServiceClient, MergePatientsRequest);
     /// Sets the time zone of a unit.
     set_unit_zone(DirectoryServiceClient, SetUnitZoneRequest);
+    /// Renames a unit, a professional or a room.
+    rename_entry(DirectoryServiceClient, RenameEntryRequest);
+    /// Retires a unit, a professional or a room, or puts it back into use.
+    retire_entry(DirectoryServiceClient, RetireEntryRequest);
     /// Books.
     book(AgendaServiceClient, BookRequest);
     /// Moves a booking.
@@ -107,6 +111,12 @@ writes! {
     invite_person(PeopleServiceClient, InvitePersonRequest);
     /// Changes a person's access.
     manage_person(PeopleServiceClient, ManagePersonRequest);
+    /// Changes a person's name, duties or column.
+    amend_person(PeopleServiceClient, AmendPersonRequest);
+    /// Confirms or declines the duties that were proposed for a person.
+    settle_duties(PeopleServiceClient, SettleDutiesRequest);
+    /// Changes the password of a person who is signed in.
+    change_password(SessionServiceClient, ChangePasswordRequest);
     /// Declares an emergency.
     break_glass(PeopleServiceClient, BreakGlassRequest);
     /// Marks an emergency access as reviewed.

@@ -1,8 +1,9 @@
 //! Lists by name the people who read or changed one patient's data.
 
+use super::former_names::name_at;
 use super::undo::authors::{certificates, short_name};
 use super::{Error, Requests};
-use plantao_domain::audit::{AuditEntry, Module, Object, agendas_showing};
+use plantao_domain::audit::{Action, AuditEntry, Module, Object, agendas_showing};
 use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, rows};
 use std::collections::BTreeMap;
 
@@ -18,12 +19,15 @@ pub struct Question {
 pub struct Access {
     pub entry: AuditEntry,
     pub name: String,
+    /// Empty unless the person had another name at that time.
+    pub name_then: String,
     pub program: String,
     pub unit: String,
 }
 
 impl Requests {
     pub async fn accesses(&self, actor: &Actor, question: Question) -> Result<Vec<Access>, Error> {
+        let actor = &self.in_role_for(actor, Module::Audit, Action::Read)?;
         self.may_read(actor, Module::Audit, actor.unit, Object::Many, Some(question.patient)).await?;
         let (requests, actor) = (self.clone(), *actor);
         plantao_node_base::work::blocking(move || requests.named(requests.entries(&actor, question)?))
@@ -71,8 +75,10 @@ impl Requests {
         entries
             .into_iter()
             .map(|entry| {
+                let former_names = self.profile_of(entry.actor.id)?.unwrap_or_default().former_names;
                 Ok(Access {
                     name: name(entry.actor.id)?,
+                    name_then: name_at(&former_names, entry.at).unwrap_or_default().to_owned(),
                     program: entry.actor.through.map(|through| name(through.program)).transpose()?.unwrap_or_default(),
                     unit: entry
                         .actor

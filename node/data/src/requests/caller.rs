@@ -47,7 +47,8 @@ impl Requests {
                 && rows::asserted_name(&**self.state(), actor.id)?.is_none()
                 && self.consensus().status().leader.is_some()
             {
-                let sealed = self.seal_person(actor.id, PROFILE, &Profile { login: id.clone(), name: name.clone() })?;
+                let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
+                let sealed = self.seal_person(actor.id, PROFILE, &profile)?;
                 Box::pin(self.propose_once(self.own_actor(caller), Command::NoteName(NoteName(actor.id, sealed))))
                     .await?;
             }
@@ -62,7 +63,8 @@ impl Requests {
         let (id, role, units): (_, _, Vec<UnitId>) = match named {
             Named::Session(token) => {
                 caller.check_is_page()?;
-                self.session(token).map(|(row, _)| (row.id, row.role, row.units))?
+                let (row, _) = self.session(token)?;
+                (row.id, row.duties().roles_by_use().first().copied().unwrap_or(row.role), row.units)
             }
             Named::Asserted { id, kind, .. } => {
                 let role = role_of(*kind)

@@ -1,6 +1,7 @@
 //! The plaintext inside sealed frames: small CBOR structures around the client's own bytes. Their field indexes are
 //! part of the stored format.
 
+use super::former_names::FormerNames;
 use minicbor::{Decode, Encode};
 
 /// Schema number of every structure here, bound into each frame.
@@ -18,6 +19,9 @@ pub struct DirectoryContent {
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub document: Vec<u8>,
+    /// From format level 5 on.
+    #[n(3)]
+    pub former_names: FormerNames,
 }
 
 /// Who a patient is.

@@ -94,7 +94,9 @@ impl Requests {
                 (_, Action::Read) => None,
                 (Module::Agenda | Module::Directory, _) => Some(entry.unit),
                 (Module::Patients, Action::Amend | Action::Merge)
-                | (Module::People, Action::Revoke | Action::Reset) => Some(None),
+                | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm) => {
+                    Some(None)
+                }
                 _ => None,
             }
         });

@@ -4,7 +4,7 @@ use super::content::{DemographicsContent, DirectoryContent};
 use plantao_domain::Command;
 use plantao_domain::command::{AppointmentState, Purpose, Slot};
 use plantao_domain::*;
-use plantao_domain::{agenda, people};
+use plantao_domain::{agenda, directory, people};
 
 /// A validated write request. Its content is plaintext here, in memory, and nowhere else.
 pub enum Draft {
@@ -122,6 +122,10 @@ pub enum Draft {
     Plain(Command),
     /// An invitation, whose id and sealed profile follow from the profile.
     Invite(people::Invite, super::people::Profile),
+    /// A change of a person, and their new name if there is one.
+    AmendPerson(people::Amend, Option<String>),
+    /// Another name for a unit, a professional or a room.
+    Rename(directory::EntryId, String),
     /// Emergency access, and its reason.
     BreakGlass(PatientId, String),
     /// A block, and its reason.

@@ -1,13 +1,14 @@
 //! Seals and opens the data of people and of emergency accesses.
 
+use super::former_names::{FormerNames, rename};
 use super::seal::Binding;
 use super::{Error, Requests, content};
 use minicbor::{Decode, Encode};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::people::oversees;
+use plantao_domain::people::{Amend, Invite, oversees};
 use plantao_domain::rows::{self, EmergencyRow, PersonRow};
-use plantao_domain::{Actor, ActorId, ClusterTime, Sealed};
+use plantao_domain::{Actor, ActorId, ClusterTime, Command, Sealed};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind, Owner};
 use zeroize::Zeroizing;
 
@@ -24,6 +25,9 @@ pub struct Profile {
     pub login: String,
     #[n(1)]
     pub name: String,
+    /// From format level 5 on.
+    #[n(2)]
+    pub former_names: FormerNames,
 }
 
 pub struct OpenEmergency {
@@ -50,6 +54,7 @@ impl Requests {
 
     /// A reason may speak of health, so only those that still wait for their review are opened, each as an audited read.
     pub async fn emergencies(&self, actor: &Actor) -> Result<Vec<OpenEmergency>, Error> {
+        let actor = &self.in_role_for(actor, Module::People, Action::Review)?;
         if decide(actor, Module::People, Action::Review, None) == Decision::Denied {
             return Err(Error::Denied);
         }
@@ -86,6 +91,31 @@ impl Requests {
 
     pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
         self.open_person(row.id, PROFILE, &row.profile)
+    }
+
+    /// A person who comes back keeps the names that they had.
+    pub(super) async fn invite_command(&self, invite: Invite, mut profile: Profile) -> Result<Command, Error> {
+        let id = self.person_id("login", &profile.login)?;
+        self.catch_up().await?;
+        if let Some(row) = rows::person(&**self.state(), id)? {
+            profile = self.renamed(self.profile(&row)?, profile.name);
+        }
+        Ok(Command::InvitePerson(Invite { id, profile: self.seal_person(id, PROFILE, &profile)?, ..invite }))
+    }
+
+    /// The rule refuses a person who is not known, after it has checked the caller's right.
+    pub(super) async fn amend_command(&self, mut amend: Amend, name: Option<String>) -> Result<Command, Error> {
+        self.catch_up().await?;
+        let profile = rows::person(&**self.state(), amend.id)?.map(|row| self.profile(&row)).transpose()?;
+        if let Some((profile, name)) = profile.zip(name).filter(|(profile, name)| profile.name != *name) {
+            amend.profile = Some(self.seal_person(amend.id, PROFILE, &self.renamed(profile, name))?);
+        }
+        Ok(Command::AmendPerson(amend))
+    }
+
+    fn renamed(&self, mut profile: Profile, name: String) -> Profile {
+        rename(&mut profile.name, &mut profile.former_names, name, self.consensus().time());
+        profile
     }
 
     /// Empty for an actor who is no known person.

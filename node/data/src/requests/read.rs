@@ -151,7 +151,11 @@ impl Requests {
             }
             None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
         };
-        if !is_allowed {
+        // A clinician's right depends on the patient, so it is never a fallback.
+        let may_instead = |other: &Actor| {
+            other.role != Role::Clinician && decide(other, module, Action::Read, unit) == Decision::Allowed
+        };
+        if !is_allowed && !self.in_other_roles(actor)?.iter().any(may_instead) {
             self.note(actor, object, patient, None).await?;
             return Err(Error::Denied);
         }

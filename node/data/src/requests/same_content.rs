@@ -71,6 +71,8 @@ impl Requests {
             Draft::AmendPatient { .. }
             | Draft::Plain(_)
             | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
             | Draft::BreakGlass(..)
             | Draft::Block(..)
             | Draft::Move { .. }
@@ -90,10 +92,13 @@ impl Requests {
     }
 }
 
-/// Somebody who registered a unit by hand sent no document with it.
+/// Somebody who registered a unit by hand sent no document with it. A source may still have a name from before a renaming.
 fn is_same(mut kept: DirectoryContent, asked: &DirectoryContent) -> bool {
     if kept.document.is_empty() {
         kept.document.clone_from(&asked.document);
+    }
+    if kept.former_names.take().into_iter().flatten().any(|former| former.name == asked.name) {
+        kept.name.clone_from(&asked.name);
     }
     kept == *asked
 }

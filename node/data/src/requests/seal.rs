@@ -1,12 +1,12 @@
 //! Turns a draft into a command. This module seals and opens all content that names or describes a person.
 
 use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
-use super::people::{EMERGENCY_VERSION, PROFILE};
+use super::people::EMERGENCY_VERSION;
 use super::{Draft, Error, Requests};
 use plantao_domain::bounds::NO_TOKEN;
 use plantao_domain::command::{Command, KeyOwner, Overlap, Sealed, Tag};
 use plantao_domain::outcome::What;
-use plantao_domain::people::{BreakGlass, Invite};
+use plantao_domain::people::BreakGlass;
 use plantao_domain::*;
 use plantao_node_store::crypto::{Context, DataKey, Kind, Owner, SearchTerm};
 use std::sync::Arc;
@@ -153,10 +153,9 @@ impl Requests {
         }
         Ok(match draft {
             Draft::Plain(command) => command,
-            Draft::Invite(invite, profile) => {
-                let id = self.person_id("login", &profile.login)?;
-                Command::InvitePerson(Invite { id, profile: self.seal_person(id, PROFILE, &profile)?, ..invite })
-            }
+            Draft::Invite(invite, profile) => self.invite_command(invite, profile).await?,
+            Draft::AmendPerson(amend, name) => self.amend_command(amend, name).await?,
+            Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
             Draft::BreakGlass(patient, reason) => {
                 let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
                 let binding = of_patient(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
@@ -166,7 +165,7 @@ impl Requests {
                 let unit = self.patient_of(What::Practitioner, |view| blocking.unit(view)).await?;
                 let (key, content) = (
                     self.existing_key(KeyOwner::Unit(unit), What::Unit).await?,
-                    DirectoryContent { name, label: String::new(), document: Vec::new() },
+                    DirectoryContent { name, ..DirectoryContent::default() },
                 );
                 blocking.block.reason = self.seal_directory(&key, unit, blocking.block.id.as_bytes(), &content);
                 Command::BlockTime(blocking)
@@ -257,7 +256,13 @@ impl Requests {
         })
     }
 
-    fn seal_directory(&self, key: &DataKey, unit: UnitId, object: &[u8; 16], content: &DirectoryContent) -> Sealed {
+    pub(super) fn seal_directory(
+        &self,
+        key: &DataKey,
+        unit: UnitId,
+        object: &[u8; 16],
+        content: &DirectoryContent,
+    ) -> Sealed {
         let binding = Binding { owner: Owner::Unit(unit), object, version: 1, kind: Kind::Directory };
         self.seal(key, binding, &Zeroizing::new(content::encode(content)))
     }

@@ -56,6 +56,12 @@ pub struct Enrolment {
     pub recovery_codes: Vec<String>,
 }
 
+pub struct PasswordChange {
+    pub token: Token,
+    pub password: Zeroizing<String>,
+    pub new_password: Zeroizing<String>,
+}
+
 pub struct Attempt {
     pub claim: Claim,
     pub password: Zeroizing<String>,
@@ -107,10 +113,7 @@ impl Requests {
             Err(Error::NoSession) => return self.first_answer(call)?.ok_or(Error::NoSession),
             other => other?,
         };
-        let profile = self.profile(&row)?;
-        if is_guessable(&password, &format!("{} {}", profile.login, profile.name)) {
-            return Err(Error::Invalid { field: "password", why: "is too easy to guess" });
-        }
+        self.check_password(&row, &password)?;
         let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
         let secrets = self.run_password_hash(move || Secrets::new(&password, salt, authenticator)).await?;
         let step = secrets.step_of(&code, self.consensus().clock_time().millis()).or(is_without.then_some(0));
@@ -156,6 +159,37 @@ impl Requests {
             Some(row) => Ok((self.unlock_alone(&row, &step), id)),
             None => Ok((self.authenticate(call, id, step).await?, id)),
         }
+    }
+
+    /// A wrong old password counts as a failed sign-in, so an unlocked page is no way to guess it.
+    pub async fn change_password(&self, call: Call<'_>, change: PasswordChange) -> Result<Written, Error> {
+        let PasswordChange { token, password, new_password } = change;
+        self.catch_up().await?;
+        let (row, _) = self.session(&token)?;
+        self.check_password(&row, &new_password)?;
+        let secrets: Secrets = self.open_person(row.id, SECRETS, &row.access.secrets)?;
+        let salt = random(&*self.0.parts.entropy);
+        let change = move || secrets.fits(&password).then(|| secrets.with_password(&new_password, salt));
+        let step = match self.run_password_hash(change).await? {
+            Some(secrets) => Step::ChangePassword {
+                checked: Tag(digest::of_bytes(&row.access.secrets.0)),
+                secrets: self.seal_person(row.id, SECRETS, &secrets)?,
+                session: token.digest,
+            },
+            None => Step::Fail,
+        };
+        match self.authenticate(call, row.id, step).await {
+            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+            other => other,
+        }
+    }
+
+    fn check_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
+        let profile = self.profile(row)?;
+        if is_guessable(password, &format!("{} {}", profile.login, profile.name)) {
+            return Err(Error::Invalid { field: "password", why: "is too easy to guess" });
+        }
+        Ok(())
     }
 
     pub async fn sign_out(&self, call: Call<'_>, token: Token) -> Result<Written, Error> {

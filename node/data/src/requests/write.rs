@@ -96,6 +96,7 @@ impl Requests {
     pub fn propose(&self, mut envelope: Envelope) -> BoxFuture<'_, Result<Written, Error>> {
         Box::pin(async move {
             let (request, not_after) = (envelope.request_id, envelope.not_after);
+            self.choose_role(&mut envelope)?;
             if let Some(written) = self.in_network_time(&mut envelope).await? {
                 return Ok(written);
             }

@@ -55,9 +55,10 @@ impl v1::audit_service_server::AuditService for PublicServices {
         let question =
             Question { patient, since: convert::time("since_ms", since_ms).map_err(refuse)?, after_sequence };
         let found = self.0.accesses(&actor, question).await.map_err(refuse)?;
-        let wire = |Access { entry, name, program, unit }| v1::Access {
+        let wire = |Access { entry, name, name_then, program, unit }| v1::Access {
             entry: Some(convert::audit_entry(&entry)),
             name,
+            name_then,
             program,
             unit,
         };

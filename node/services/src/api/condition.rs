@@ -67,7 +67,8 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
         &self,
         request: Request<v1::GetProtectionRequest>,
     ) -> Result<Response<v1::GetProtectionResponse>, Status> {
-        if !may_see_protection(&self.requests.caller(&caller(&request)?).await.map_err(refuse)?) {
+        let actor = self.requests.caller(&caller(&request)?).await.map_err(refuse)?;
+        if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(refuse)?.role) {
             return Err(refuse(Error::Denied));
         }
         let lines =

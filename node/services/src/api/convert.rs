@@ -246,6 +246,7 @@ pub(super) fn rejection(rejection: &Rejection) -> v1::Rejection {
             wired.resource = Some(resource(*held));
             wired.holder_appointment_id = wire(holder.as_bytes());
         }
+        Rejection::StillBooked { first } => wired.holder_appointment_id = wire(first.as_bytes()),
         Rejection::StaleVersion { current } => wired.current_version = *current,
         Rejection::Duplicate { patient, .. } => wired.existing_patient_id = wire(patient.as_bytes()),
         _ => {}

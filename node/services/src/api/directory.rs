@@ -13,6 +13,8 @@ writes! {
     register_room: RegisterRoomRequest -> RegisterRoomResponse, "RegisterRoom",
         convert::room_draft;
     set_unit_zone: SetUnitZoneRequest -> SetUnitZoneResponse, "SetUnitZone", convert::zone_draft;
+    rename_entry: RenameEntryRequest -> RenameEntryResponse, "RenameEntry", convert::rename_draft;
+    retire_entry: RetireEntryRequest -> RetireEntryResponse, "RetireEntry", convert::retire_draft;
     ;
     async fn list_units(
         &self,
@@ -40,7 +42,7 @@ writes! {
         let after = convert::optional(&token, |t| convert::practitioner_id("page.token", t)).map_err(refuse)?;
         let found = self.0.practitioners(&actor, unit, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let practitioners = found.into_iter().map(|(id, unit, content)| convert::practitioner(id, unit, content)).collect();
+        let practitioners = found.into_iter().map(convert::practitioner).collect();
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListPractitionersResponse { as_of, practitioners, next_page_token }))
     }
@@ -56,7 +58,7 @@ writes! {
         let after = convert::optional(&token, |t| convert::room_id("page.token", t)).map_err(refuse)?;
         let found = self.0.rooms(&actor, unit, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let rooms = found.into_iter().map(|(id, unit, content)| convert::room(id, unit, content)).collect();
+        let rooms = found.into_iter().map(convert::room).collect();
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListRoomsResponse { as_of, rooms, next_page_token }))
     }

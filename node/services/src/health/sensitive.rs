@@ -10,6 +10,7 @@ use std::time::Duration;
 const MANAGER_ENDED: u32 = 2343;
 const MANAGER_RESET: u32 = 2344;
 const MAIL_CHANGED: u32 = 2345;
+const DUTIES_CHANGED: u32 = 2349;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
@@ -21,6 +22,8 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
     let told = |kind| match kind {
         Sensitive::ManagerEnded => (MANAGER_ENDED, "the access of a manager was ended"),
         Sensitive::ManagerReset => (MANAGER_RESET, "the password and app of a manager were reset"),
+        Sensitive::OwnDutiesChanged => (DUTIES_CHANGED, "a person changed their own roles or units"),
+        Sensitive::ManagerDutiesChanged => (DUTIES_CHANGED, "the roles or units of a manager were changed"),
         Sensitive::MailChanged => (MAIL_CHANGED, "the mail settings were changed"),
         Sensitive::MailEnded => (MAIL_CHANGED, "e-mail was turned off"),
     };

@@ -11,10 +11,16 @@ pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
     let what = match change.kind {
         Sensitive::ManagerEnded => say::MANAGER_ENDED,
         Sensitive::ManagerReset => say::MANAGER_RESET,
+        Sensitive::OwnDutiesChanged => say::OWN_DUTIES_CHANGED,
+        Sensitive::ManagerDutiesChanged => say::MANAGER_DUTIES_CHANGED,
         Sensitive::MailChanged => say::MAIL_CHANGED,
         Sensitive::MailEnded => say::MAIL_ENDED,
     };
-    let by = if change.by == Role::Operator { say::BY_OPERATOR } else { say::BY_MANAGER };
+    let by = match change.by {
+        Role::Operator => say::BY_OPERATOR,
+        Role::Dpo => say::BY_OFFICER,
+        _ => say::BY_MANAGER,
+    };
     let (subject, body) = say::sensitive_change(what, by, &moment(zone, change.at));
     Notice { subject, body, ..notice }
 }

@@ -64,6 +64,21 @@ pub(super) fn location(id: &str, unit: &str, room: &DirectoryContent) -> Value {
     resource("Location", id, &room.document, fields)
 }
 
+/// Makes an `Organization`, a `Practitioner` or a `Location` say whether it is retired, whatever its sender wrote.
+pub(super) fn retired(mut resource: Value, retired_at: Option<ClusterTime>) -> Value {
+    let (field, in_use, out_of_use) = if resource["resourceType"] == "Location" {
+        ("status", json!("active"), json!("inactive"))
+    } else {
+        ("active", json!(true), json!(false))
+    };
+    if retired_at.is_some() {
+        resource[field] = out_of_use;
+    } else if resource[field] == out_of_use {
+        resource[field] = in_use;
+    }
+    resource
+}
+
 /// `group` has all registrations of this person, the main one first.
 pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
     let before = Value::from(stored("Patient", &person.document).unwrap_or_default());

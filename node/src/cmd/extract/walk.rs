@@ -118,7 +118,8 @@ impl<'a> Walk<'a> {
 
     fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
         let content = self.plain.directory(UnitId::from_bytes(id), &id, &row.content)?;
-        self.out.line("organizations.ndjson", fhir::organization(&row.slug, &content))?;
+        self.out
+            .line("organizations.ndjson", fhir::retired(fhir::organization(&row.slug, &content), row.retired_at))?;
         self.directory.insert((prefix::UNIT, id), Named { fhir_id: row.slug.clone(), name: content.name });
         Ok(())
     }
@@ -129,7 +130,7 @@ impl<'a> Walk<'a> {
         let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id + "-";
         let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).filter(|label| label.starts_with(&unit));
         let fhir_id = fhir_id.unwrap_or_else(|| unit + &HEXLOWER.encode(&digest::of_bytes(&id)[..12]));
-        self.out.line("practitioners.ndjson", fhir::practitioner(&fhir_id, &content))?;
+        self.out.line("practitioners.ndjson", fhir::retired(fhir::practitioner(&fhir_id, &content), row.retired_at))?;
         self.directory.insert((prefix::PRACTITIONER, id), Named { fhir_id, name: content.name });
         Ok(())
     }
@@ -138,7 +139,8 @@ impl<'a> Walk<'a> {
         let (content, unit) =
             (self.plain.directory(row.unit, &id, &row.content)?, self.named(prefix::UNIT, row.unit.as_bytes())?);
         let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
-        self.out.line("locations.ndjson", fhir::location(&fhir_id, &unit.fhir_id, &content))?;
+        let location = fhir::location(&fhir_id, &unit.fhir_id, &content);
+        self.out.line("locations.ndjson", fhir::retired(location, row.retired_at))?;
         self.directory.insert((prefix::ROOM, id), Named { fhir_id, name: content.name });
         Ok(())
     }

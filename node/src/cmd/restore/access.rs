@@ -17,6 +17,7 @@ const END: &str = "`plantao person end LOGIN`";
 pub(super) struct Person {
     login: String,
     name: String,
+    /// The strictest one.
     role: &'static str,
 }
 

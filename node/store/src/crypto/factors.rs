@@ -34,6 +34,12 @@ impl Secrets {
         Self { salt, hash: hash(&Zeroizing::new(compose(password)), &salt), authenticator }
     }
 
+    /// Another password with the same authenticator. Blocks like [`Self::new`].
+    #[must_use]
+    pub fn with_password(&self, password: &str, salt: [u8; 16]) -> Self {
+        Self::new(password, salt, self.authenticator.clone())
+    }
+
     /// Older programs hashed a password as it was typed, so that form fits too.
     /// The number of hashes depends only on what was typed, and the time reveals nothing about the login.
     pub fn fits(&self, password: &str) -> bool {

@@ -117,6 +117,6 @@ impl Requests {
             }
             _ => person.units.is_empty(),
         };
-        works_there && role_of(*kind) == Some(person.role)
+        works_there && role_of(*kind).is_some_and(|role| person.duties().roles().contains(&role))
     }
 }

@@ -4,7 +4,7 @@
 use super::cycles::{self, Move};
 use super::plan::{Found, Item, Obstacle, Place, Plan, Step, Subject, Target, Written, target};
 use super::scope::Scope;
-use plantao_domain::agenda::{RETURNED_MAX, holders};
+use plantao_domain::agenda::{RETURNED_MAX, holders, is_retired};
 use plantao_domain::command::{Earlier, Returned};
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, ClusterTime, View, ViewFault};
@@ -45,6 +45,9 @@ pub(super) fn compare(
                 None => (Step::Leave(Obstacle::NotKept), None, None),
                 Some(then) if then == now => return Ok(None),
                 then if later => (Step::Leave(Obstacle::ChangedLater), Some(to), then),
+                Some(then) if then.is_held() && is_retired(view, &then.slot)? => {
+                    (Step::Leave(Obstacle::Retired), Some(to), Some(then))
+                }
                 then => (Step::Return, Some(to), then),
             }
         }

@@ -81,6 +81,8 @@ pub enum Obstacle {
     DuplicatePatient,
     /// It changed while the network kept no versions of bookings.
     NotKept,
+    /// The unit, professional or room of the old slot is retired.
+    Retired,
 }
 
 /// What is to be done with an item.

@@ -1,12 +1,16 @@
 //! Units, professionals and rooms.
 
 use super::*;
+use plantao_domain::directory::EntryId;
+use plantao_domain::retirement::Retire;
+use plantao_node_data::requests::former_names::FormerNames;
 
 fn directory_content(name: &str, label: &str, document_bytes: &[u8]) -> Checked<DirectoryContent> {
     Ok(DirectoryContent {
         name: line("name", name, 1, NAME_CHARS_MAX)?,
         label: line("label", label, 0, 64)?,
         document: document("document", document_bytes, 0, DOCUMENT_BYTES_MAX)?,
+        former_names: None,
     })
 }
 
@@ -37,27 +41,69 @@ pub(crate) fn room_draft(request: &v1::RegisterRoomRequest) -> Checked<Draft> {
     })
 }
 
-pub(crate) fn unit(id: UnitId, row: &rows::UnitRow, content: DirectoryContent) -> v1::Unit {
-    v1::Unit { id: wire(id.as_bytes()), slug: row.slug.clone(), name: content.name, document: content.document.into() }
+fn entry_id(kind: v1::EntryKind, id: &[u8]) -> Checked<EntryId> {
+    match kind {
+        v1::EntryKind::Unspecified => invalid("kind", "is missing"),
+        v1::EntryKind::Unit => unit_id("id", id).map(EntryId::Unit),
+        v1::EntryKind::Practitioner => practitioner_id("id", id).map(EntryId::Practitioner),
+        v1::EntryKind::Room => room_id("id", id).map(EntryId::Room),
+    }
 }
 
-pub(crate) fn practitioner(id: PractitionerId, unit: UnitId, content: DirectoryContent) -> v1::Practitioner {
+pub(crate) fn rename_draft(request: &v1::RenameEntryRequest) -> Checked<Draft> {
+    Ok(Draft::Rename(entry_id(request.kind(), &request.id)?, line("name", &request.name, 1, NAME_CHARS_MAX)?))
+}
+
+pub(crate) fn retire_draft(request: &v1::RetireEntryRequest) -> Checked<Draft> {
+    let entry = entry_id(request.kind(), &request.id)?;
+    Ok(Draft::Plain(Command::Retire(Retire { entry, undo: request.undo })))
+}
+
+pub(crate) fn former_names(names: FormerNames) -> Vec<v1::FormerName> {
+    let names = names.into_iter().flatten();
+    names.map(|former| v1::FormerName { name: former.name, until_ms: former.until.millis() }).collect()
+}
+
+pub(crate) fn retired_ms(retired_at: Option<ClusterTime>) -> i64 {
+    retired_at.map_or(0, ClusterTime::millis)
+}
+
+pub(crate) fn unit(id: UnitId, row: &rows::UnitRow, content: DirectoryContent) -> v1::Unit {
+    v1::Unit {
+        id: wire(id.as_bytes()),
+        slug: row.slug.clone(),
+        name: content.name,
+        document: content.document.into(),
+        retired_ms: retired_ms(row.retired_at),
+        former_names: former_names(content.former_names),
+    }
+}
+
+pub(crate) fn practitioner(
+    (id, unit, content, retired_at): (PractitionerId, UnitId, DirectoryContent, Option<ClusterTime>),
+) -> v1::Practitioner {
     v1::Practitioner {
         id: wire(id.as_bytes()),
         unit_id: wire(unit.as_bytes()),
         name: content.name,
         label: content.label,
         document: content.document.into(),
+        retired_ms: retired_ms(retired_at),
+        former_names: former_names(content.former_names),
     }
 }
 
-pub(crate) fn room(id: RoomId, unit: UnitId, content: DirectoryContent) -> v1::Room {
+pub(crate) fn room(
+    (id, unit, content, retired_at): (RoomId, UnitId, DirectoryContent, Option<ClusterTime>),
+) -> v1::Room {
     v1::Room {
         id: wire(id.as_bytes()),
         unit_id: wire(unit.as_bytes()),
         name: content.name,
         label: content.label,
         document: content.document.into(),
+        retired_ms: retired_ms(retired_at),
+        former_names: former_names(content.former_names),
     }
 }
 

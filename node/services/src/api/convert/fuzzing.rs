@@ -21,6 +21,8 @@ pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
     };
     Some(match draft.ok()? {
         Draft::Plain(_) | Draft::Invite(..) | Draft::BreakGlass(..) | Draft::Block(..) => return None,
+        Draft::AmendPerson(_, name) => (Vec::from_iter(name), Vec::new()),
+        Draft::Rename(_, name) => (vec![name], Vec::new()),
         Draft::Unit { slug, content, .. } => (vec![slug, content.name, content.label], vec![content.document]),
         Draft::Practitioner { content, .. } | Draft::Room { content, .. } => {
             (vec![content.name, content.label], vec![content.document])

@@ -205,6 +205,7 @@ fn why(obstacle: Obstacle) -> (v1::RestoreObstacle, Option<bytes::Bytes>) {
         Obstacle::WaitsFor(holder) => (v1::RestoreObstacle::WaitsForAnother, Some(wire(holder.as_bytes()))),
         Obstacle::CircleTooLarge => (v1::RestoreObstacle::CircleTooLarge, None),
         Obstacle::DuplicatePatient => (v1::RestoreObstacle::DuplicatePatient, None),
+        Obstacle::Retired => (v1::RestoreObstacle::Retired, None),
         Obstacle::NotKept => (v1::RestoreObstacle::NotKept, None),
     }
 }

@@ -2,16 +2,18 @@
 
 use crate::api::check::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
 pub(super) use crate::api::convert::is_unchanged;
-use crate::api::convert::{actor_id, invalid, patient_id, role, time, unit_id, wire};
+use crate::api::convert::{
+    actor_id, former_names, invalid, patient_id, practitioner_id, retired_ms, role, time, unit_id, wire,
+};
 pub(super) use crate::api::convert::{consistency, header, outcome, outcome_comparing};
 use plantao_client_core::words::compose;
 use plantao_domain::command::Tag;
-use plantao_domain::people::{Change, Invite, Manage, ReviewEmergency, is_staff};
+use plantao_domain::people::{Amend, Change, Column, Duties, Invite, Manage, ReviewEmergency, Settle, is_staff};
 use plantao_domain::rows::{self, PersonRow};
-use plantao_domain::{Actor, ActorId, Command, Outcome, Role, Sealed};
+use plantao_domain::{ActorId, Command, Outcome, Role, Sealed};
 use plantao_node_data::requests::caller::Named;
 use plantao_node_data::requests::people::{OpenEmergency, Profile};
-use plantao_node_data::requests::sessions::{Attempt, Claim, Enrolment, Token};
+use plantao_node_data::requests::sessions::{Attempt, Claim, Enrolment, PasswordChange, Token};
 use plantao_node_data::requests::{Caller, Draft, Error, Requests, Written, role_of};
 use plantao_node_raft::transport::PeerIdentity;
 use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
@@ -43,8 +45,8 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
     })
 }
 
-pub(in crate::api) fn may_see_protection(actor: &Actor) -> bool {
-    matches!(actor.role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
+pub(in crate::api) fn may_see_protection(role: Role) -> bool {
+    matches!(role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
 }
 
 fn digest(secret: &str) -> Result<Tag, Error> {
@@ -73,21 +75,64 @@ pub(super) fn invite_draft(request: &v1::InvitePersonRequest) -> Result<Draft, E
     {
         return invalid("login", "needs 3 to 64 letters without accents, digits or dots");
     }
-    let Some(role) = request.role.parse().ok().and_then(role_of).filter(|role| *role != Role::Integration) else {
-        return invalid("role", "is no role of a person");
-    };
-    if is_staff(role) && request.unit_ids.is_empty() {
-        return invalid("unit_ids", "this role needs a unit");
-    }
-    let units = request.unit_ids.iter().map(|id| unit_id("unit_ids", id)).collect::<Result<_, _>>()?;
+    let roles = std::iter::once(&request.role).chain(&request.other_roles).cloned().collect();
+    let Duties { role, other_roles, units } = duties(&v1::Duties { roles, unit_ids: request.unit_ids.clone() })?;
     let invite = Invite {
         id: ActorId::from_bytes([0; 16]),
         role,
         units,
         profile: Sealed::default(),
         invitation: digest(&request.secret)?,
+        other_roles: (!other_roles.is_empty()).then_some(other_roles),
     };
-    Ok(Draft::Invite(invite, Profile { login, name: line("name", &request.name, 1, NAME_CHARS_MAX)? }))
+    let name = line("name", &request.name, 1, NAME_CHARS_MAX)?;
+    Ok(Draft::Invite(invite, Profile { login, name, former_names: None }))
+}
+
+fn duties(asked: &v1::Duties) -> Result<Duties, Error> {
+    let units = asked.unit_ids.iter().map(|id| unit_id("unit_ids", id)).collect::<Result<_, _>>()?;
+    let roles: Option<Vec<Role>> = asked.roles.iter().map(|role| role.parse().ok().and_then(role_of)).collect();
+    let Some(duties) = roles.and_then(|roles| Duties::new(&roles, units)) else {
+        return invalid("role", "is no role of a person");
+    };
+    if duties.mixes_operator() {
+        return invalid("role", "an operator cannot have another role");
+    }
+    if is_staff(duties.role) && duties.units.is_empty() {
+        return invalid("unit_ids", "this role needs a unit");
+    }
+    Ok(duties)
+}
+
+fn wire_duties(duties: &Duties) -> v1::Duties {
+    v1::Duties {
+        roles: duties.roles().into_iter().map(|one| role(one).to_owned()).collect(),
+        unit_ids: duties.units.iter().map(|unit| wire(unit.as_bytes())).collect(),
+    }
+}
+
+pub(super) fn amend_draft(request: &v1::AmendPersonRequest) -> Result<Draft, Error> {
+    let column = match (request.practitioner_id.is_empty(), request.without_practitioner) {
+        (true, false) => None,
+        (true, true) => Some(Column::None),
+        (false, false) => Some(Column::Of(practitioner_id("practitioner_id", &request.practitioner_id)?)),
+        (false, true) => return invalid("without_practitioner", "contradicts practitioner_id"),
+    };
+    let amend = Amend {
+        id: actor_id("person_id", &request.person_id)?,
+        profile: None,
+        duties: request.duties.as_ref().map(duties).transpose()?,
+        invitation: if request.duties.is_some() { digest(&request.secret)? } else { Tag::default() },
+        column,
+    };
+    let name = (!request.name.is_empty()).then(|| line("name", &request.name, 1, NAME_CHARS_MAX)).transpose()?;
+    Ok(Draft::AmendPerson(amend, name))
+}
+
+pub(super) fn settle_draft(request: &v1::SettleDutiesRequest) -> Result<Draft, Error> {
+    let Some(seen) = &request.duties else { return invalid("duties", "is missing") };
+    let id = actor_id("person_id", &request.person_id)?;
+    Ok(Draft::Plain(Command::SettleDuties(Settle { id, duties: duties(seen)?, decline: request.decline })))
 }
 
 pub(super) fn manage_draft(request: &v1::ManagePersonRequest) -> Result<Draft, Error> {
@@ -115,10 +160,24 @@ pub(super) fn review_draft(request: &v1::ReviewEmergencyRequest) -> Result<Draft
     ))))
 }
 
-pub(super) fn enrolment(request: &v1::EnrolRequest) -> Result<Enrolment, Error> {
-    if !PASSWORD_CHARS.contains(&compose(&request.password).chars().count()) {
+fn check_length(password: &str) -> Result<(), Error> {
+    if !PASSWORD_CHARS.contains(&compose(password).chars().count()) {
         return invalid("password", "needs 8 to 256 characters");
     }
+    Ok(())
+}
+
+pub(super) fn password_change(request: &v1::ChangePasswordRequest) -> Result<PasswordChange, Error> {
+    check_length(&request.new_password)?;
+    Ok(PasswordChange {
+        token: token(&request.token)?,
+        password: request.password.clone().into(),
+        new_password: request.new_password.clone().into(),
+    })
+}
+
+pub(super) fn enrolment(request: &v1::EnrolRequest) -> Result<Enrolment, Error> {
+    check_length(&request.password)?;
     if ![0, 20].contains(&request.authenticator_key.len()) {
         return invalid("authenticator_key", "is not 20 bytes");
     }
@@ -152,11 +211,7 @@ pub(super) fn signed_in(request: &v1::SignInRequest, written: Written, id: Actor
     v1::SignInResponse { outcome: outcome(written), token }
 }
 
-pub(super) fn person(
-    row: &PersonRow,
-    Profile { login, name }: Profile,
-    requests: &Requests,
-) -> Result<v1::Person, Error> {
+pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> Result<v1::Person, Error> {
     let now = requests.consensus().time();
     let state = match row {
         PersonRow { ended_at: Some(_), .. } => PersonState::Ended,
@@ -165,12 +220,18 @@ pub(super) fn person(
         _ if row.is_locked(now) => PersonState::Locked,
         _ => PersonState::Active,
     };
+    let v1::Duties { roles, unit_ids } = wire_duties(&row.duties());
     Ok(v1::Person {
         id: wire(row.id.as_bytes()),
-        login,
-        name,
+        login: profile.login,
+        name: profile.name,
+        former_names: former_names(profile.former_names),
         role: role(row.role).to_owned(),
-        unit_ids: row.units.iter().map(|unit| wire(unit.as_bytes())).collect(),
+        roles,
+        unit_ids,
+        practitioner_id: row.practitioner.map(|id| wire(id.as_bytes())).unwrap_or_default(),
+        proposed: row.proposal.as_ref().map(|proposal| wire_duties(&proposal.duties)),
+        has_authenticator: row.access.has_authenticator(),
         state: state.into(),
         reviewed_ms: row.reviewed_at.millis(),
         review_due: row.needs_review(now, plantao_domain::archive::restored_at(&**requests.state())?),
@@ -194,6 +255,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
             id: wire(id.as_bytes()),
             name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
             slug: unit.slug,
+            retired_ms: retired_ms(unit.retired_at),
             time_zone: rows::unit_zone(view, id)?.unwrap_or_default(),
         })
     });

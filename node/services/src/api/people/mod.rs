@@ -13,6 +13,8 @@ writes! {
     v1::people_service_server::PeopleService;
     invite_person: InvitePersonRequest -> InvitePersonResponse, "InvitePerson", convert::invite_draft;
     manage_person: ManagePersonRequest -> ManagePersonResponse, "ManagePerson", convert::manage_draft;
+    amend_person: AmendPersonRequest -> AmendPersonResponse, "AmendPerson", convert::amend_draft;
+    settle_duties: SettleDutiesRequest -> SettleDutiesResponse, "SettleDuties", convert::settle_draft;
     break_glass: BreakGlassRequest -> BreakGlassResponse, "BreakGlass", convert::break_draft;
     review_emergency: ReviewEmergencyRequest -> ReviewEmergencyResponse, "ReviewEmergency", convert::review_draft;
     ;
@@ -81,6 +83,21 @@ impl v1::session_service_server::SessionService for PublicServices {
         };
         let (written, id) = self.0.sign_in(call, convert::attempt(message).map_err(refuse)?).await.map_err(refuse)?;
         Ok(Response::new(convert::signed_in(message, written, id)))
+    }
+
+    async fn change_password(
+        &self,
+        request: Request<v1::ChangePasswordRequest>,
+    ) -> Result<Response<v1::ChangePasswordResponse>, Status> {
+        let message = request.get_ref();
+        let call = Call {
+            caller: &page(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let change = convert::password_change(message).map_err(refuse)?;
+        let written = self.0.change_password(call, change).await.map_err(refuse)?;
+        Ok(Response::new(v1::ChangePasswordResponse { outcome: convert::outcome(written) }))
     }
 
     async fn sign_out(&self, request: Request<v1::SignOutRequest>) -> Result<Response<v1::SignOutResponse>, Status> {

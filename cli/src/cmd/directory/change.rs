@@ -1,0 +1,65 @@
+//! Commands that rename and retire units, professionals and rooms.
+
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::options::Write;
+use crate::session::{Change, Session};
+use clap::Args;
+use plantao_client::Id;
+use plantao_proto::public::v1::{self, EntryKind};
+
+#[derive(Debug, Args)]
+pub(crate) struct RenameArgs {
+    /// Its short name or id, which both stay
+    label: String,
+    /// The name that people see
+    #[arg(long)]
+    name: String,
+    #[command(flatten)]
+    write: Write,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RetireArgs {
+    /// Its short name or id, which both stay
+    label: String,
+    /// Put it back into use
+    #[arg(long)]
+    undo: bool,
+    #[command(flatten)]
+    write: Write,
+}
+
+pub(super) async fn rename(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let (id, header) = (find(&cluster, kind, &args.label).await?, session.header(&args.write)?);
+    let request = v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), name: args.name };
+    let action = match kind {
+        EntryKind::Practitioner => "practitioner.rename",
+        EntryKind::Room => "room.rename",
+        EntryKind::Unit | EntryKind::Unspecified => "unit.rename",
+    };
+    session.written(Change { action, object: id }, &header, cluster.rename_entry(&header, request).await)
+}
+
+pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let (id, header) = (find(&cluster, kind, &args.label).await?, session.header(&args.write)?);
+    let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: args.undo };
+    let action = match kind {
+        EntryKind::Practitioner => "practitioner.retire",
+        EntryKind::Room => "room.retire",
+        EntryKind::Unit | EntryKind::Unspecified => "unit.retire",
+    };
+    session.written(Change { action, object: id }, &header, cluster.retire_entry(&header, request).await)
+}
+
+async fn find(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {
+    match kind {
+        EntryKind::Practitioner => ids::practitioner(cluster, text).await,
+        EntryKind::Room => ids::room(cluster, text).await,
+        EntryKind::Unit | EntryKind::Unspecified => ids::unit(cluster, text).await,
+    }
+}

@@ -1,0 +1,103 @@
+//! The list of people, and the sentences below it.
+
+use crate::cluster::ClusterCalls;
+use crate::cmd::directory::former_names;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::Session;
+use crate::{ids, when};
+use plantao_client::config::Ports;
+use plantao_client::services::roles_of;
+use plantao_proto::public::v1::{Person, PersonState, Unit};
+use plantao_text::audit::told;
+use plantao_text::{Lang, Word, remarks};
+use serde_json::{Map, Value, json};
+
+/// `token` is that of a new invitation for the only person in `people`.
+pub(super) async fn report(
+    people: &[Person],
+    token: Option<String>,
+    calls: &ClusterCalls,
+    session: &Session,
+) -> Report {
+    let words = Words { lang: session.out.lang, units: calls.units().await.unwrap_or_default().1 };
+    let page =
+        calls.client().addresses().first().and_then(|address| Ports::of_public(address)).map(|ports| ports.https());
+    let link = token.map(|token| format!("https://{}/convite/{token}", page.unwrap_or_default()));
+    let mut footer = Vec::new();
+    if let (Some(link), [person]) = (&link, people) {
+        footer.extend(words.invitation(person, link));
+    }
+    footer.extend(people.iter().filter_map(|one| words.proposal(one)));
+    let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
+    Report {
+        kind: "person_list",
+        head: Map::from_iter([("link".to_owned(), link.into())]),
+        items: Items::Many("people", people.iter().map(|one| words.item(one)).collect()),
+        table: Table { footer, ..Table::new(columns, people.iter().map(|one| words.row(one)).collect()) },
+    }
+}
+
+struct Words {
+    lang: Lang,
+    units: Vec<Unit>,
+}
+
+impl Words {
+    fn item(&self, one: &Person) -> Value {
+        let proposed =
+            one.proposed.as_ref().map(|duties| json!({"roles": duties.roles, "units": self.slugs(&duties.unit_ids)}));
+        json!({
+            "id": ids::text(&one.id), "login": one.login, "name": one.name, "role": one.role, "roles": roles_of(one),
+            "units": self.slugs(&one.unit_ids), "state": state(one), "proposed": proposed,
+            "practitioner_id": (!one.practitioner_id.is_empty()).then(|| ids::text(&one.practitioner_id)),
+            "former_names": former_names(&one.former_names),
+            "reviewed_at": when::rfc3339(one.reviewed_ms), "review_due": one.review_due,
+        })
+    }
+
+    fn row(&self, one: &Person) -> Vec<Cell> {
+        let state = told(self.lang, &state(one)).to_owned();
+        let texts = [one.name.clone(), one.login.clone(), self.roles(roles_of(one)), self.places(&one.unit_ids), state];
+        texts.map(Cell::from).into()
+    }
+
+    fn invitation(&self, person: &Person, link: &str) -> Vec<String> {
+        let lang = self.lang;
+        let mut lines: Vec<String> = remarks::invitation(lang, link).lines().map(str::to_owned).collect();
+        lines.push(remarks::other_address(lang));
+        if person.state() == PersonState::Unconfirmed {
+            lines.push(remarks::needs_second(lang));
+        }
+        if matches!(person.state(), PersonState::Active | PersonState::Locked) {
+            lines.push(remarks::needs_authenticator(lang));
+        }
+        if !person.former_names.is_empty() {
+            lines.push(remarks::former_names(lang, &person.login, former_names(&person.former_names).join(", ")));
+        }
+        lines
+    }
+
+    fn proposal(&self, person: &Person) -> Option<String> {
+        let duties = person.proposed.as_ref()?;
+        Some(remarks::proposed(self.lang, &person.login, self.roles(&duties.roles), self.places(&duties.unit_ids)))
+    }
+
+    fn roles(&self, roles: &[String]) -> String {
+        roles.iter().map(|role| told(self.lang, role)).collect::<Vec<_>>().join(", ")
+    }
+
+    fn places(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
+        if unit_ids.is_empty() { remarks::whole_network(self.lang) } else { self.slugs(unit_ids).join(", ") }
+    }
+
+    fn slugs(&self, unit_ids: &[impl AsRef<[u8]>]) -> Vec<String> {
+        let slug = |id: &[u8]| {
+            self.units.iter().find(|unit| unit.id == id).map_or_else(|| ids::text(id), |unit| unit.slug.clone())
+        };
+        unit_ids.iter().map(|id| slug(id.as_ref())).collect()
+    }
+}
+
+fn state(person: &Person) -> String {
+    person.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase()
+}

@@ -1,0 +1,132 @@
+//! What units, professionals and rooms have in common, and renaming one of them.
+
+use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
+use crate::bounds::contents;
+use crate::id::{PractitionerId, RoomId, UnitId};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Rejection, What};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A unit, a professional or a room.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum EntryId {
+    #[n(0)]
+    Unit(#[n(0)] UnitId),
+    #[n(1)]
+    Practitioner(#[n(0)] PractitionerId),
+    #[n(2)]
+    Room(#[n(0)] RoomId),
+}
+
+/// The parts that the rows of all three kinds have.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Entry {
+    /// The unit whose key seals the content. For a unit, it is the unit itself.
+    pub unit: UnitId,
+    /// The name, and what else describes it.
+    pub content: Sealed,
+    /// Since when it takes no bookings.
+    pub retired_at: Option<ClusterTime>,
+}
+
+impl EntryId {
+    /// The id, to which the sealed content is bound.
+    #[must_use]
+    pub fn as_bytes(&self) -> &[u8; 16] {
+        match self {
+            Self::Unit(id) => id.as_bytes(),
+            Self::Practitioner(id) => id.as_bytes(),
+            Self::Room(id) => id.as_bytes(),
+        }
+    }
+
+    /// Its kind, for refusals.
+    #[must_use]
+    pub const fn what(self) -> What {
+        match self {
+            Self::Unit(_) => What::Unit,
+            Self::Practitioner(_) => What::Practitioner,
+            Self::Room(_) => What::Room,
+        }
+    }
+
+    /// The entry, if it is registered.
+    pub fn read(self, view: &dyn View) -> Result<Option<Entry>, ViewFault> {
+        let entry = |unit, content, retired_at| Entry { unit, content, retired_at };
+        Ok(match self {
+            Self::Unit(id) => rows::unit(view, id)?.map(|row| entry(id, row.content, row.retired_at)),
+            Self::Practitioner(id) => {
+                rows::practitioner(view, id)?.map(|row| entry(row.unit, row.content, row.retired_at))
+            }
+            Self::Room(id) => rows::room(view, id)?.map(|row| entry(row.unit, row.content, row.retired_at)),
+        })
+    }
+
+    /// Replaces the content and the retirement. An entry never changes its unit.
+    pub(crate) fn write(self, view: &dyn View, Entry { content, retired_at, .. }: Entry) -> Ruling {
+        let unknown = Rejection::Unknown { what: self.what() };
+        Ok(match self {
+            Self::Unit(id) => {
+                let row = rows::unit(view, id)?.ok_or(unknown)?;
+                Done::row(rows::unit_key(id), &UnitRow { content, retired_at, ..row })
+            }
+            Self::Practitioner(id) => {
+                let row = rows::practitioner(view, id)?.ok_or(unknown)?;
+                Done::row(rows::practitioner_key(id), &PractitionerRow { content, retired_at, ..row })
+            }
+            Self::Room(id) => {
+                let row = rows::room(view, id)?.ok_or(unknown)?;
+                Done::row(rows::room_key(id), &RoomRow { content, retired_at, ..row })
+            }
+        })
+    }
+
+    pub(crate) fn right(self, view: &dyn View, action: Action) -> Result<Right, ViewFault> {
+        let object = match self {
+            Self::Unit(id) => Object::Unit(id),
+            Self::Practitioner(id) => Object::Practitioner(id),
+            Self::Room(id) => Object::Room(id),
+        };
+        Ok(Right { unit: self.read(view)?.map(|entry| entry.unit), ..Right::new(Module::Directory, action, object) })
+    }
+}
+
+/// Gives an entry another name. Its id and its short name stay.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Rename {
+    /// What gets the name.
+    #[n(0)]
+    pub entry: EntryId,
+    /// The whole new content. The node has carried the former names and the sender's document over into it.
+    #[n(1)]
+    pub content: Sealed,
+}
+
+impl Rule for Rename {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.entry.right(view, Action::Amend)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        contents(&[&self.content])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let entry = self.entry.read(case.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
+        // A node that finds the name as asked sends the stored frame back.
+        if entry.content == self.content {
+            return Ok(Done::unchanged(1));
+        }
+        self.entry.write(case.view, Entry { content: self.content.clone(), ..entry })
+    }
+}

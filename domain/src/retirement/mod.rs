@@ -1,0 +1,70 @@
+//! Taking a unit, a professional or a room out of use, and back. This is an area of its own because the rule reads the
+//! agenda, which itself stands on the directory.
+//!
+//! A retired entry keeps its past. Only bookings that end after the retirement are refused (`agenda::is_retired`).
+
+use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
+use crate::directory::{Entry, EntryId};
+use crate::id::AppointmentId;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::Rejection;
+use crate::row::PAGE_ROWS_MAX;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::AppointmentState;
+use crate::time::{ClusterTime, Interval};
+use crate::trail::Action;
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Retires an entry of the directory. No patient may still be expected there.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Retire {
+    /// What goes out of use.
+    #[n(0)]
+    pub entry: EntryId,
+    /// Puts it back into use.
+    #[n(1)]
+    pub undo: bool,
+}
+
+impl Rule for Retire {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.entry.right(view, Action::ChangeState)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let entry = self.entry.read(case.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
+        let retired_at = (!self.undo).then_some(case.at);
+        if entry.retired_at.is_some() == retired_at.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        if !self.undo
+            && let Some(first) = first_open_booking(case.view, self.entry, case.at)?
+        {
+            return Err(Rejection::StillBooked { first }.into());
+        }
+        self.entry.write(case.view, Entry { retired_at, ..entry })
+    }
+}
+
+/// The earliest booking that is neither over nor finished.
+fn first_open_booking(view: &dyn View, entry: EntryId, now: ClusterTime) -> Result<Option<AppointmentId>, ViewFault> {
+    let of = match entry {
+        EntryId::Unit(id) => AgendaOf::Unit(id),
+        EntryId::Practitioner(id) => AgendaOf::Practitioner(id),
+        EntryId::Room(id) => AgendaOf::Room(id),
+    };
+    let coming = Interval { start: now, end: ClusterTime::MAX };
+    let held = agenda::agenda(view, of, coming, AgendaShow::Held, None, PAGE_ROWS_MAX)?;
+    let open = held.iter().find(|(_, row)| row.state != AppointmentState::Closed);
+    // A full page of finished bookings may hide an open one behind it.
+    Ok(open.or(held.get(PAGE_ROWS_MAX - 1)).map(|(id, _)| *id))
+}

@@ -1,0 +1,338 @@
+//! Renaming and retiring entries of the directory, and changing people.
+
+use crate::world::*;
+use plantao_domain::command::{AppointmentState, Overlap, Tag};
+use plantao_domain::directory::{EntryId, Rename};
+use plantao_domain::notices::Sensitive;
+use plantao_domain::outcome::What;
+use plantao_domain::people::*;
+use plantao_domain::retirement::Retire;
+use plantao_domain::rows::PersonRow;
+use plantao_domain::*;
+
+use Role::{Clinician, Dpo, Finance, Manager, Operator, Reception};
+
+fn rename(entry: EntryId, name: &str) -> Command {
+    Command::Rename(Rename { entry, content: sealed(name) })
+}
+
+fn retire(entry: EntryId) -> Command {
+    Command::Retire(Retire { entry, undo: false })
+}
+
+fn bring_back(entry: EntryId) -> Command {
+    Command::Retire(Retire { entry, undo: true })
+}
+
+fn duties(roles: &[Role], units: &[u8]) -> Duties {
+    Duties::new(roles, units.iter().copied().map(unit).collect()).unwrap()
+}
+
+fn invite(n: u8, roles: &[Role], units: &[u8]) -> Command {
+    let Duties { role, other_roles, units } = duties(roles, units);
+    let other_roles = (!other_roles.is_empty()).then_some(other_roles);
+    Command::InvitePerson(Invite {
+        id: person(n),
+        role,
+        units,
+        profile: sealed("nome"),
+        invitation: tag(n),
+        other_roles,
+    })
+}
+
+fn amend(n: u8) -> Amend {
+    Amend { id: person(n), profile: None, duties: None, invitation: tag(70), column: None }
+}
+
+fn assign(n: u8, roles: &[Role], units: &[u8]) -> Command {
+    Command::AmendPerson(Amend { duties: Some(duties(roles, units)), ..amend(n) })
+}
+
+fn settle(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
+    Command::SettleDuties(Settle { id: person(n), duties: duties(roles, units), decline })
+}
+
+fn manage(n: u8, change: Change) -> Command {
+    Command::ManagePerson(Manage(person(n), change))
+}
+
+fn step(n: u8, step: Step) -> Command {
+    Command::Authenticate(Authenticate(person(n), step))
+}
+
+/// `code_step` 0 enrols without an authenticator.
+fn enrol(n: u8, invitation: u8, code_step: u64) -> Command {
+    step(
+        n,
+        Step::Enrol { invitation: tag(invitation), secrets: sealed("hash"), recovery_codes: vec![], step: code_step },
+    )
+}
+
+fn checked(secrets: &str) -> Tag {
+    Tag(digest::of_bytes(&sealed(secrets).0))
+}
+
+fn sign_in(n: u8, factor: Factor, session: u8) -> Command {
+    step(n, Step::SignIn { checked: checked("hash"), factor, session: tag(session) })
+}
+
+fn change_password(n: u8, old: &str, session: u8) -> Command {
+    step(n, Step::ChangePassword { checked: checked(old), secrets: sealed("novo"), session: tag(session) })
+}
+
+fn code(outcome: Outcome) -> u16 {
+    if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
+}
+
+fn row(world: &World, n: u8) -> PersonRow {
+    rows::person(&world.rows, person(n)).unwrap().unwrap()
+}
+
+/// Sends each command as its actor, and compares the code of the answer.
+fn play(world: &mut World, table: impl IntoIterator<Item = (Actor, Command, u16)>) {
+    for (line, (actor, command, expected)) in table.into_iter().enumerate() {
+        assert_eq!(code(world.send_as(actor, command)), expected, "line {line}");
+    }
+}
+
+/// Person 1 is the only manager, of the whole network. Person 2 works at the reception of unit 1, without an authenticator.
+fn clinic() -> World {
+    let mut world = World::begun_at(5);
+    for command in [invite(1, &[Manager], &[]), enrol(1, 1, 5), invite(2, &[Reception], &[1]), enrol(2, 2, 0)] {
+        assert_eq!(code(world.send(command)), 0);
+    }
+    world
+}
+
+fn announced(world: &World) -> Vec<Sensitive> {
+    rows::sensitive_changes(&world.rows, 100).unwrap().iter().rev().map(|change| change.kind).collect()
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let column = Some(Column::Of(practitioner(1)));
+    vec![
+        rename(EntryId::Unit(unit(1)), "Centro"),
+        retire(EntryId::Unit(unit(2))),
+        retire(EntryId::Practitioner(practitioner(2))),
+        retire(EntryId::Room(room(2))),
+        invite(1, &[Manager, Clinician], &[1]),
+        enrol(1, 1, 5),
+        sign_in(1, Factor::Code(6), 60),
+        change_password(1, "hash", 60),
+        Command::AmendPerson(Amend { profile: Some(sealed("outro")), column, ..amend(1) }),
+        assign(1, &[Manager], &[1, 2]),
+        settle(1, &[Manager], &[1, 2], true),
+    ]
+}
+
+pub(crate) fn refusals() -> [Rejection; 3] {
+    [
+        Rejection::Retired { what: What::Room },
+        Rejection::StillBooked { first: appointment(1) },
+        Rejection::OtherProposal,
+    ]
+}
+
+#[test]
+fn everything_new_needs_level_5() {
+    for command in samples() {
+        let is_older =
+            matches!(&command, Command::Authenticate(Authenticate(_, Step::Enrol { .. } | Step::SignIn { .. })));
+        assert!(is_older || code(World::begun_at(4).send(command.clone())) == 1731, "{command:?}");
+    }
+    let mut world = World::begun_at(4);
+    let commands = [
+        invite(2, &[Reception], &[1]),
+        manage(2, Change::End),
+        invite(2, &[Reception], &[1]),
+        manage(2, Change::Reset(tag(2))),
+    ];
+    assert_eq!(commands.map(|command| code(world.send(command))), [0, 0, 1202, 1201]);
+}
+
+#[test]
+fn a_manager_renames_and_retires_only_in_the_own_unit() {
+    let (mut world, manager) = (World::begun_at(5), who(Manager, Some(1)));
+    let (own, other) = (EntryId::Room(room(1)), EntryId::Room(room(3)));
+    play(
+        &mut world,
+        [
+            (who(Reception, Some(1)), rename(own, "Laser"), 1001),
+            (who(Clinician, Some(1)), retire(own), 1001),
+            (manager, rename(other, "Laser"), 1001),
+            (manager, retire(EntryId::Unit(unit(2))), 1001),
+            (manager, rename(EntryId::Room(room(9)), "Laser"), 1201),
+            (manager, rename(own, "Laser"), 0),
+            (who(Operator, None), retire(other), 0),
+        ],
+    );
+    assert_eq!(rows::room(&world.rows, room(1)).unwrap().unwrap().content, sealed("Laser"));
+    assert_eq!(
+        [rename(own, "Laser"), retire(other)].map(|command| world.send(command)),
+        [confirmed(1, false), confirmed(1, false)]
+    );
+}
+
+#[test]
+fn a_retired_entry_keeps_its_past_and_takes_no_coming_booking() {
+    let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
+    for entry in [EntryId::Unit(unit(1)), EntryId::Practitioner(practitioner(1)), EntryId::Room(room(1))] {
+        let mut world = World::begun_at(5);
+        for command in [here(1, -9), here(2, 9_000), here(3, 5), state(3, 1, AppointmentState::NoShow)] {
+            assert_eq!(code(world.send(command)), 0);
+        }
+        assert_eq!(world.send(retire(entry)), rejected(Rejection::StillBooked { first: appointment(2) }));
+        let elsewhere = book(6, 1, slot(2, 3, 3, hours(20, 21)), Overlap::Refuse);
+        let moved_here = Command::MoveAppointment {
+            appointment: appointment(6),
+            seen_version: 1,
+            slot: slot(1, 1, 1, hours(20, 21)),
+            overlap: Overlap::Refuse,
+        };
+        let table = [
+            (state(2, 1, AppointmentState::Cancelled), 0),
+            (retire(entry), 0),
+            (here(4, 7), 1230),
+            (state(3, 2, AppointmentState::Booked), 1230),
+            (elsewhere, 0),
+            (moved_here.clone(), 1230),
+            (here(5, -5), 0),
+            (state(1, 1, AppointmentState::Arrived), 0),
+            (bring_back(entry), 0),
+            (moved_here, 0),
+        ];
+        play(&mut world, table.map(|(command, expected)| (entitled(&command), command, expected)));
+    }
+}
+
+#[test]
+fn a_manager_changes_staff_alone_and_only_within_the_own_units() {
+    let (mut world, owner, local) = (clinic(), signed_in(1, Manager), signed_in(3, Manager));
+    play(
+        &mut world,
+        [
+            (owner, invite(3, &[Manager], &[1]), 0),
+            (signed_in(2, Reception), assign(2, &[Clinician], &[1]), 1001),
+            (local, assign(2, &[Reception], &[1, 2]), 1001),
+            (local, assign(1, &[Reception], &[1]), 1001),
+            (owner, assign(2, &[Reception], &[]), 1401),
+            (owner, assign(2, &[Reception], &[9]), 1201),
+            (owner, assign(2, &[Operator, Reception], &[1]), 1401),
+            (owner, assign(2, &[Finance, Reception], &[1, 2]), 0),
+            (local, Command::AmendPerson(Amend { profile: Some(sealed("x")), ..amend(2) }), 1001),
+            (owner, Command::AmendPerson(Amend { column: Some(Column::Of(practitioner(9))), ..amend(2) }), 1201),
+        ],
+    );
+    assert_eq!((row(&world, 2).duties(), row(&world, 2).proposal), (duties(&[Reception, Finance], &[1, 2]), None));
+    assert_eq!(world.send_as(owner, assign(2, &[Reception, Finance], &[2, 1])), confirmed(1, false));
+    assert_eq!(announced(&world), []);
+}
+
+#[test]
+fn the_own_duties_change_only_with_a_second_person_and_are_announced() {
+    let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), who(Operator, None));
+    let both = [Clinician, Manager];
+    play(&mut world, [(owner, assign(1, &both, &[]), 0), (owner, settle(1, &both, &[], false), 1802)]);
+    assert_eq!((row(&world, 1).duties(), announced(&world)), (duties(&[Manager], &[]), vec![]));
+    play(
+        &mut world,
+        [
+            (operator, settle(1, &[Manager, Reception], &[], false), 1810),
+            (owner, settle(1, &both, &[], true), 0),
+            (operator, settle(1, &both, &[], false), 1810),
+            (owner, assign(1, &both, &[]), 0),
+            (operator, settle(1, &both, &[], false), 0),
+        ],
+    );
+    let after = row(&world, 1);
+    assert_eq!((after.role, after.duties().roles_by_use()), (Manager, both.to_vec()));
+    assert_eq!(announced(&world), [Sensitive::OwnDutiesChanged]);
+    let factors = [Factor::None, Factor::Code(6)];
+    assert_eq!(factors.map(|factor| code(world.send(sign_in(1, factor, 60)))), [1801, 0], "the strictest role decides");
+}
+
+#[test]
+fn two_operators_are_one_person_and_nobody_confirms_the_own_promotion() {
+    let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), who(Operator, None));
+    play(
+        &mut world,
+        [
+            (operator, assign(2, &[Clinician], &[1]), 0),
+            (who(Manager, None), settle(2, &[Clinician], &[1], false), 1802),
+            (owner, settle(2, &[Clinician], &[1], false), 0),
+            (owner, invite(3, &[Dpo], &[]), 0),
+            (owner, assign(3, &[Dpo, Clinician], &[]), 0),
+            (signed_in(3, Dpo), settle(3, &[Dpo, Clinician], &[], false), 1802),
+            (owner, manage(3, Change::End), 0),
+            (operator, settle(3, &[Dpo, Clinician], &[], false), 1201),
+            (operator, assign(1, &[Manager, Finance], &[]), 0),
+            (owner, settle(1, &[Manager, Finance], &[], false), 0),
+        ],
+    );
+}
+
+#[test]
+fn after_a_promotion_the_password_alone_opens_nothing() {
+    let (owner, operator, node) = (signed_in(1, Manager), who(Operator, None), who(Role::Node, None));
+    let promote = |n| [(owner, assign(n, &[Manager], &[1]), 0), (operator, settle(n, &[Manager], &[1], false), 0)];
+
+    let mut world = clinic();
+    play(&mut world, [(node, sign_in(2, Factor::None, 60), 0), (owner, assign(2, &[Manager], &[1]), 0)]);
+    play(&mut world, [(node, enrol(2, 70, 5), 1801), (node, sign_in(2, Factor::Session, 60), 0)]);
+    play(&mut world, promote(2));
+    play(&mut world, [(node, sign_in(2, Factor::Session, 60), 1801), (node, enrol(2, 70, 5), 0)]);
+    assert_eq!(announced(&world), [Sensitive::ManagerDutiesChanged]);
+
+    play(&mut world, [(owner, invite(3, &[Clinician], &[1]), 0), (node, enrol(3, 3, 5), 0)]);
+    play(&mut world, [(node, sign_in(3, Factor::None, 60), 0), (node, sign_in(3, Factor::Code(6), 61), 0)]);
+    play(&mut world, promote(3));
+    let attempts = [sign_in(3, Factor::Session, 60), enrol(3, 70, 5), sign_in(3, Factor::Session, 61)];
+    assert_eq!(attempts.map(|command| code(world.send(command))), [1801, 1801, 0], "the own app stays");
+}
+
+#[test]
+fn a_new_password_needs_the_old_one_and_ends_the_other_sessions() {
+    let mut world = clinic();
+    let commands = [
+        sign_in(2, Factor::None, 60),
+        sign_in(2, Factor::None, 61),
+        change_password(2, "outro", 60),
+        change_password(2, "hash", 62),
+        change_password(2, "hash", 60),
+        sign_in(2, Factor::None, 63),
+    ];
+    assert_eq!(commands.map(|command| code(world.send(command))), [0, 0, 1801, 1801, 0, 1801]);
+    let sessions: Vec<Tag> = row(&world, 2).access.sessions.iter().map(|session| session.digest).collect();
+    assert_eq!(sessions, [tag(60)]);
+}
+
+#[test]
+fn a_person_who_left_comes_back_under_the_rules_of_an_invitation() {
+    let (mut world, owner, node) = (clinic(), signed_in(1, Manager), who(Role::Node, None));
+    play(
+        &mut world,
+        [
+            (owner, invite(2, &[Reception], &[1]), 1202),
+            (owner, manage(2, Change::End), 0),
+            (owner, assign(2, &[Finance], &[1]), 1201),
+            (who(Operator, None), manage(2, Change::Reset(tag(8))), 0),
+            (node, enrol(2, 8, 0), 1801),
+            (owner, manage(2, Change::End), 0),
+            (who(Manager, Some(2)), invite(2, &[Reception], &[2]), 1001),
+            (owner, invite(2, &[Clinician], &[2]), 0),
+            (node, sign_in(2, Factor::None, 60), 1801),
+            (node, enrol(2, 2, 0), 0),
+        ],
+    );
+}
+
+#[test]
+fn a_restore_gives_back_no_role_or_unit_that_was_taken_away() {
+    let mut world = clinic();
+    let first = row(&world, 2);
+    assert_eq!(code(world.send(assign(2, &[Reception, Clinician], &[1]))), 0);
+    let wider = row(&world, 2);
+    assert_eq!(first.clone().restored(wider.clone()), first);
+    assert_eq!(wider.restored(first).access, Default::default());
+}
