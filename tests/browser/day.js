@@ -117,7 +117,7 @@ await manager.unrouteAll();
 await manager.waitForURL(/entrar$/);
 await manager.goto(`${origin("centro")}/pacientes`);
 await submit(manager, "Buscar", { busca: "7706" });
-assert(manager.url().endsWith("/pacientes") && (await manager.innerText("main")).includes("7706"), manager.url());
+assert(manager.url().endsWith("/pacientes?unidade=centro") && (await manager.innerText("main")).includes("7706"), manager.url());
 await change(manager, "renata");
 await tour({
   semana: `/agenda?dia=${DAY}&ver=semana&por=sala`, busca: "/pacientes?busca=7706", paciente: `/paciente?id=${patients[6]}`,

@@ -7,7 +7,7 @@ const RETRY_MS = 1_000;
 /** About an hour of the grid. */
 const PAST_PIXELS = 100;
 
-const { person = "" } = document.body.dataset;
+const { person = "", unit = "" } = document.body.dataset;
 const isAgenda = location.pathname === "/agenda";
 let { version = "" } = document.body.dataset;
 let silence = 0;
@@ -56,7 +56,7 @@ async function refresh() {
 
 /** @returns {Promise<void>} */
 async function pulse() {
-  const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}`);
+  const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}&unidade=${unit}`);
   if (answer.status === 401) {
     document.body.replaceChildren();
     location.replace(isAgenda ? `/entrar?volta=${encodeURIComponent(location.pathname + location.search)}` : "/entrar");
@@ -105,6 +105,12 @@ addEventListener("pagehide", () => {
   const grid = document.querySelector(".grid");
   if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop });
 });
+// A bookmark may name no unit. From now on this tab keeps its own, whatever other tabs choose.
+const address = new URL(location.href);
+if (unit && address.searchParams.get("unidade") !== unit) {
+  address.searchParams.set("unidade", unit);
+  history.replaceState(null, "", address);
+}
 // A search is posted to keep names out of the history. Going back to it shows the empty form.
 if (location.pathname === "/pacientes") history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.

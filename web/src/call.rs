@@ -6,6 +6,7 @@ use crate::guard::{authority, is_outside};
 use crate::monitor::Sight;
 use crate::networks::Peer;
 use crate::problem::Problem;
+use crate::unit_links;
 use crate::visit::Visit;
 use askama::Template;
 use axum::extract::{FromRequest, Request};
@@ -75,7 +76,9 @@ impl FromRequest<Arc<App>> for Call {
 impl Call {
     pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
-        Ok((status, Html(Frame { call: self, visit, title, content: content.render()? }.render()?)).into_response())
+        let page = Frame { call: self, visit, title, content: content.render()? }.render()?;
+        let page = unit_links::in_page(page, visit.map_or("", |visit| &visit.unit.slug));
+        Ok((status, Html(page)).into_response())
     }
 
     pub(crate) fn origin(&self) -> String {

@@ -8,7 +8,7 @@ use std::str::FromStr;
 /// What a click on a free slot chose. It travels through finding or registering the patient.
 const SLOT: [&str; 4] = ["dia", "hora", "profissional", "sala"];
 /// A form is sent to the address of its page. That may say what it is about, but a link must not choose what a button does.
-const SUBJECTS: [&str; 3] = ["id", "paciente", "volta"];
+const SUBJECTS: [&str; 4] = ["id", "paciente", "volta", "unidade"];
 
 pub(crate) struct Fields(Vec<(String, String)>);
 

@@ -17,6 +17,7 @@ mod pages;
 mod problem;
 mod standing;
 mod transport;
+mod unit_links;
 mod visit;
 mod when;
 

@@ -1,10 +1,14 @@
 //! One request of a person who is signed in. Roles here only decide what a page offers; the node decides what is done.
+//!
+//! The field `unidade` chooses the unit, and `unit_links` puts it into each link and form. Only an address without it, such as a
+//! bookmark, opens the unit that the person used last.
 
 use crate::App;
 use crate::call::{Answer, Call, Cookie};
 use crate::fields::id_text;
 use crate::problem::{NO_SESSION, Problem};
 use crate::standing::Standing;
+use crate::unit_links;
 use crate::when::Zone;
 use askama::Template;
 use axum::extract::{FromRequest, Request};
@@ -108,9 +112,18 @@ impl Visit {
         if !self.call.sight.can_write() {
             return Err(Problem::unavailable());
         }
+        // A form of a unit in which the person does not work must not be saved in another one.
+        if self.call.fields.has("unidade") && self.call.fields.get("unidade") != self.unit.slug {
+            return Err(Problem::denied());
+        }
         let next = change.await?;
         self.call.catch_up(&self.token).await;
-        Ok(Redirect::to(&next).into_response())
+        Ok(self.redirect(&next).into_response())
+    }
+
+    /// Stays in this unit, unless the address names another.
+    pub(crate) fn redirect(&self, address: &str) -> Redirect {
+        Redirect::to(&unit_links::in_address(address, &self.unit.slug))
     }
 
     pub(crate) fn with(mut self, problem: Problem) -> Self {

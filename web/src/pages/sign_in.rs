@@ -40,7 +40,7 @@ pub(super) async fn enter(mut call: Call) -> Answer {
 }
 
 pub(super) async fn home(visit: Visit) -> Redirect {
-    Redirect::to(visit.menu().next().map_or("/", |(path, _)| path))
+    visit.redirect(visit.menu().next().map_or("/", |(path, _)| path))
 }
 
 pub(super) async fn lock(call: Call) -> Redirect {
