@@ -91,8 +91,10 @@ lists! {
         list_appointments(ListAppointmentsRequest { of: Some(of.clone()), from_ms: from_ms, to_ms: to_ms })
         -> Appointment in appointments;
     /// Heads of a patient's records.
-    records(patient: Id, newest_first: bool):
-        list_records(ListRecordsRequest { patient_id: patient.to_wire(), newest_first: newest_first })
+    records(patient: Id, newest_first: bool, with_withdrawn: bool):
+        list_records(ListRecordsRequest {
+            patient_id: patient.to_wire(), newest_first: newest_first, with_withdrawn: with_withdrawn
+        })
         -> RecordHead in records;
     /// A patient's images, without what is sealed.
     images(patient: Id, newest_first: bool):
@@ -146,6 +148,8 @@ writes! {
     add_record(AddRecordRequest);
     /// Adds a version to a record.
     amend_record(AmendRecordRequest);
+    /// Takes a record out of the chart, or brings it back.
+    withdraw_record(WithdrawRecordRequest);
     /// Grants a consent.
     grant_consent(GrantConsentRequest);
     /// Revokes a consent.

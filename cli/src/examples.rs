@@ -287,6 +287,12 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         WRITE,
     ),
     of(
+        "record withdraw",
+        "plantao record withdraw exame-9 --seen-version 1 --reason 'paciente errado'",
+        "plantao record withdraw exame-9 --seen-version 2 --reason 'era desta paciente' --undo",
+        WRITE,
+    ),
+    of(
         "record amend",
         "plantao record amend exame-9 --seen-version 1 --reason 'lado trocado' --document exame.json",
         "plantao record amend exame-9 --seen-version 1 --reason 'lado trocado' --document - -o json",

@@ -13,6 +13,7 @@ use crate::session::Session;
 use futures_util::StreamExt;
 use plantao_client::id::Id;
 use plantao_client::identity::{Identity, Kind};
+use plantao_client::patients::{called, shown};
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_text::Slot;
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,7 +86,7 @@ impl Names {
         while let Some((id, answer)) = answers.next().await {
             match answer {
                 Ok((_, patient)) => {
-                    let name = patient.demographics.map(|who| who.name).unwrap_or_default();
+                    let name = called(&shown(&patient)).to_owned();
                     if !name.is_empty() {
                         self.known.insert(id.as_bytes().to_vec(), name);
                     }

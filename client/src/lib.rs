@@ -5,6 +5,7 @@
 
 pub mod bench;
 pub mod import;
+pub mod patients;
 pub mod synthetic;
 
 pub use plantao_client_core::{AdminNode, Cluster, ConnectOptions, Error, Id, Written, id_for_label};

@@ -293,6 +293,9 @@ pub enum Command {
         #[n(3)]
         content: Sealed,
     },
+    /// A record leaves the chart with a reason, or returns to it.
+    #[n(70)]
+    WithdrawRecord(#[n(0)] crate::records::Withdraw),
     /// A patient agrees.
     #[n(14)]
     GrantConsent {

@@ -44,7 +44,7 @@ pub mod outcome;
 pub mod patients;
 pub mod people;
 pub mod planted;
-mod records;
+pub mod records;
 pub mod retirement;
 mod row;
 pub mod rows;

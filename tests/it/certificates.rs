@@ -74,6 +74,7 @@ fn patient(world: &World, patient: Id) -> RegisterPatientRequest {
         phones: Vec::new(),
         email: String::new(),
         birth_date: "1980-02-29".to_owned(),
+        social_name: None,
         document: Vec::new().into(),
     };
     RegisterPatientRequest {
@@ -198,6 +199,7 @@ impl Load {
                     phones: Vec::new(),
                     email: String::new(),
                     birth_date: "1980-02-29".to_owned(),
+                    social_name: None,
                     document: Vec::new().into(),
                 };
                 let request = RegisterPatientRequest {

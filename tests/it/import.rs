@@ -77,6 +77,6 @@ pub(crate) async fn an_import_gets_into_nobody_elses_chart_and_tells_what_differ
     let request = GetPatientRequest { read: None, patient_id: id.to_wire(), version: 0 };
     let who = software.get_patient(request).await.unwrap().patient.unwrap().demographics.unwrap();
     assert_eq!(who.name, "Otacílio Prado", "nothing was replaced");
-    let request = ListRecordsRequest { read: None, patient_id: id.to_wire(), newest_first: false, page: None };
+    let request = ListRecordsRequest { patient_id: id.to_wire(), ..Default::default() };
     assert_eq!(software.list_records(request).await.unwrap().records.len(), 1);
 }

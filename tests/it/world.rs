@@ -75,6 +75,7 @@ impl World {
                 phones: vec![phone.to_owned()],
                 email: email.to_owned(),
                 birth_date: "1970-01-31".to_owned(),
+                social_name: None,
                 document: Vec::new().into(),
             };
             let request = RegisterPatientRequest {
@@ -123,8 +124,7 @@ impl World {
         let patients = ListPatientsRequest { read: None, page: None };
         lines.push(format!("{:?}", software.list_patients(patients).await.unwrap().patients));
         for patient in self.patients {
-            let records =
-                ListRecordsRequest { read: None, patient_id: patient.to_wire(), newest_first: false, page: None };
+            let records = ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
             lines.push(format!("{:?}", software.list_records(records).await.unwrap().records));
             let consents = ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None };
             lines.push(format!("{:?}", software.list_consents(consents).await.unwrap().consents));

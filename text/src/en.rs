@@ -46,6 +46,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Count => "count",
         Word::Country => "country",
         Word::Cpf => "CPF",
+        Word::SocialName => "social name",
         Word::Damaged => "damaged",
         Word::Different => "different",
         Word::Document => "document",

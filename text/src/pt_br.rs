@@ -48,6 +48,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Count => "quantidade",
         Word::Country => "país",
         Word::Cpf => "CPF",
+        Word::SocialName => "nome social",
         Word::Damaged => "danificados",
         Word::Different => "diferentes",
         Word::Document => "documento",

@@ -7,6 +7,13 @@ crate::sentences::sentences! {
         "Warning: probably a duplicate of {name}. If so: plantao patient merge {new} --into {known}";
     merged_into(main) = "Este cadastro foi unificado com {main}.", "This registration was merged into {main}.";
     merge(duplicate, main) = "{duplicate} e {main} são a mesma pessoa? [s/N]", "Are {duplicate} and {main} the same person? [y/N]";
+    booked_twice(start, id, version) =
+        "Atenção: o agendamento de {start} coincide com outro deste paciente. Para cancelar: plantao agenda cancel {id} --seen-version {version}",
+        "Warning: the booking at {start} overlaps another of this patient. To cancel it: plantao agenda cancel {id} --seen-version {version}";
+    bookings_unchecked(patient) =
+        "Atenção: os agendamentos não puderam ser lidos. Veja se dois coincidem: plantao agenda list --patient {patient}",
+        "Warning: the bookings could not be read. Check whether two overlap: plantao agenda list --patient {patient}";
+    record_withdrawn() = "Este registro foi retirado do prontuário.", "This record was withdrawn from the chart.";
     undo_keeps_merge(duplicate, main) =
         "Este paciente tem cadastros unificados, e restore não os separa. Para separar: plantao patient merge {duplicate} --into {main} --undo",
         "This patient has merged registrations, which restore does not separate. To separate them: plantao patient merge {duplicate} --into {main} --undo";

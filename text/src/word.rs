@@ -37,6 +37,7 @@ pub enum Word {
     Count,
     Country,
     Cpf,
+    SocialName,
     Different,
     Document,
     Email,

@@ -4,6 +4,7 @@ const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
+const REPORT_MS = 30_000;
 /** About an hour of the grid. */
 const PAST_PIXELS = 100;
 
@@ -12,6 +13,8 @@ const isAgenda = location.pathname === "/agenda";
 let { version = "" } = document.body.dataset;
 let silence = 0;
 let isCleared = false;
+let usedAt = Date.now();
+let reportedAt = usedAt;
 
 /** @param {string} id @param {Document} page @returns {HTMLElement} */
 const part = (id, page = document) => /** @type {HTMLElement} */ (page.getElementById(id));
@@ -80,9 +83,20 @@ async function pulse() {
   expectAnswer();
 }
 
+/** @returns {number} */
+const idleMs = () => Number(document.body.dataset.idleSeconds) * 1_000;
+
+/** Typing counts as use. A request without the background header tells the server. @returns {void} */
+function reportUse() {
+  usedAt = Date.now();
+  if (!person || usedAt - reportedAt < Math.min(idleMs() / 5, REPORT_MS)) return;
+  reportedAt = usedAt;
+  fetch(`/presenca?pessoa=${person}&unidade=${unit}`).catch(() => {});
+}
+
 /** A silent server cannot lock an idle page. The agenda stays: the clinic works from it meanwhile. @returns {void} */
 function clearIfIdle() {
-  const isIdle = Date.now() - performance.timeOrigin > Number(document.body.dataset.idleSeconds) * 1_000;
+  const isIdle = Date.now() - usedAt > idleMs();
   isCleared ||= isIdle && !isAgenda && document.body.classList.contains("silent");
   if (isCleared) part("content").replaceChildren();
 }
@@ -91,6 +105,7 @@ function clearIfIdle() {
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
 addEventListener("click", ({ target }) => target === part("print") && print());
+addEventListener("input", reportUse);
 addEventListener("submit", (event) => {
   if (event.submitter?.ariaBusy) return event.preventDefault();
   event.submitter?.setAttribute("aria-busy", "true");
@@ -112,7 +127,7 @@ if (unit && address.searchParams.get("unidade") !== unit) {
   history.replaceState(null, "", address);
 }
 // A search is posted to keep names out of the history. Going back to it shows the empty form.
-if (location.pathname === "/pacientes") history.replaceState(null, "", location.href);
+if (["/pacientes", "/paciente", "/juntar"].includes(location.pathname)) history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 

@@ -19,8 +19,11 @@ use plantao_proto::public::v1::{GetSessionRequest, GetSessionResponse};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-const FORM_BYTES_MAX: usize = 32 << 10;
-const FORM_TIME_MAX: Duration = Duration::from_secs(10);
+/// The size of a form, and the time in which it must arrive.
+const FORM_MAX: (usize, Duration) = (32 << 10, Duration::from_secs(10));
+/// A form spends up to three bytes on each of a note's 48 KiB. A longer note must arrive too, to come back with its refusal.
+const NOTE_MAX: (usize, Duration) = (512 << 10, Duration::from_secs(30));
+const NOTE_PATHS: [&str; 2] = ["/prontuario", "/registro"];
 
 pub(crate) type Answer = Result<Response, Problem>;
 
@@ -58,18 +61,16 @@ impl FromRequest<Arc<App>> for Call {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
-        let Ok(Ok(body)) = tokio::time::timeout(FORM_TIME_MAX, axum::body::to_bytes(body, FORM_BYTES_MAX)).await else {
+        let (peer, sight) = (*head.extensions.get().ok_or_else(Problem::denied)?, app.sight.borrow().clone());
+        let mut call = Self { fields: Fields::parse(b"", ""), app: Arc::clone(app), sight, head, problem: None, peer };
+        // Strangers cannot make this process hold large forms.
+        let is_note = NOTE_PATHS.contains(&call.head.uri.path()) && app.desks.get(call.cookie(Cookie::Desk)).is_some();
+        let (bytes_max, time_max) = if is_note { NOTE_MAX } else { FORM_MAX };
+        let Ok(Ok(body)) = tokio::time::timeout(time_max, axum::body::to_bytes(body, bytes_max)).await else {
             return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
         };
-        let (peer, sight) = (*head.extensions.get().ok_or_else(Problem::denied)?, app.sight.borrow().clone());
-        Ok(Self {
-            fields: Fields::parse(&body, head.uri.query().unwrap_or_default()),
-            app: Arc::clone(app),
-            sight,
-            head,
-            problem: None,
-            peer,
-        })
+        call.fields = Fields::parse(&body, call.head.uri.query().unwrap_or_default());
+        Ok(call)
     }
 }
 

@@ -9,6 +9,8 @@ use std::str::FromStr;
 const SLOT: [&str; 4] = ["dia", "hora", "profissional", "sala"];
 /// A form is sent to the address of its page. That may say what it is about, but a link must not choose what a button does.
 const SUBJECTS: [&str; 4] = ["id", "paciente", "volta", "unidade"];
+/// The one field that keeps its line breaks.
+const MULTILINE: &str = "texto";
 
 pub(crate) struct Fields(Vec<(String, String)>);
 
@@ -21,7 +23,9 @@ impl Fields {
         Self(
             pairs
                 .map(|(name, value)| {
-                    (name.into_owned(), value.chars().filter_map(visible).collect::<String>().trim().to_owned())
+                    let lines = value.lines().map(|line| line.chars().filter_map(visible).collect::<String>());
+                    let value = lines.collect::<Vec<_>>().join(if name == MULTILINE { "\n" } else { " " });
+                    (name.into_owned(), value.trim().to_owned())
                 })
                 .collect(),
         )
@@ -51,6 +55,16 @@ impl Fields {
     /// Fills in what the person has not typed yet.
     pub(crate) fn suggest(&mut self, name: &str, value: impl ToString) {
         self.0.push((name.to_owned(), value.to_string()));
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) {
+        self.0.retain(|(key, _)| key != name);
+    }
+
+    /// Overrules what the person has typed.
+    pub(crate) fn replace(&mut self, name: &str, value: impl ToString) {
+        self.remove(name);
+        self.suggest(name, value);
     }
 
     /// The id is part of the form, so sending the form twice creates one thing.
@@ -83,6 +97,12 @@ pub(crate) fn id_text(wire: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn only_a_text_keeps_its_lines() {
+        let fields = super::Fields::parse(b"texto=a%0D%0A%0D%0Ab%00%E2%80%AEc&nome=a%0D%0Ab", "");
+        assert_eq!(["texto", "nome"].map(|name| fields.get(name)), ["a\n\nb c", "a b"]);
+    }
+
     #[test]
     fn a_link_adds_no_action_to_a_form() {
         let fields = super::Fields::parse(b"hora=10%3A00", "id=7&hora=09%3A00&passo=4");

@@ -7,6 +7,7 @@ use plantao_client::Error;
 use plantao_text::{Lang, codes, reasons};
 
 pub(crate) const NO_SESSION: u32 = 1803;
+pub(crate) const STALE_VERSION: u32 = 1203;
 const DENIED: u32 = 1001;
 
 #[derive(Template)]

@@ -40,6 +40,8 @@ pub(crate) struct Visit {
     pub(crate) zone: Zone,
     /// Its calls name the person.
     pub(crate) cluster: Cluster,
+    /// For `drafts.js`, in hexadecimal.
+    pub(crate) draft_key: String,
     token: String,
 }
 
@@ -99,6 +101,7 @@ impl Visit {
             units,
             unit,
             cluster,
+            draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
             token: desk.token,
         }))
     }
@@ -124,6 +127,16 @@ impl Visit {
     /// Stays in this unit, unless the address names another.
     pub(crate) fn redirect(&self, address: &str) -> Redirect {
         Redirect::to(&unit_links::in_address(address, &self.unit.slug))
+    }
+
+    /// Waits until the node that this page reads has every change that was confirmed so far.
+    pub(crate) async fn catch_up(&self) {
+        self.call.catch_up(&self.token).await;
+    }
+
+    /// For calls in another of the person's units.
+    pub(crate) fn acting_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
+        self.call.sight.cluster().acting_for(&Acting::Session { token: &self.token, unit: &unit.slug })
     }
 
     pub(crate) fn with(mut self, problem: Problem) -> Self {

@@ -51,6 +51,25 @@ impl Zone {
         self.civil(ms).strftime("%d/%m/%Y %H:%M").to_string()
     }
 
+    /// "4 dez", or "4 dez 2024" in another year.
+    pub(crate) fn short_day(&self, ms: i64) -> String {
+        let day = self.day(ms);
+        let month: String = MONTHS[usize::from(day.month().unsigned_abs()) - 1].chars().take(3).collect();
+        let year = if day.year() == self.today().year() { String::new() } else { format!(" {}", day.year()) };
+        format!("{} {month}{year}", day.day())
+    }
+
+    /// "4 dez, 10:00"
+    pub(crate) fn short_moment(&self, ms: i64) -> String {
+        format!("{}, {}", self.short_day(ms), self.clock(ms))
+    }
+
+    /// "sexta, 15 jan, 09:00"
+    pub(crate) fn weekday_moment(&self, ms: i64) -> String {
+        let weekday = WEEKDAYS[usize::from(self.day(ms).weekday().to_monday_zero_offset().unsigned_abs())];
+        format!("{weekday}, {}", self.short_moment(ms))
+    }
+
     pub(crate) fn span(&self, start_ms: i64, end_ms: i64) -> String {
         format!("{}–{}", self.clock(start_ms), self.clock(end_ms))
     }

@@ -15,9 +15,11 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::{Change, Session};
 use crate::when;
 use clap::{Args, Subcommand};
-use plantao_client::id::LabelKind;
+use plantao_client::id::{Id, LabelKind};
+use plantao_client::patients::{called, overlaps_another, shown};
 use plantao_client::words::fold;
 use plantao_proto::public::v1::MergePatientsRequest;
+use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{
     AmendPatientRequest, AsOf, Demographics, Patient, PatientSummary, RegisterPatientRequest,
 };
@@ -30,6 +32,8 @@ use std::path::PathBuf;
 
 /// Largest demographics file: the document is at most 48 KiB, and escapes may triple it.
 const FILE_BYTES_MAX: u64 = 256 << 10;
+/// How far ahead a merge looks for bookings that overlap: ten years.
+const COMING_MS: i64 = 3_660 * 86_400_000;
 
 /// Patients.
 #[derive(Debug, Subcommand)]
@@ -58,7 +62,7 @@ pub(crate) enum PatientCommand {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct FindArgs {
-    /// Words of a name, a CPF, or the last digits of a phone number
+    /// Words of a name, a birth date, a CPF, an e-mail address, or the last digits of a phone number
     #[arg(value_name = "TEXT")]
     text: Option<String>,
     /// By CPF; - reads it from the standard input
@@ -123,12 +127,15 @@ pub(crate) struct MergeArgs {
 #[derive(Debug, Args)]
 pub(crate) struct Who {
     /// JSON file with name, cpf, phones, email, birth_date; - is the standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "cpf", "phone", "email", "birth_date"],
-        required_unless_present_any = ["name", "cpf", "phone", "email", "birth_date"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "social_name", "cpf", "phone", "email", "birth_date"],
+        required_unless_present_any = ["name", "social_name", "cpf", "phone", "email", "birth_date"])]
     from: Option<PathBuf>,
     /// Full name
     #[arg(long)]
     name: Option<String>,
+    /// Social name, by which the patient is called; '' removes it
+    #[arg(long, value_name = "NAME")]
+    social_name: Option<String>,
     /// CPF
     #[arg(long)]
     cpf: Option<String>,
@@ -150,6 +157,7 @@ pub(crate) struct Who {
 #[serde(deny_unknown_fields)]
 struct WhoFile {
     name: String,
+    social_name: Option<String>,
     #[serde(default)]
     cpf: String,
     #[serde(default)]
@@ -169,6 +177,7 @@ impl Who {
         let Some(path) = &self.from else {
             return Ok(Demographics {
                 name: self.name.unwrap_or_default(),
+                social_name: self.social_name,
                 cpf: self.cpf.unwrap_or_default(),
                 phones: self.phone,
                 email: self.email.unwrap_or_default(),
@@ -184,6 +193,7 @@ impl Who {
         })?;
         Ok(Demographics {
             name: file.name,
+            social_name: file.social_name,
             cpf: file.cpf,
             phones: file.phones,
             email: file.email,
@@ -205,6 +215,7 @@ impl Who {
                 .transpose()?
                 .map_or(old.document, Into::into),
             name: old.name,
+            social_name: self.social_name,
         })
     }
 }
@@ -242,9 +253,11 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
         (_, Some(phone), _) => Find::Phone(input::value(phone)?),
         (.., Some(name)) => Find::Name(input::value(name)?),
         _ => match input::value(args.text.unwrap_or_default())? {
-            // A telephone number may have letters too: "0xx11".
-            text if text.contains(char::is_alphabetic) && !text.contains('0') => Find::Name(text),
-            number => Find::Text(number),
+            // Only names: older nodes know that search too, and it forgives no typo, which a script would not expect.
+            text if text.contains(char::is_alphabetic) && !text.contains(|c: char| c.is_ascii_digit() || c == '@') => {
+                Find::Name(text)
+            }
+            other => Find::Text(other),
         },
     };
     let found = session.cluster()?.find_patients(by).await?;
@@ -287,8 +300,8 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
 }
 
 fn described(patient: &Patient, lang: Lang) -> String {
-    let who = patient.demographics.clone().unwrap_or_default();
-    format!("{} {}", who.name, when::birth_date_told(&who.birth_date, lang)).trim_end().to_owned()
+    let who = shown(patient);
+    format!("{} {}", called(&who), when::birth_date_told(&who.birth_date, lang)).trim_end().to_owned()
 }
 
 async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
@@ -306,7 +319,30 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
         undo: args.undo,
     };
     let written = cluster.merge_patients(&header, request).await;
-    session.written(Change { action: "patient.merge", object: duplicate }, &header, written)
+    let overlapping =
+        if written.is_ok() && !args.undo { overlapping(session, &cluster, main).await } else { Vec::new() };
+    let head = (!overlapping.is_empty()).then(|| ("overlapping_appointments".to_owned(), overlapping.into()));
+    session.written_with(Map::from_iter(head), Change { action: "patient.merge", object: duplicate }, &header, written)
+}
+
+/// Warns of each coming booking that the merged patient holds at the time of another, and returns their ids.
+async fn overlapping(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
+    let (lang, now) = (session.out.lang, when::now_ms());
+    let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + COMING_MS).await else {
+        session.out.remark(&remarks::bookings_unchecked(lang, patient));
+        return Vec::new();
+    };
+    let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
+    let mut found = Vec::new();
+    for booking in all.iter().filter(|booking| overlaps_another(booking, &all)) {
+        let (id, slot) = (ids::text(&booking.id), booking.slot.clone().unwrap_or_default());
+        if !session.out.format.is_json() {
+            let start = zones.of_unit(&slot.unit_id).minute_named(slot.start_ms, lang);
+            session.out.remark(&remarks::booked_twice(lang, start, &id, booking.version));
+        }
+        found.push(id);
+    }
+    found
 }
 
 async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
@@ -359,13 +395,15 @@ fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> R
 }
 
 fn value(patient: &Patient) -> Value {
-    let who = patient.demographics.clone().unwrap_or_default();
+    let who = shown(patient);
     json!({
         "id": ids::text(&patient.id),
         "unit_id": ids::text(&patient.unit_id),
         "version": patient.version,
         "merged_into_id": Some(ids::text(&patient.merged_into_id)).filter(|id| !id.is_empty()),
         "name": who.name,
+        "social_name": who.social_name,
+        "duplicate_ids": patient.duplicate_ids.iter().map(|id| ids::text(id)).collect::<Vec<_>>(),
         "cpf": who.cpf,
         "phones": who.phones,
         "email": who.email,
@@ -385,18 +423,21 @@ fn cpf(text: &str, lang: Lang) -> String {
 }
 
 fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
-    let who = patient.demographics.clone().unwrap_or_default();
-    let fields: Vec<(Word, Cell)> = vec![
+    let who = shown(patient);
+    let mut fields: Vec<(Word, Cell)> = vec![
         (Word::Id, ids::text(&patient.id).into()),
         (Word::Unit, names.of(&patient.unit_id).into()),
         (Word::Version, patient.version.to_string().into()),
+    ];
+    fields.extend(who.social_name.map(|name| (Word::SocialName, name.into())));
+    fields.extend([
         (Word::Name, who.name.into()),
         (Word::Cpf, cpf(&who.cpf, lang).into()),
         (Word::Phones, who.phones.join(", ").into()),
         (Word::Email, who.email.into()),
         (Word::BirthDate, when::birth_date_told(&who.birth_date, lang).into()),
         (Word::Document, size(lang, who.document.len() as u64).into()),
-    ];
+    ]);
     Report {
         kind: "patient",
         head: list_head(at),
@@ -409,9 +450,9 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
     let mut head = list_head(at);
     head.insert("more".to_owned(), more.into());
     let rows = patients.iter().map(|one| {
-        let who = one.demographics.clone().unwrap_or_default();
+        let who = shown(one);
         vec![
-            who.name.into(),
+            called(&who).into(),
             cpf(&who.cpf, lang).into(),
             when::birth_date_told(&who.birth_date, lang).into(),
             who.phones.join(", ").into(),
@@ -445,7 +486,6 @@ pub(crate) mod samples {
 
     fn ana() -> Patient {
         Patient {
-            merged_into_id: Default::default(),
             id: id(9),
             unit_id: id(1),
             version: 2,
@@ -457,6 +497,7 @@ pub(crate) mod samples {
                 birth_date: "1980-02-29".into(),
                 ..Demographics::default()
             }),
+            ..Patient::default()
         }
     }
 

@@ -1,4 +1,4 @@
-//! `plantao record list|get|add|amend`. What a record says goes out only when it is asked for, byte by byte.
+//! `plantao record list|get|add|amend|withdraw`. What a record says goes out only when it is asked for, byte by byte.
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -13,8 +13,10 @@ use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::time::TIME_MS_MIN;
-use plantao_proto::public::v1::{AddRecordRequest, AmendRecordRequest, AsOf, GetRecordResponse, RecordHead};
-use plantao_text::{Lang, Word};
+use plantao_proto::public::v1::{
+    AddRecordRequest, AmendRecordRequest, AsOf, GetRecordResponse, RecordHead, WithdrawRecordRequest,
+};
+use plantao_text::{Lang, Word, remarks};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -22,13 +24,41 @@ use std::path::PathBuf;
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordCommand {
     /// List a patient's records, without their content
-    List(OfPatient),
+    List(ListArgs),
     /// Show a record; the read is audited
     Get(GetArgs),
     /// Add a record
     Add(AddArgs),
     /// Correct a record, as a new version with a reason
     Amend(AmendArgs),
+    /// Take a record out of the chart, with a reason; it is kept
+    Withdraw(WithdrawArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    of: OfPatient,
+    /// List the withdrawn records instead
+    #[arg(long)]
+    withdrawn: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct WithdrawArgs {
+    /// The record: id or label
+    record: String,
+    /// Version that you saw; refused when it is not the current one
+    #[arg(long, value_name = "N")]
+    seen_version: u32,
+    /// Why
+    #[arg(long)]
+    reason: String,
+    /// Bring the record back into the chart
+    #[arg(long)]
+    undo: bool,
+    #[command(flatten)]
+    write: Write,
 }
 
 /// Which.
@@ -92,13 +122,15 @@ pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exi
     match command {
         RecordCommand::List(args) => {
             let cluster = session.cluster()?;
-            let patient = ids::patient(&cluster, &args.patient).await?;
-            let (at, records) = cluster.records(patient, args.newest_first).await?;
+            let patient = ids::patient(&cluster, &args.of.patient).await?;
+            let (at, mut records) = cluster.records(patient, args.of.newest_first, args.withdrawn).await?;
+            records.retain(|head| head.withdrawn == args.withdrawn);
             session.list(&list_view(session.out.lang, &zones(session, &cluster).await, at.as_ref(), &records))
         }
         RecordCommand::Get(args) => get(args, session).await,
         RecordCommand::Add(args) => add(args, session).await,
         RecordCommand::Amend(args) => amend(args, session).await,
+        RecordCommand::Withdraw(args) => withdraw(args, session).await,
     }
 }
 
@@ -115,6 +147,9 @@ fn record(text: &str) -> Result<Id, Failure> {
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let answer = cluster.record(record(&args.record)?, args.version).await?;
+    if answer.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
+        session.out.remark(&remarks::record_withdrawn(session.out.lang));
+    }
     if args.raw {
         session.out.raw(&answer.document)?;
         return Ok(Exit::Done);
@@ -172,6 +207,19 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     session.written(Change { action: "record.amend", object }, &header, written)
 }
 
+async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+    let (object, header) = (record(&args.record)?, session.header(&args.write)?);
+    let request = WithdrawRecordRequest {
+        header: None,
+        record_id: object.to_wire(),
+        seen_version: args.seen_version,
+        reason: args.reason,
+        undo: args.undo,
+    };
+    let written = session.cluster()?.withdraw_record(&header, request).await;
+    session.written(Change { action: "record.withdraw", object }, &header, written)
+}
+
 fn value(head: &RecordHead) -> Value {
     json!({
         "id": ids::text(&head.id),
@@ -182,6 +230,7 @@ fn value(head: &RecordHead) -> Value {
         "version": head.version,
         "written": when::rfc3339(head.written_ms),
         "author_id": ids::text(&head.author_id),
+        "withdrawn": head.withdrawn,
     })
 }
 
@@ -264,6 +313,7 @@ pub(crate) mod samples {
             version: 2,
             written_ms: MOMENT + 60_000,
             author_id: id(77),
+            withdrawn: false,
         }
     }
 
@@ -277,6 +327,7 @@ pub(crate) mod samples {
             head: Some(head(3)),
             document: b"{\"a\":\"\x1b[2J\"}\r\n\xff".to_vec().into(),
             reason: "exame trocado".into(),
+            author_name: String::new(),
         };
         one_view(lang, &zone(), &answer, &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]))
     }

@@ -32,6 +32,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 const CPF_OID: &str = "2.16.840.1.113883.13.237";
 /// Phones that a patient may have; further ones stay in the document.
 const PHONES_MAX: usize = 8;
+/// As many as a node accepts.
+const SOCIAL_NAME_CHARS_MAX: usize = 300;
 
 /// What references may lead to.
 #[derive(Default)]
@@ -193,6 +195,13 @@ struct HumanName {
     given: Vec<String>,
 }
 
+impl HumanName {
+    fn written(&self) -> String {
+        let text = self.text.clone().filter(|text| !text.trim().is_empty());
+        text.unwrap_or_else(|| self.given.iter().chain(&self.family).cloned().collect::<Vec<_>>().join(" "))
+    }
+}
+
 #[derive(Deserialize)]
 struct Identifier {
     system: Option<String>,
@@ -253,11 +262,7 @@ fn person(names: Vec<HumanName>) -> Result<String, Fault> {
         Some("old" | "maiden" | "nickname" | "anonymous") => 4,
         Some(_) => 3,
     };
-    let written = |name: HumanName| {
-        let text = name.text.filter(|text| !text.trim().is_empty());
-        text.unwrap_or_else(|| name.given.into_iter().chain(name.family).collect::<Vec<_>>().join(" "))
-    };
-    let mut names: Vec<(u8, String)> = names.into_iter().map(|name| (rank(&name), written(name))).collect();
+    let mut names: Vec<(u8, String)> = names.into_iter().map(|name| (rank(&name), name.written())).collect();
     names.retain(|(_, text)| !text.trim().is_empty());
     let (_, text) = names.into_iter().min_by_key(|(rank, _)| *rank).ok_or(Fault::Missing { field: "name" })?;
     needed(shown(Some(text), "name")?, "name")
@@ -435,7 +440,12 @@ impl Known {
         }
         let resource = Resource::of_kind(line, terminated, "Patient")?;
         let body: Body = resource.body()?;
+        let usual = body.name.iter().find(|name| name.usage.as_deref() == Some("usual")).map(HumanName::written);
         let name = person(body.name)?;
+        // A usual name that cannot be shown stays in the document, and does not cost the patient's line.
+        let social_name = shown(usual, "name").ok().filter(|usual| {
+            !usual.trim().is_empty() && *usual != name && usual.chars().count() <= SOCIAL_NAME_CHARS_MAX
+        });
         let cpf = body.identifier.into_iter().find(|it| it.is_cpf() && it.value.is_some());
         let mut phones = Vec::new();
         let mut email = String::new();
@@ -456,6 +466,7 @@ impl Known {
             phones,
             email,
             birth_date: shown(body.birth_date, "birthDate")?,
+            social_name,
             document: resource.document(DOCUMENT_BYTES_MAX)?,
         };
         Ok(Ask::Patient(v1::RegisterPatientRequest {

@@ -10,7 +10,7 @@
 
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::services::LINEARIZABLE;
+use crate::services::{LINEARIZABLE, Written};
 use crate::words;
 use plantao_proto::public::v1;
 use std::collections::hash_map::DefaultHasher;
@@ -18,6 +18,8 @@ use std::hash::{Hash, Hasher};
 
 /// The number of "another object has this id".
 pub(super) const CODE_EXISTS: u32 = 1202;
+/// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
+const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
 
 /// What became of a patient's line.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -48,7 +50,7 @@ pub(super) async fn register(cluster: &Cluster, request: v1::RegisterPatientRequ
     let unit_id = request.unit_id.clone();
     let patient_id = request.patient_id.clone();
     let ours = request.demographics.clone().unwrap_or_default();
-    match cluster.register_patient(request).await {
+    match register_at_any_level(cluster, request).await {
         Ok(written) if written.changed => return Ok(Registered::New),
         Ok(written) if written.kept_content == v1::KeptContent::Same => return Ok(Registered::Unchanged),
         Ok(_) => {}
@@ -83,6 +85,16 @@ pub(super) async fn register(cluster: &Cluster, request: v1::RegisterPatientRequ
         Agreement::Perhaps => Registered::Unproven { agrees: true, fields },
         Agreement::Other => Registered::Unproven { agrees: false, fields },
     })
+}
+
+/// A network below format level 5 has no social names. It gets the patient without one; the document still has it.
+async fn register_at_any_level(cluster: &Cluster, mut request: v1::RegisterPatientRequest) -> Result<Written, Error> {
+    let written = cluster.register_patient(request.clone()).await;
+    let is_too_old = written.as_ref().err().and_then(Error::code).is_some_and(|code| CODES_TOO_OLD.contains(&code));
+    if is_too_old && request.demographics.as_mut().and_then(|who| who.social_name.take()).is_some() {
+        return cluster.register_patient(request).await;
+    }
+    written
 }
 
 fn cpf(who: &v1::Demographics) -> String {

@@ -252,11 +252,11 @@ impl v1::patient_service_server::PatientService for Clinic {
         let document = demographics.document.clone();
         let outcome = self.write(request.header, &request.patient_id, document, |state| {
             let patient = v1::Patient {
-                merged_into_id: Default::default(),
                 id: request.patient_id.clone(),
                 unit_id: request.unit_id.clone(),
                 version: 1,
                 demographics: Some(demographics),
+                ..Default::default()
             };
             state.people.insert(request.patient_id.clone(), patient);
             state.patients.push(v1::PatientSummary {
@@ -316,6 +316,10 @@ impl v1::record_service_server::RecordService for Clinic {
             None
         })?;
         Ok(Response::new(v1::AddRecordResponse { outcome }))
+    }
+    not_here! {
+        withdraw_record(WithdrawRecordRequest) -> WithdrawRecordResponse;
+        open_chart(OpenChartRequest) -> OpenChartResponse;
     }
     async fn get_record(&self, request: Request<v1::GetRecordRequest>) -> Answer<v1::GetRecordResponse> {
         let document = self.document(&request.into_inner().record_id)?;

@@ -62,6 +62,7 @@ impl Command {
             Self::AmendRecord { record, seen_version, reason, content } => {
                 ask(&records::AmendRecord { record, seen_version, reason, content })
             }
+            Self::WithdrawRecord(command) => ask(command),
             Self::GrantConsent { consent, patient, unit, purposes, valid_from, valid_until, content } => {
                 ask(&consents::GrantConsent { consent, patient, unit, purposes, valid_from, valid_until, content })
             }

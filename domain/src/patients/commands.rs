@@ -6,7 +6,7 @@ use crate::directory;
 use crate::id::{PatientId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key};
-use crate::level::{LEVEL_FIRST, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -122,11 +122,13 @@ fn version(case: &Case<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionR
 
 fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), Stop> {
     let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
+    // From level 5 on, a person's CPF may stand in each of their merged registrations.
+    let own = if level(view)? >= LEVEL_HISTORIES { rows::same_person(view, patient)? } else { vec![patient] };
     let mut after = None;
     loop {
         let found = rows::patients_by_token(view, token, after, SCAN_ROWS)?;
         for (holder, row) in &found {
-            if row.unique && *holder != patient {
+            if row.unique && !own.contains(holder) {
                 return Err(Rejection::Duplicate { patient: *holder, token: *token }.into());
             }
         }

@@ -7,6 +7,7 @@ use crate::level::LEVEL_PEOPLE;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::put;
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::terms::Tag;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -64,6 +65,7 @@ impl Rule for Merge {
         }
         if self.undo {
             group.retain(|id| *id != self.duplicate);
+            check_separable(case.view, self.duplicate, &group)?;
             put(&mut changes, rows::same_person_key(self.duplicate), &[self.duplicate]);
         } else {
             // An undo takes out one registration, so no other may come along and stay in a stranger's chart.
@@ -80,11 +82,27 @@ impl Rule for Merge {
 
 /// No two patients share a CPF, so two CPFs are two people.
 fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
-    let mut with_cpf = 0;
+    let mut cpfs = Vec::new();
     for id in group {
-        let version = rows::patient(view, *id)?.map_or(0, |row| row.version);
-        let first = rows::patient_version(view, *id, version)?.and_then(|row| row.tokens.first().copied());
-        with_cpf += usize::from(first.is_some_and(|token| token != NO_TOKEN));
+        cpfs.extend(cpf(view, *id)?);
     }
-    if with_cpf > 1 || group.len() > REGISTRATIONS_MAX { Err(Rejection::NotOnePerson.into()) } else { Ok(()) }
+    cpfs.dedup();
+    if cpfs.len() > 1 || group.len() > REGISTRATIONS_MAX { Err(Rejection::NotOnePerson.into()) } else { Ok(()) }
+}
+
+/// Merged registrations may hold one CPF, and two patients may not.
+fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), Stop> {
+    let Some(token) = cpf(view, leaving)? else { return Ok(()) };
+    for id in staying {
+        if cpf(view, *id)? == Some(token) {
+            return Err(Rejection::Duplicate { patient: *id, token }.into());
+        }
+    }
+    Ok(())
+}
+
+fn cpf(view: &dyn View, id: PatientId) -> Result<Option<Tag>, ViewFault> {
+    let version = rows::patient(view, id)?.map_or(0, |row| row.version);
+    let first = rows::patient_version(view, id, version)?.and_then(|row| row.tokens.first().copied());
+    Ok(first.filter(|token| *token != NO_TOKEN))
 }

@@ -76,7 +76,9 @@ fn chosen_by_others(
 
 fn has_record(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
     for (id, row) in records::records_of_patient(view, patient, Some(window), Order::Descending, None, PAGE_ROWS_MAX)? {
-        if is_own(reader, row.unit) && records::record_version(view, id, 1)?.is_some_and(|first| first.by != reader.id)
+        if row.withdrawn_in.is_none()
+            && is_own(reader, row.unit)
+            && records::record_version(view, id, 1)?.is_some_and(|first| first.by != reader.id)
         {
             return Ok(true);
         }

@@ -1,17 +1,19 @@
-//! Adding and correcting a document.
+//! Adding, correcting and withdrawing a document.
 
 use super::rows::{self, RecordRow, RecordVersionRow};
 use crate::bounds::{contents, hold, ids, is_kind, times};
 use crate::id::{PatientId, RecordId, UnitId};
+use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
 use crate::row::{mark, put};
-use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use crate::{directory, patients};
+use minicbor::{Decode, Encode};
 
 /// A new document. The same again (patient, unit, kind, time) changes nothing; its sealed bytes never compare.
 pub(crate) struct AddRecord<'a> {
@@ -54,8 +56,14 @@ impl Rule for AddRecord<'_> {
         if patients::rows::patient(case.view, patient)?.is_none() {
             return Err(Rejection::Unknown { what: What::Patient }.into());
         }
-        let row = RecordRow { patient, unit, kind: self.kind.to_owned(), authored_at, version: 1 };
-        let version = RecordVersionRow { at: case.at, by: case.actor.id, reason: None, content: self.content.clone() };
+        let row = RecordRow { patient, unit, kind: self.kind.to_owned(), authored_at, version: 1, withdrawn_in: None };
+        let version = RecordVersionRow {
+            at: case.at,
+            by: case.actor.id,
+            reason: None,
+            content: self.content.clone(),
+            withdrawn_in: None,
+        };
         let mut changes = Changes::new();
         put(&mut changes, rows::record_key(id), &row);
         put(&mut changes, rows::record_version_key(id, 1), &version);
@@ -88,21 +96,84 @@ impl Rule for AmendRecord<'_> {
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
-        let id = *self.record;
-        let row = rows::record(case.view, id)?.ok_or(Rejection::Unknown { what: What::Record })?;
+        let row = self.seen_row(case.view)?;
+        Ok(self.next_version(case, row))
+    }
+}
+
+impl AmendRecord<'_> {
+    /// The record, if nobody has changed it since the author saw it.
+    fn seen_row(&self, view: &dyn View) -> Result<RecordRow, Stop> {
+        let row = rows::record(view, *self.record)?.ok_or(Rejection::Unknown { what: What::Record })?;
         if row.version != *self.seen_version && !planted(Bug::StaleRecord) {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
-        let next = row.version.saturating_add(1);
+        Ok(row)
+    }
+
+    fn next_version(&self, case: &Case<'_>, row: RecordRow) -> Done {
+        let (id, next) = (*self.record, row.version.saturating_add(1));
         let version = RecordVersionRow {
             at: case.at,
             by: case.actor.id,
             reason: Some(self.reason.clone()),
             content: self.content.clone(),
+            withdrawn_in: row.withdrawn_in,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::record_version_key(id, next), &version);
         put(&mut changes, rows::record_key(id), &RecordRow { version: next, ..row });
-        Ok(Done::changed(next, changes))
+        Done::changed(next, changes)
+    }
+}
+
+/// Takes a record out of the chart, or brings it back. Either is a new version with author and reason.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Withdraw {
+    /// Which.
+    #[n(0)]
+    pub record: RecordId,
+    /// The version that the author saw.
+    #[n(1)]
+    pub seen_version: u32,
+    /// Why. Must not be empty.
+    #[n(2)]
+    pub reason: Sealed,
+    /// The document, sealed again: a frame opens only as the version that it was sealed for.
+    #[n(3)]
+    pub content: Sealed,
+    /// The record belongs in the chart after all.
+    #[n(4)]
+    pub undo: bool,
+}
+
+impl Withdraw {
+    fn amendment(&self) -> AmendRecord<'_> {
+        let Self { record, seen_version, reason, content, .. } = self;
+        AmendRecord { record, seen_version, reason, content }
+    }
+}
+
+impl Rule for Withdraw {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let action = if self.undo { Action::Amend } else { Action::Revoke };
+        Ok(Right { action, ..self.amendment().right(view)? })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        self.amendment().check_limits()
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = self.amendment().seen_row(case.view)?;
+        if row.withdrawn_in.is_none() == self.undo {
+            return Ok(Done::unchanged(row.version));
+        }
+        let withdrawn_in = (!self.undo).then_some(row.version.saturating_add(1));
+        Ok(self.amendment().next_version(case, RecordRow { withdrawn_in, ..row }))
     }
 }

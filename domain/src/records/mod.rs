@@ -6,3 +6,5 @@ pub(crate) mod rows;
 
 pub(crate) use commands::{AddRecord, AmendRecord};
 pub(crate) use rights::scope;
+
+pub use commands::Withdraw;

@@ -6,7 +6,9 @@ use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     match (role, action) {
-        (Role::Clinician | Role::Integration, Action::Read | Action::Create | Action::Amend) => Scope::OwnUnit,
+        (Role::Clinician | Role::Integration, Action::Read | Action::Create | Action::Amend | Action::Revoke) => {
+            Scope::OwnUnit
+        }
         (Role::Clinician, Action::Emergency) => Scope::Network,
         _ => Scope::Nowhere,
     }

@@ -39,6 +39,9 @@ pub struct RecordRow {
     /// The current version, from 1.
     #[n(4)]
     pub version: u32,
+    /// The version that took it out of the chart; `None` while it counts, and always below level 5.
+    #[n(5)]
+    pub withdrawn_in: Option<u32>,
 }
 
 /// One version of a record; never written again.
@@ -56,6 +59,9 @@ pub struct RecordVersionRow {
     /// The sender's bytes, sealed under the patient's key.
     #[n(3)]
     pub content: Sealed,
+    /// What [`RecordRow::withdrawn_in`] was at this version.
+    #[n(4)]
+    pub withdrawn_in: Option<u32>,
 }
 
 /// Key of a record's row.

@@ -6,6 +6,7 @@ mod agenda;
 mod archive;
 mod bytes;
 mod certificates;
+mod chart;
 mod clinical;
 mod cluster;
 mod desk;

@@ -96,6 +96,7 @@ fn items() -> BTreeSet<String> {
         (World::newest(), crate::certificates::samples()),
         (World::newest(), crate::notices::samples()),
         (World::begun_at(5), crate::notices::samples_of_level_5()),
+        (World::begun_at(5), crate::chart::samples()),
         (World::newest(), crate::desk::samples()),
         (World::newest(), crate::people::samples()),
         (World::begun_at(5), crate::upkeep::samples()),

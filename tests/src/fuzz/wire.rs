@@ -61,7 +61,7 @@ requests! {
         ListPractitionersRequest ListRoomsRequest BeginUploadRequest UploadRequest UploadStatusRequest FinishUploadRequest
         AbandonUploadRequest PutImageRequest GetImageRequest ListImagesRequest ReadImageRequest VerifyImageRequest
         RegisterPatientRequest AmendPatientRequest GetPatientRequest FindPatientsRequest ListPatientsRequest AddRecordRequest
-        AmendRecordRequest GetRecordRequest ListRecordsRequest ReadRecordsRequest;
+        AmendRecordRequest GetRecordRequest ListRecordsRequest ReadRecordsRequest WithdrawRecordRequest OpenChartRequest;
     admin: GetCertificateRequest RequestCertificateRequest InstallCertificateRequest InstallRootsRequest
         InstallRevocationsRequest GetStatusRequest GetDigestRequest TransferLeadershipRequest CreateJoinTokenRequest
         GetHealthRequest DiagnoseRequest WatchEventsRequest GetHistoryRequest SetLeadPolicyRequest StandForElectionRequest
@@ -137,6 +137,7 @@ pub(super) mod typed_request {
                 phones: vec!["+55 11 91234-5678".to_owned()],
                 email: "a@b.c".to_owned(),
                 birth_date: "1981-01-25".to_owned(),
+                social_name: Some("Tônia".to_owned()),
                 document: b"{}".to_vec().into(),
             }),
             ..Default::default()

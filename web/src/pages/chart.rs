@@ -1,73 +1,178 @@
-//! *Prontuário*: a patient's records and images, newest first, and emergency access. Each record shown is an audited read.
+//! *Prontuário*: allergies and medicines from the whole chart, a new note, the records newest first, and emergency access.
+//! Each record shown is an audited read.
 
-use super::fhir::Summary;
-use super::patients;
-use super::words;
+use super::notes::{self, Note};
+use super::patient_header::{Header, Tab};
+use super::patient_visits::{Visits, Wanted};
+use super::patients::{self, Found};
+use super::places::Places;
+use super::record::{self, Entry};
 use crate::call::Answer;
-use crate::fields::id_text;
+use crate::fields::Fields;
 use crate::problem::Problem;
 use crate::visit::Visit;
+use crate::when;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use data_encoding::HEXLOWER;
-use futures_util::future::try_join_all;
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
+use plantao_client::time::format_rfc3339;
 use plantao_proto::public::v1;
 
-const PAGE_SIZE: u32 = 20;
-
-struct Record {
-    head: v1::RecordHead,
-    summary: Summary,
-    reason: String,
-}
+const ALLERGY: &str = Note::Allergy.kind();
+/// What stands at the top whatever its age: the kind of record, its word and its tone. If a chart has too many, the
+/// last kinds are cut.
+const PINNED: [(&str, &str, &str); 4] = [
+    (ALLERGY, "Alergia", "bad"),
+    ("Flag", "Atenção", "bad"),
+    (Note::Medicine.kind(), "Em uso", "warn"),
+    ("MedicationRequest", "Prescrito", "warn"),
+];
+const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
+const RECORD_EXISTS: u32 = 1202;
+/// The clocks of a browser's user and of this computer may differ by this much.
+const AHEAD_MS_MAX: i64 = 5 * 60_000;
 
 #[derive(Template)]
 #[template(path = "chart.html")]
 struct Chart<'a> {
     visit: &'a Visit,
-    patient: patients::Found,
-    shows_images: bool,
-    records: Vec<Record>,
-    images: Vec<v1::Image>,
+    fields: &'a Fields,
+    header: Header<'a>,
+    patient: &'a Found,
+    /// Word, tone and record.
+    alerts: Vec<(&'static str, &'static str, Entry)>,
+    has_more_alerts: bool,
+    /// "Nenhuma alergia registrada", and the same for medicines.
+    absences: Vec<&'static str>,
+    entries: Vec<Entry>,
     older: String,
+    visits: Visits,
 }
 
 #[derive(Template)]
 #[template(path = "emergency.html")]
 struct Closed<'a> {
     visit: &'a Visit,
-    patient: patients::Found,
+    patient: &'a Found,
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
-    let fields = &visit.call.fields;
-    let patient = patients::get(&visit, fields.id("paciente")?).await?;
-    let mut chart = Chart {
-        visit: &visit,
-        patient,
-        shows_images: fields.get("ver") == "imagens",
-        records: Vec::new(),
-        images: Vec::new(),
-        older: String::new(),
-    };
-    match chart.read().await {
-        Ok(()) => visit.page("Pacientes", &chart),
-        Err(problem) if problem.status == StatusCode::FORBIDDEN && visit.is_clinician() => {
-            Ok((problem.status, visit.page("Pacientes", &Closed { visit: &visit, patient: chart.patient })?)
-                .into_response())
-        }
-        Err(problem) => Err(problem),
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    visit.call.fields.suggest_new_id()?;
+    match open(&visit).await {
+        Err(_) if visit.call.problem.is_some() && visit.call.fields.has("texto") => record::unsaved(&visit),
+        other => other,
     }
 }
 
-pub(super) async fn break_glass(visit: Visit) -> Answer {
-    match visit.change(declare(&visit)).await {
+async fn open(visit: &Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let patient = patients::get(visit, fields.id("paciente")?).await?;
+    let request = v1::OpenChartRequest {
+        read: Some(LOCAL),
+        patient_id: patient.stored.id.clone(),
+        page_token: HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into(),
+        pinned_kinds: PINNED.iter().map(|(kind, ..)| (*kind).to_owned()).collect(),
+    };
+    let chart = match visit.cluster.open_chart(request).await.map_err(Problem::from) {
+        Err(problem) if problem.status == StatusCode::FORBIDDEN && visit.is_clinician() && !fields.has("texto") => {
+            return Ok((problem.status, visit.page("Pacientes", &Closed { visit, patient: &patient })?).into_response());
+        }
+        other => other?,
+    };
+    let places = Places::of(visit).await?;
+    let mut visits = Visits::of(visit, &places, &patient.stored.id, VISITS).await?;
+    let today = visits.take_today(visit).await;
+
+    let entry = |record| Entry::of(visit, &places, record);
+    let applying = chart.pinned.into_iter().map(entry).filter(|entry| !entry.summary.has_ended);
+    let alerts: Vec<_> = applying
+        .filter_map(|entry| {
+            PINNED.iter().find(|(kind, ..)| *kind == entry.head.kind).map(|(_, word, tone)| (*word, *tone, entry))
+        })
+        .collect();
+    let lacks =
+        |start: &str| !chart.more_pinned && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start));
+    let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
+    let page = Chart {
+        visit,
+        fields,
+        header: Header::new(visit, &patient, Tab::Chart).with_today(&today),
+        patient: &patient,
+        absences: absences.into_iter().filter(|(kind, _)| lacks(kind)).map(|(_, sentence)| sentence).collect(),
+        alerts,
+        has_more_alerts: chart.more_pinned,
+        entries: chart.records.into_iter().map(entry).collect(),
+        older: HEXLOWER.encode(&chart.next_page_token),
+        visits,
+    };
+    visit.page("Pacientes", &page)
+}
+
+/// The open chart sends a note, and the closed one the reason of an emergency.
+pub(super) async fn save(mut visit: Visit) -> Answer {
+    let is_note = visit.call.fields.all("texto").next().is_some();
+    let changed = if is_note { visit.change(add_note(&visit)).await } else { visit.change(declare(&visit)).await };
+    match changed {
+        Err(problem) if problem.code == Some(RECORD_EXISTS) => {
+            visit.call.fields.remove("novo");
+            let what = "Esta evolução já tinha sido salva, com outro texto.";
+            let fix = "Confira abaixo. Para mudá-la, use Corrigir. Salvar de novo acrescenta uma segunda evolução.";
+            show(visit.with(Problem::new(problem.status, what, fix))).await
+        }
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
+}
+
+async fn add_note(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
+    let (note, text) = (Note::chosen(fields.get("tipo")), record::typed_text(fields)?);
+    let authored_ms = authored_ms(visit)?;
+    let time = format_rfc3339(authored_ms).ok_or_else(|| Problem::field("data"))?;
+    let request = v1::AddRecordRequest {
+        header: None,
+        record_id: record_id.clone(),
+        patient_id: patient.to_wire(),
+        unit_id: visit.unit.id.clone(),
+        kind: note.kind().to_owned(),
+        authored_ms,
+        document: record::within_limit(note.document(&patient.to_string(), &time, text))?,
+    };
+    let (next, written) = (format!("/prontuario?paciente={patient}&salvo=1"), notes::text_of(&request.document));
+    match visit.cluster.add_record(request).await {
+        Ok(done) if done.changed => return Ok(next),
+        Err(error) if error.code() != Some(RECORD_EXISTS) => return Err(error.into()),
+        _ => {}
+    }
+    // The form was sent before. That is a success only if the chart has this very text.
+    visit.catch_up().await;
+    let first = visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version: 1 }).await?;
+    let is_same_kind = first.head.is_some_and(|head| head.kind == note.kind() && head.patient_id == patient.to_wire());
+    if is_same_kind && notes::text_of(&first.document) == written {
+        return Ok(next);
+    }
+    Err(Problem { code: Some(RECORD_EXISTS), ..Problem::invalid("Esta evolução já foi salva.") })
+}
+
+/// Now, or the earlier time of a note that is copied in from paper.
+fn authored_ms(visit: &Visit) -> Result<i64, Problem> {
+    let (fields, now) = (&visit.call.fields, when::now_ms());
+    if !fields.has("data") && !fields.has("horario") {
+        return Ok(now);
+    }
+    let day = if fields.has("data") { fields.parsed("data")? } else { visit.zone.today() };
+    if !fields.has("horario") {
+        return Err(Problem::invalid("Falta a hora da evolução."));
+    }
+    let typed = visit.zone.instant(day, fields.parsed("horario")?)?;
+    if typed > now + AHEAD_MS_MAX {
+        return Err(Problem::invalid("A data da evolução está no futuro."));
+    }
+    Ok(typed)
 }
 
 async fn declare(visit: &Visit) -> Result<String, Problem> {
@@ -81,35 +186,4 @@ async fn declare(visit: &Visit) -> Result<String, Problem> {
         })
         .await?;
     Ok(format!("/prontuario?paciente={patient}"))
-}
-
-impl Chart<'_> {
-    async fn read(&mut self) -> Result<(), Problem> {
-        let (fields, cluster) = (&self.visit.call.fields, &self.visit.cluster);
-        let token = HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into();
-        let (read, patient_id, page) = (Some(LOCAL), fields.id("paciente")?, Some(v1::Page { size: PAGE_SIZE, token }));
-        if self.shows_images {
-            let list =
-                cluster.list_images(v1::ListImagesRequest { read, patient_id, newest_first: true, page }).await?;
-            (self.images, self.older) = (list.images, HEXLOWER.encode(&list.next_page_token));
-            return Ok(());
-        }
-        let list = cluster.list_records(v1::ListRecordsRequest { read, patient_id, newest_first: true, page }).await?;
-        let opened = try_join_all(
-            list.records
-                .into_iter()
-                .map(|head| cluster.get_record(v1::GetRecordRequest { read, record_id: head.id, version: 0 })),
-        )
-        .await?;
-        self.records = opened
-            .into_iter()
-            .map(|one| Record {
-                head: one.head.unwrap_or_default(),
-                summary: Summary::of(&one.document),
-                reason: one.reason,
-            })
-            .collect();
-        self.older = HEXLOWER.encode(&list.next_page_token);
-        Ok(())
-    }
 }

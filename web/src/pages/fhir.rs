@@ -1,31 +1,51 @@
-//! A record's document for reading. The summary picks the usual fields of FHIR; the page always offers the whole text too.
+//! A record's document in Portuguese. The summary walks the whole resource and leaves out only what is listed here as
+//! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
-use serde_json::Value;
+#[cfg(test)]
+mod tests;
+mod words;
 
-const KINDS: [(&str, &str); 10] = [
-    ("AllergyIntolerance", "Alergia"),
-    ("CarePlan", "Plano de cuidado"),
-    ("Condition", "Diagnóstico"),
-    ("DiagnosticReport", "Laudo"),
-    ("DocumentReference", "Documento"),
-    ("Encounter", "Atendimento"),
-    ("Immunization", "Vacina"),
-    ("MedicationRequest", "Prescrição"),
-    ("Observation", "Observação"),
-    ("Procedure", "Procedimento"),
+use crate::when::Zone;
+use data_encoding::BASE64;
+use serde_json::{Map, Value};
+
+/// Bookkeeping at any depth.
+const TECHNICAL: [&str; 14] = [
+    "resourceType",
+    "id",
+    "meta",
+    "identifier",
+    "masterIdentifier",
+    "language",
+    "implicitRules",
+    "subject",
+    "patient",
+    "reference",
+    "questionnaire",
+    "linkId",
+    "sequence",
+    "system",
 ];
-/// A state can reverse what a title says, so every other one is shown, translated or not.
-const ORDINARY_STATES: [&str; 6] = ["final", "finished", "completed", "current", "confirmed", ""];
-const STATES: [(&str, &str); 9] = [
-    ("active", "ativo"),
-    ("inactive", "inativo"),
-    ("resolved", "resolvido"),
-    ("stopped", "suspenso"),
-    ("cancelled", "cancelado"),
-    ("refuted", "descartado"),
-    ("not-done", "não realizado"),
-    ("preliminary", "preliminar"),
-    ("entered-in-error", "registrado por engano"),
+/// The first of them that a resource has is its title.
+const TITLES: [&str; 6] = ["code", "medicationCodeableConcept", "medicationReference", "vaccineCode", "title", "type"];
+const STATE_FIELDS: [&str; 4] = ["status", "docStatus", "clinicalStatus", "verificationStatus"];
+/// A state can reverse what a title says, so every other one is shown.
+const ORDINARY_STATES: [&str; 6] = ["final", "finished", "completed", "current", "confirmed", "active"];
+const ENDED_STATES: [&str; 8] =
+    ["inactive", "resolved", "refuted", "entered-in-error", "stopped", "cancelled", "not-taken", "completed"];
+/// Fields whose plain text is a code. Any other text is somebody's own words, and is never translated.
+const CODED_FIELDS: [&str; 11] = [
+    "status",
+    "docStatus",
+    "criticality",
+    "severity",
+    "type",
+    "category",
+    "intent",
+    "priority",
+    "gender",
+    "periodUnit",
+    "durationUnit",
 ];
 
 #[derive(Default)]
@@ -33,103 +53,264 @@ pub(super) struct Summary {
     pub(super) kind: String,
     pub(super) title: String,
     pub(super) states: Vec<String>,
-    pub(super) lines: Vec<String>,
+    pub(super) facts: Vec<Fact>,
+    pub(super) files: Vec<File>,
+    /// It is an allergy or a medicine that no longer applies. In doubt, it applies.
+    pub(super) has_ended: bool,
+    /// The indented JSON; empty for other documents.
     pub(super) source: String,
 }
 
+pub(super) struct Fact {
+    /// Empty for running text.
+    pub(super) label: String,
+    pub(super) value: String,
+}
+
+/// What cannot be shown as text.
+pub(super) struct File {
+    pub(super) title: String,
+    pub(super) bytes: Vec<u8>,
+}
+
+impl File {
+    pub(super) fn is_pdf(&self) -> bool {
+        self.bytes.starts_with(b"%PDF-")
+    }
+
+    /// "PDF, 12 kB"
+    pub(super) fn about(&self) -> String {
+        format!("{}, {} kB", if self.is_pdf() { "PDF" } else { "arquivo" }, self.bytes.len().div_ceil(1_000))
+    }
+}
+
+impl Fact {
+    /// "Reação: anafilaxia", or "Está grávida? não"
+    pub(super) fn lead(&self) -> String {
+        match self.label.chars().next_back() {
+            None => String::new(),
+            Some('?' | ':') => format!("{} ", self.label),
+            Some(_) => format!("{}: ", self.label),
+        }
+    }
+}
+
 impl Summary {
-    pub(super) fn of(document: &[u8]) -> Self {
-        let Ok(fhir @ Value::Object(_)) = serde_json::from_slice(document) else {
-            return Self { lines: vec![String::from_utf8_lossy(document).into_owned()], ..Self::default() };
-        };
-        let each = |key: &str| fhir[key].as_array().into_iter().flatten();
-        let titles = [
-            &fhir["code"],
-            &fhir["medicationCodeableConcept"],
-            &fhir["vaccineCode"],
-            &fhir["type"][0],
-            &fhir["type"],
-            &fhir["category"][0],
-        ];
-        let states = [
-            &fhir["status"],
-            &fhir["docStatus"],
-            &fhir["clinicalStatus"]["coding"][0]["code"],
-            &fhir["verificationStatus"]["coding"][0]["code"],
-        ];
-        let mut states: Vec<String> = states
-            .map(text)
-            .into_iter()
-            .filter(|state| !ORDINARY_STATES.contains(state))
-            .map(|state| translated(&STATES, state))
-            .collect();
-        states.extend((fhir["doNotPerform"] == true).then(|| "não realizar".to_owned()));
-
-        let mut lines = vec![value(&fhir), text(&fhir["description"]).into(), text(&fhir["conclusion"]).into()];
-        lines.extend(each("component").map(|part| format!("{}: {}", text(&part["code"]), value(part))));
-        lines.extend(
-            ["reasonCode", "dosageInstruction", "note"].into_iter().flat_map(each).map(|part| text(part).into()),
-        );
-        lines.extend(
-            each("content").map(|part| &part["attachment"]).chain(each("presentedForm")).filter_map(attached_text),
-        );
-        lines.retain(|line| !line.is_empty());
-        let kind = translated(&KINDS, text(&fhir["resourceType"]));
-        let (kind, title) = match titles.map(text).into_iter().find(|title| !title.is_empty()) {
-            Some(title) => (kind, title.to_owned()),
-            None => (String::new(), kind),
-        };
-        Self { kind, title, states, lines, source: format!("{fhir:#}") }
+    /// `authored_ms` stands above the summary, so the summary does not repeat it.
+    pub(super) fn of(kind: &str, document: &[u8], authored_ms: i64, zone: &Zone) -> Self {
+        let summary = Self { kind: words::kind(kind).to_owned(), ..Self::default() };
+        let mut reader = Reader { summary, zone };
+        match serde_json::from_slice(document) {
+            Ok(Value::Object(resource)) => reader.read_resource(resource, authored_ms),
+            _ => {
+                let text = reader.text_or_file("Documento", document.to_vec());
+                reader.add("", text);
+            }
+        }
+        reader.summary
     }
 }
 
-fn translated(words: &[(&str, &str)], key: &str) -> String {
-    words.iter().find(|(known, _)| *known == key).map_or(key, |(_, word)| word).to_owned()
+/// The document, if a person can read it as it is.
+pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
+    let is_binary = |c: char| c.is_control() && !c.is_whitespace();
+    std::str::from_utf8(bytes).ok().filter(|text| !text.starts_with("%PDF-") && !text.contains(is_binary))
 }
 
-fn text(concept: &Value) -> &str {
-    [concept, &concept["text"], &concept["coding"][0]["display"]]
+struct Reader<'a> {
+    summary: Summary,
+    zone: &'a Zone,
+}
+
+impl Reader<'_> {
+    fn read_resource(&mut self, mut resource: Map<String, Value>, authored_ms: i64) {
+        self.summary.source = serde_json::to_string_pretty(&resource).unwrap_or_default();
+        if let Some(kind) = resource.get("resourceType").and_then(Value::as_str) {
+            self.summary.kind = words::kind(kind).to_owned();
+        }
+        self.read_states(&mut resource);
+        if let Some((field, title)) = TITLES.into_iter().find_map(|field| Some((field, resource.remove(field)?))) {
+            self.summary.title = self.describe(field, &title);
+        }
+        let narrative = resource.get("text").filter(|text| text["div"].is_string()).cloned();
+        resource.retain(|field, value| {
+            let is_start_only = value.as_object().is_some_and(|period| period.len() == 1);
+            let time = if is_start_only { &value["start"] } else { &*value };
+            instant_ms(time) != Some(authored_ms) && !(field == "text" && narrative.is_some())
+        });
+        for (field, value) in in_order(&resource) {
+            match (field, value) {
+                ("item", Value::Array(items)) => items.iter().for_each(|item| self.read_question(item)),
+                ("component", Value::Array(parts)) => parts.iter().for_each(|part| self.read_labelled(part, "code")),
+                _ => {
+                    let told = self.describe(field, value);
+                    self.add(words::field(field).1, told);
+                }
+            }
+        }
+        // A generated narrative only repeats the fields.
+        let is_bare = self.summary.title.is_empty() && self.summary.facts.is_empty();
+        if let Some(narrative) = narrative.filter(|narrative| is_bare || narrative["status"] != "generated") {
+            self.add("", without_tags(narrative["div"].as_str().unwrap_or_default()));
+        }
+    }
+
+    fn read_states(&mut self, resource: &mut Map<String, Value>) {
+        for field in STATE_FIELDS {
+            let Some(state) = resource.remove(field) else { continue };
+            let code = state.as_str().or(state["coding"][0]["code"].as_str()).unwrap_or_default();
+            self.summary.has_ended |= ENDED_STATES.contains(&code);
+            if !ORDINARY_STATES.contains(&code) {
+                let told = self.describe(field, &state);
+                self.summary.states.push(told);
+            }
+        }
+        if resource.get("doNotPerform").is_some_and(|is_so| *is_so == true) {
+            resource.remove("doNotPerform");
+            self.summary.states.push("não realizar".to_owned());
+            self.summary.has_ended = true;
+        }
+        let last_day =
+            resource.get("effectivePeriod").and_then(|period| period["end"].as_str()?.get(..10)?.parse().ok());
+        self.summary.has_ended |= last_day.is_some_and(|day: jiff::civil::Date| day < self.zone.today());
+    }
+
+    /// A question with its answers, and then the questions below it.
+    fn read_question(&mut self, item: &Value) {
+        let (mut item, mut below) = (item.clone(), Vec::new());
+        below.extend(take_items(&mut item));
+        for answer in item.get_mut("answer").and_then(Value::as_array_mut).into_iter().flatten() {
+            below.extend(take_items(answer));
+        }
+        if item["answer"].is_null() && below.is_empty() && item.is_object() {
+            item["answer"] = "sem resposta".into();
+        }
+        self.read_labelled(&item, if item["text"].is_null() { "linkId" } else { "text" });
+        below.iter().for_each(|item| self.read_question(item));
+    }
+
+    /// A part that brings its own label in the field `by`.
+    fn read_labelled(&mut self, part: &Value, by: &str) {
+        let mut rest = part.clone();
+        let label = rest.as_object_mut().and_then(|fields| fields.remove(by)).unwrap_or_default();
+        let (label, value) = (self.describe(by, &label), self.describe("", &rest));
+        if value.is_empty() { self.add("", label) } else { self.add(&label, value) }
+    }
+
+    fn add(&mut self, label: &str, value: String) {
+        if !value.is_empty() {
+            self.summary.facts.push(Fact { label: label.to_owned(), value });
+        }
+    }
+
+    /// Any value of FHIR as running text. The parser has bounded the depth.
+    fn describe(&mut self, field: &str, value: &Value) -> String {
+        match value {
+            Value::Null => String::new(),
+            Value::Bool(is_so) => if *is_so { "sim" } else { "não" }.to_owned(),
+            Value::Number(number) => number.to_string().replace('.', ","),
+            Value::String(text) => self.describe_text(field, text),
+            Value::Array(all) => joined(all.iter().map(|one| self.describe(field, one)), "; "),
+            Value::Object(fields) => {
+                let mut rest = fields.clone();
+                let mut parts = vec![self.take_data_type(field, &mut rest)];
+                for (field, value) in in_order(&rest) {
+                    let fact = Fact { label: words::field(field).1.to_lowercase(), value: self.describe(field, value) };
+                    if !fact.value.is_empty() {
+                        parts.push(fact.lead() + &fact.value);
+                    }
+                }
+                joined(parts.into_iter(), " · ")
+            }
+        }
+    }
+
+    fn describe_text(&self, field: &str, text: &str) -> String {
+        if let Some(told) = words::code(field, text).filter(|_| CODED_FIELDS.contains(&field)) {
+            return told.to_owned();
+        }
+        match (text.parse::<jiff::Timestamp>(), text.parse::<jiff::civil::Date>()) {
+            (Ok(instant), _) => self.zone.moment(instant.as_millisecond()),
+            (_, Ok(day)) if text.len() == "2026-01-31".len() => day.strftime("%d/%m/%Y").to_string(),
+            _ => text.to_owned(),
+        }
+    }
+
+    /// Removes and describes the fields that read as one: a concept, a quantity, an attachment, the name of an extension.
+    fn take_data_type(&mut self, field: &str, fields: &mut Map<String, Value>) -> String {
+        if fields.get("value").is_some_and(Value::is_number) {
+            let amount = self.describe("value", &fields.remove("value").unwrap_or_default());
+            let [comparator, unit, code] = ["comparator", "unit", "code"].map(|name| take_text(fields, name));
+            // `code` is the unit once more, for programs.
+            let unit = if unit.is_empty() { code } else { unit };
+            return format!("{comparator}{amount} {unit}").trim_end().to_owned();
+        }
+        if let Some(Value::Array(codings)) = fields.get("coding").cloned() {
+            fields.remove("coding");
+            let text = take_text(fields, "text");
+            let coded = codings.iter().map(|coding| self.describe(field, coding));
+            let coded = joined(coded.filter(|coded| coded.to_lowercase() != text.to_lowercase()), ", ");
+            return if text.is_empty() || coded.is_empty() { text + &coded } else { format!("{text} ({coded})") };
+        }
+        let decoded = |data: &str| BASE64.decode(data.replace(['\r', '\n'], "").as_bytes()).ok();
+        if let Some(bytes) = fields.get("data").and_then(Value::as_str).and_then(decoded) {
+            let [title, ..] = ["title", "data", "contentType", "hash"].map(|name| take_text(fields, name));
+            fields.remove("size");
+            let text = self.text_or_file(if title.is_empty() { "Anexo" } else { &title }, bytes);
+            return if text.is_empty() { text } else { joined([title, text].into_iter(), ": ") };
+        }
+        if field.ends_with("xtension") {
+            return take_text(fields, "url").rsplit('/').next().unwrap_or_default().to_owned();
+        }
+        let is_diagnosis = fields.get("system").and_then(Value::as_str).is_some_and(|system| system.contains("icd"));
+        let [code, display, _] = ["code", "display", "version"].map(|name| take_text(fields, name));
+        match words::code(field, &code) {
+            Some(told) if display.is_empty() || !field.starts_with("value") && field != "code" => told.to_owned(),
+            _ if display.is_empty() || is_diagnosis => joined([code, display].into_iter(), " "),
+            _ => display,
+        }
+    }
+
+    /// The text of these bytes. If they are no text, they become a file and the result is empty.
+    fn text_or_file(&mut self, title: &str, bytes: Vec<u8>) -> String {
+        if let Some(text) = as_text(&bytes) {
+            return text.trim().to_owned();
+        }
+        self.summary.files.push(File { title: title.to_owned(), bytes });
+        String::new()
+    }
+}
+
+fn in_order(fields: &Map<String, Value>) -> Vec<(&str, &Value)> {
+    let mut shown: Vec<_> = fields.iter().map(|(field, value)| (field.as_str(), value)).collect();
+    shown.retain(|(field, _)| !TECHNICAL.contains(field));
+    shown.sort_by_key(|(field, _)| words::field(field).0);
+    shown
+}
+
+/// Empty, and nothing is removed, unless the field is a text.
+fn take_text(fields: &mut Map<String, Value>, name: &str) -> String {
+    let text = fields.get(name).and_then(Value::as_str).map(str::to_owned);
+    text.inspect(|_| drop(fields.remove(name))).unwrap_or_default()
+}
+
+fn take_items(part: &mut Value) -> Vec<Value> {
+    part.get_mut("item").and_then(Value::as_array_mut).map(std::mem::take).unwrap_or_default()
+}
+
+fn instant_ms(value: &Value) -> Option<i64> {
+    value.as_str()?.parse().ok().map(jiff::Timestamp::as_millisecond)
+}
+
+fn joined(parts: impl Iterator<Item = String>, between: &str) -> String {
+    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(between)
+}
+
+/// The words of a narrative. The template escapes them like any other text.
+fn without_tags(xhtml: &str) -> String {
+    let pieces = xhtml.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
+    let text = joined(pieces.map(|piece| piece.trim().to_owned()), " ");
+    [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&amp;", "&")]
         .into_iter()
-        .find_map(Value::as_str)
-        .unwrap_or_default()
-}
-
-fn value(part: &Value) -> String {
-    let quantity = &part["valueQuantity"];
-    match (quantity["value"].as_number().or(part["valueInteger"].as_number()), part["valueBoolean"].as_bool()) {
-        (Some(number), _) => format!(
-            "{}{} {}",
-            text(&quantity["comparator"]),
-            number.to_string().replace('.', ","),
-            quantity["unit"].as_str().unwrap_or(text(&quantity["code"]))
-        ),
-        (_, Some(is_so)) => if is_so { "sim" } else { "não" }.to_owned(),
-        _ => [text(&part["valueString"]), text(&part["valueCodeableConcept"])].concat(),
-    }
-}
-
-fn attached_text(attachment: &Value) -> Option<String> {
-    let data = attachment["data"].as_str().filter(|_| text(&attachment["contentType"]).starts_with("text/"))?;
-    Some(String::from_utf8_lossy(&data_encoding::BASE64.decode(data.as_bytes()).ok()?).into_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Summary;
-
-    #[test]
-    fn a_summary_keeps_what_changes_the_meaning() {
-        let summary = Summary::of(
-            br#"{"resourceType": "Observation", "status": "entered-in-error", "code": {"text": "PCR"},
-            "valueQuantity": {"comparator": "<", "value": 0.5, "unit": "mg/L"},
-            "presentedForm": [{"contentType": "text/plain", "data": "b2s="}]}"#,
-        );
-        assert_eq!(
-            [summary.kind, summary.title, summary.states.concat()],
-            ["Observação", "PCR", "registrado por engano"]
-        );
-        assert_eq!(summary.lines, ["<0,5 mg/L", "ok"]);
-        assert_eq!(Summary::of(br#"{"resourceType": "Encounter"}"#).title, "Atendimento");
-        assert_eq!(Summary::of(b"texto livre").lines, ["texto livre"]);
-    }
+        .fold(text, |text, (entity, character)| text.replace(entity, character))
 }

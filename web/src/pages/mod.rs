@@ -9,9 +9,16 @@ mod fhir;
 mod grid;
 mod images;
 mod invitation;
+mod merge;
+mod notes;
+mod patient_header;
+mod patient_visits;
 mod patients;
 mod people;
+mod places;
 mod protection;
+mod record;
+mod registration;
 mod sign_in;
 mod status;
 mod trail;
@@ -30,6 +37,8 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/raiz.crt", get(status::root))
         .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
+        .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
+        .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
 }
 
@@ -45,8 +54,11 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/agendamento", get(booking::form).post(booking::save))
         .route("/bloqueio", get(blocks::form).post(blocks::save))
         .route("/pacientes", get(patients::search).post(patients::search))
-        .route("/paciente", get(patients::form).post(patients::save))
-        .route("/prontuario", get(chart::show).post(chart::break_glass))
+        .route("/paciente", get(registration::form).post(registration::save))
+        .route("/juntar", get(merge::show).post(merge::save))
+        .route("/prontuario", get(chart::show).post(chart::save))
+        .route("/registro", get(record::show).post(record::save))
+        .route("/registro/arquivo", get(record::file))
         .route("/imagem", get(images::send))
         .route("/protecao", get(protection::show))
         .route("/pessoas", get(people::list).post(people::change))

@@ -20,21 +20,44 @@ pub(super) const fn state(state: AppointmentState) -> (&'static str, &'static st
 }
 
 pub(super) fn phones(numbers: &[String]) -> String {
-    let written = |digits: &String| match (digits.len(), digits.is_ascii() && !digits.starts_with('0')) {
+    numbers.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ")
+}
+
+pub(super) fn phone(digits: &str) -> String {
+    match (digits.len(), digits.is_ascii() && !digits.starts_with('0')) {
         (length @ (10 | 11), true) => {
             format!("({}) {}-{}", &digits[..2], &digits[2..length - 4], &digits[length - 4..])
         }
         (length @ (12 | 13), true) if digits.starts_with("55") => {
             format!("+55 ({}) {}-{}", &digits[2..4], &digits[4..length - 4], &digits[length - 4..])
         }
-        _ => digits.clone(),
-    };
-    numbers.iter().map(written).collect::<Vec<_>>().join(", ")
+        _ => digits.to_owned(),
+    }
+}
+
+/// For a `tel:` link. With the country's code, a phone dials it from any area.
+pub(super) fn dialled(digits: &str) -> String {
+    match digits.len() {
+        10 | 11 if !digits.starts_with('0') => format!("+55{digits}"),
+        12 | 13 if digits.starts_with("55") => format!("+{digits}"),
+        _ => digits.to_owned(),
+    }
+}
+
+pub(super) fn cpf(digits: &str) -> String {
+    if digits.len() != 11 || !digits.is_ascii() {
+        return digits.to_owned();
+    }
+    format!("{}.{}.{}-{}", &digits[..3], &digits[3..6], &digits[6..9], &digits[9..])
+}
+
+pub(super) fn birth_date(who: &Demographics) -> String {
+    who.birth_date.rsplit('-').collect::<Vec<_>>().join("/")
 }
 
 /// What tells namesakes apart.
 pub(super) fn about(who: &Demographics) -> String {
-    let mut parts = vec![who.birth_date.rsplit('-').collect::<Vec<_>>().join("/"), phones(&who.phones)];
+    let mut parts = vec![birth_date(who), phones(&who.phones)];
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")
 }

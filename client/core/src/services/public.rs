@@ -101,6 +101,8 @@ writes! {
     add_record(RecordServiceClient, AddRecordRequest);
     /// Adds a version to a record.
     amend_record(RecordServiceClient, AmendRecordRequest);
+    /// Takes a record out of the chart, or brings it back.
+    withdraw_record(RecordServiceClient, WithdrawRecordRequest);
     /// Grants a consent.
     grant_consent(ConsentServiceClient, GrantConsentRequest);
     /// Revokes a consent.
@@ -157,6 +159,8 @@ reads! {
     describe_restore_scope(HistoryServiceClient, DescribeRestoreScopeRequest) -> v1::DescribeRestoreScopeResponse;
     /// One record; audited.
     get_record(RecordServiceClient, GetRecordRequest) -> v1::GetRecordResponse;
+    /// One page of a chart with content, and the records of the pinned kinds; audited.
+    open_chart(RecordServiceClient, OpenChartRequest) -> v1::OpenChartResponse;
     /// One page of a patient's record heads.
     list_records(RecordServiceClient, ListRecordsRequest) -> v1::ListRecordsResponse;
     /// All records of a patient with content, as a stream; audited. Retried until the stream opens; a stream that

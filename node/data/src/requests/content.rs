@@ -46,6 +46,34 @@ pub struct DemographicsContent {
     #[n(5)]
     #[cbor(with = "minicbor::bytes")]
     pub document: Vec<u8>,
+    /// The name by which the patient is called; never stored empty, and never below level 5.
+    /// In the draft of an amendment, `None` keeps the stored name and an empty one removes it.
+    #[n(6)]
+    pub social_name: Option<String>,
+}
+
+impl DemographicsContent {
+    /// The social name, or else the civil one.
+    pub fn called(&self) -> &str {
+        self.social_name.as_deref().unwrap_or(&self.name)
+    }
+
+    /// Takes from another registration of this person what this one lacks.
+    pub(super) fn complete(&mut self, other: Self) {
+        for (ours, theirs) in
+            [(&mut self.cpf, other.cpf), (&mut self.email, other.email), (&mut self.birth_date, other.birth_date)]
+        {
+            if ours.is_empty() {
+                *ours = theirs;
+            }
+        }
+        self.social_name = self.social_name.take().or(other.social_name);
+        for phone in other.phones {
+            if !self.phones.iter().any(|known| super::phones::finds(&phone, known)) {
+                self.phones.push(phone);
+            }
+        }
+    }
 }
 
 /// What describes an image, as its sender says.

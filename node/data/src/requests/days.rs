@@ -62,7 +62,9 @@ impl Requests {
     fn contact_of(&self, patient: PatientId) -> Result<(String, Vec<String>), Error> {
         let main = rows::same_person(&**self.state(), patient)?.first().copied().unwrap_or(patient);
         let row = rows::patient(&**self.state(), main)?.ok_or(Error::Damaged)?;
-        self.open_patient(main, &row, row.version).map(|open| (open.content.name, open.content.phones))
+        let open = self.open_with_duplicates(main, &row)?;
+        let who = open.combined.unwrap_or(open.content);
+        Ok((who.called().to_owned(), who.phones))
     }
 
     fn blocks(&self, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
@@ -93,7 +95,7 @@ impl Requests {
             match (entry.module, entry.action) {
                 (_, Action::Read) => None,
                 (Module::Agenda | Module::Directory, _) => Some(entry.unit),
-                (Module::Patients, Action::Amend | Action::Merge)
+                (Module::Patients, Action::Amend | Action::Merge | Action::Separate)
                 | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm) => {
                     Some(None)
                 }

@@ -97,6 +97,16 @@ pub enum Draft {
         /// The sender's bytes.
         document: Vec<u8>,
     },
+    /// A record leaves the chart, or returns to it.
+    WithdrawRecord {
+        id: RecordId,
+        /// The version that the author saw.
+        seen_version: u32,
+        reason: String,
+        undo: bool,
+        /// The version whose document the new one gets. A restore names an earlier one than it saw.
+        document_of: u32,
+    },
     /// A patient agrees.
     Consent {
         id: ConsentId,

@@ -9,6 +9,7 @@
 
 pub mod accesses;
 pub mod caller;
+mod chart;
 mod clock_ahead;
 mod content;
 pub mod days;
@@ -19,6 +20,7 @@ pub mod former_names;
 mod images;
 mod keys;
 mod late;
+mod names;
 mod patient_labels;
 pub mod people;
 mod phones;
@@ -36,13 +38,14 @@ pub mod undo;
 mod write;
 
 pub use caller::Caller;
+pub use chart::{Chart, ChartRecord};
 pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 pub use draft::Draft;
 pub use error::Error;
 pub use late::Late;
 pub use plaintext::Plaintext;
 pub use read::{Consistency, OpenPatient, OpenRecord, Reading};
-pub use search::Search;
+pub use search::{Matches, Search};
 pub use settings::PeopleSettings;
 pub use submit::{node_actor, node_envelope, propose_as_node, submit_reads};
 pub use trail::{Following, TrailCheck, TrailFilter, TrailPage};

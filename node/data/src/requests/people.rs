@@ -130,6 +130,11 @@ impl Requests {
         sealed.map(|sealed| self.open_person(id, PROFILE, &sealed)).transpose()
     }
 
+    /// The key with which a person's browser encrypts unsaved text. It outlives sessions, so that a lock loses nothing.
+    pub fn draft_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
+        Ok(self.with_keys(|| self.keyring().people_digest("drafts", person.as_bytes()))?.0)
+    }
+
     pub(super) fn person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
         let digest = self.with_keys(|| self.keyring().people_digest(purpose, text.as_bytes()))?;
         Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))

@@ -2,6 +2,7 @@
 //! returns content.
 
 use super::content::{DemographicsContent, DirectoryContent};
+use super::people::or_erased;
 use super::{Error, REQUEST_TIME_MAX, Requests};
 use crate::deadline;
 use crate::requests::Caller;
@@ -52,6 +53,10 @@ pub struct OpenPatient {
     pub content: DemographicsContent,
     /// The main registration, if this one is a duplicate.
     pub merged_into: Option<PatientId>,
+    /// The registrations that were merged into this one.
+    pub duplicates: Vec<PatientId>,
+    /// `content` without its document, completed by the duplicates; `None` if there are none.
+    pub combined: Option<DemographicsContent>,
 }
 
 /// A version of a record, opened.
@@ -64,6 +69,8 @@ pub struct OpenRecord {
     /// When it was written.
     pub written_at: ClusterTime,
     pub author: ActorId,
+    /// At this version, it is not part of the chart.
+    pub is_withdrawn: bool,
     /// Of an amendment.
     pub reason: String,
     /// The sender's bytes.
@@ -200,7 +207,23 @@ impl Requests {
         let row = row.ok_or(Error::NotFound(What::Patient))?;
         let version = shown(What::Patient, version, row.version)?;
         self.note(actor, Object::Patient(id), Some(id), Some(version)).await?;
-        self.open_patient(id, &row, version)
+        if version == row.version { self.open_with_duplicates(id, &row) } else { self.open_patient(id, &row, version) }
+    }
+
+    /// The current version of a registration, with what its duplicates add.
+    pub(super) fn open_with_duplicates(&self, id: PatientId, row: &rows::PatientRow) -> Result<OpenPatient, Error> {
+        let (view, mut open) = (&**self.state(), self.open_patient(id, row, row.version)?);
+        if open.merged_into.is_some() {
+            return Ok(open);
+        }
+        for duplicate in rows::same_person(view, id)?.into_iter().skip(1) {
+            let row = rows::patient(view, duplicate)?.ok_or(Error::Damaged)?;
+            let other = or_erased(self.open_patient(duplicate, &row, row.version).map(|other| other.content))?;
+            let own = || DemographicsContent { document: Vec::new(), ..open.content.clone() };
+            open.combined.get_or_insert_with(own).complete(other);
+            open.duplicates.push(duplicate);
+        }
+        Ok(open)
     }
 
     pub(super) fn open_patient(
@@ -212,7 +235,7 @@ impl Requests {
         let kept = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Patient))?;
         let content = self.open_demographics(id, version, &kept.content)?;
         let merged_into = rows::same_person(&**self.state(), id)?.first().copied().filter(|main| *main != id);
-        Ok(OpenPatient { id, unit: row.unit, version, content, merged_into })
+        Ok(OpenPatient { id, unit: row.unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
     }
 
     /// Patients without content.
@@ -379,7 +402,7 @@ impl Requests {
         Ok((row, version))
     }
 
-    fn open_record(&self, id: RecordId, row: rows::RecordRow, version: u32) -> Result<OpenRecord, Error> {
+    pub(super) fn open_record(&self, id: RecordId, row: rows::RecordRow, version: u32) -> Result<OpenRecord, Error> {
         let kept = rows::record_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Record))?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
         let reason = match &kept.reason {
@@ -389,7 +412,8 @@ impl Requests {
             }
             None => String::new(),
         };
-        Ok(OpenRecord { id, row, version, written_at: kept.at, author: kept.by, reason, document })
+        let is_withdrawn = kept.withdrawn_in.is_some();
+        Ok(OpenRecord { id, row, version, written_at: kept.at, author: kept.by, is_withdrawn, reason, document })
     }
 
     /// A page of a patient's records, without content.

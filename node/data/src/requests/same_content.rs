@@ -44,6 +44,10 @@ impl Requests {
                     if kept.document.is_empty() && is_told {
                         kept.document.clone_from(&content.document);
                     }
+                    // Below level 5, an import left the social name in the document alone.
+                    if kept.social_name.is_none() && !kept.document.is_empty() {
+                        kept.social_name.clone_from(&content.social_name);
+                    }
                     Ok(kept == *content)
                 })?
             }
@@ -78,6 +82,7 @@ impl Requests {
             | Draft::Move { .. }
             | Draft::State { .. }
             | Draft::AmendRecord { .. }
+            | Draft::WithdrawRecord { .. }
             | Draft::RevokeConsent { .. } => None,
         })
     }

@@ -112,6 +112,32 @@ impl Requests {
         find(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
     }
 
+    /// The row of a version that the caller saw, perhaps on a node that is ahead of this one.
+    async fn seen_row<T>(
+        &self,
+        version: u32,
+        find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
+    ) -> Result<Option<T>, Error> {
+        if let Some(found) = find(&**self.state(), version)? {
+            return Ok(Some(found));
+        }
+        self.catch_up().await?;
+        Ok(find(&**self.state(), version)?)
+    }
+
+    /// An empty social name is none. Any other needs level 5, because an older node would drop it at the next amendment.
+    fn settle_social_name(&self, content: &mut DemographicsContent) -> Result<(), Error> {
+        content.social_name.take_if(|name| name.is_empty());
+        if content.social_name.is_none() {
+            return Ok(());
+        }
+        let (needs, level) = (upgrade::LEVEL_HISTORIES, self.level()?);
+        if level < needs {
+            return Err(Error::Rejected(Rejection::LevelTooLow { needs, level }, self.consensus().progress().index));
+        }
+        Ok(())
+    }
+
     fn tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
         let mut tokens = Vec::with_capacity(1 + content.phones.len());
         // The first token is the unique one: without a CPF, a mark takes its place.
@@ -191,7 +217,8 @@ impl Requests {
                 let content = self.seal_directory(&key, unit, id.as_bytes(), &content);
                 Command::RegisterRoom { room: id, unit, content }
             }
-            Draft::Patient { id, unit, content } => {
+            Draft::Patient { id, unit, mut content } => {
+                self.settle_social_name(&mut content)?;
                 let owner = KeyOwner::Patient(id);
                 let (key, wrapped) = match rows::data_key(&**self.state(), owner)? {
                     Some(wrapped) => (self.open_key(owner, &wrapped)?, wrapped),
@@ -201,8 +228,16 @@ impl Requests {
                 let content = self.seal_demographics(&key, id, 1, &content);
                 Command::RegisterPatient { patient: id, unit, key: wrapped, tokens, content }
             }
-            Draft::AmendPatient { id, seen_version, content, reason } => {
+            Draft::AmendPatient { id, seen_version, mut content, reason } => {
                 let key = self.existing_key(KeyOwner::Patient(id), What::Patient).await?;
+                if content.social_name.is_none() {
+                    // Programs that know nothing of social names must not remove one.
+                    let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
+                    if let Some(seen) = seen.await? {
+                        content.social_name = self.open_demographics(id, seen_version, &seen.content)?.social_name;
+                    }
+                }
+                self.settle_social_name(&mut content)?;
                 let tokens = self.tokens(&content)?;
                 let version = seen_version.saturating_add(1);
                 let content = self.seal_demographics(&key, id, version, &content);
@@ -241,6 +276,21 @@ impl Requests {
                 let reason = self.seal_text(&key, binding(Kind::Reason), &reason);
                 let content = self.seal(&key, binding(Kind::Record), &document);
                 Command::AmendRecord { record: id, seen_version, reason, content }
+            }
+            Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
+                let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let binding = |version, kind| of_patient(row.patient, id.as_bytes(), version, kind);
+                let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
+                let Some(seen) = seen.await? else {
+                    let stale = Rejection::StaleVersion { current: row.version };
+                    return Err(Error::Rejected(stale, self.consensus().progress().index));
+                };
+                let document = self.open(&key, binding(document_of, Kind::Record), &seen.content)?;
+                let version = seen_version.saturating_add(1);
+                let reason = self.seal_text(&key, binding(version, Kind::Reason), &reason);
+                let content = self.seal(&key, binding(version, Kind::Record), &document);
+                Command::WithdrawRecord(records::Withdraw { record: id, seen_version, reason, content, undo })
             }
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;

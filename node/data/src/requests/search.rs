@@ -1,5 +1,6 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only and fills on use.
 
+use super::names::Name;
 use super::phones::{self, LINE_DIGITS};
 use super::{DemographicsContent, Error, OpenPatient, Requests};
 use plantao_client_core::words::fold;
@@ -22,10 +23,25 @@ pub enum Search {
     Phone(String),
     /// Eleven digits that may be either.
     CpfOrPhone(String),
-    /// Words in any order, [folded](fold).
+    /// Words of the civil or the social name, in any order.
     Name(String),
+    /// Words as in [`Search::Name`], in which a typo is forgiven if nobody has them, and a birth date. Either may be empty.
+    Typed { words: String, birth_date: String },
+    /// Eight digits that may be either.
+    BirthDateOrPhone { birth_date: String, digits: String },
+    /// The whole address, in any case.
+    Email(String),
     /// Patients who are probably this person.
     Like(DemographicsContent),
+}
+
+/// What a search found.
+pub struct Matches {
+    /// The main registrations of at most 50 people, by name.
+    pub patients: Vec<OpenPatient>,
+    pub has_more: bool,
+    /// The names differ by a letter from what was typed.
+    pub is_approximate: bool,
 }
 
 #[derive(Default)]
@@ -33,7 +49,9 @@ pub(super) struct Index(Mutex<BTreeMap<PatientId, (u32, Zeroizing<Traits>)>>);
 
 #[derive(Default, Zeroize)]
 struct Traits {
-    name: String,
+    /// The civil name, and the social name if there is one.
+    names: Vec<Name>,
+    email: String,
     phones: Vec<String>,
     birth_date: String,
     has_cpf: bool,
@@ -42,7 +60,8 @@ struct Traits {
 impl Traits {
     fn of(who: &DemographicsContent) -> Self {
         Self {
-            name: fold(&who.name),
+            names: [&who.name].into_iter().chain(&who.social_name).map(|name| Name::new(name)).collect(),
+            email: who.email.to_lowercase(),
             phones: who.phones.clone(),
             birth_date: who.birth_date.clone(),
             has_cpf: !who.cpf.is_empty(),
@@ -53,33 +72,53 @@ impl Traits {
         self.phones.iter().any(|phone| phones::finds(digits, phone))
     }
 
+    fn has_words(&self, typed: &Name, has: fn(&Name, &str) -> bool) -> bool {
+        typed.words().all(|word| self.names.iter().any(|name| has(name, word)))
+    }
+
     /// Families share surnames and phones, and twins a birthday, so the first name must always agree.
     fn is_like(&self, other: &Self) -> bool {
-        let (ours, theirs) = (|| self.name.split_whitespace(), || other.name.split_whitespace());
-        if (self.has_cpf && other.has_cpf) || ours().next() != theirs().next() {
+        let agree = |test: fn(&Name, &Name) -> bool| {
+            self.names.iter().any(|ours| other.names.iter().any(|theirs| test(ours, theirs)))
+        };
+        if (self.has_cpf && other.has_cpf) || !agree(Name::has_first_name_of) {
             return false;
         }
         let same_phone =
             other.phones.iter().any(|phone| self.has_phone(&phone[phone.len().saturating_sub(LINE_DIGITS)..]));
         if self.birth_date.is_empty() || other.birth_date.is_empty() {
-            return same_phone || ours().eq(theirs());
+            return same_phone || agree(Name::is_same);
         }
-        self.birth_date == other.birth_date && (same_phone || ours().last() == theirs().last())
+        self.birth_date == other.birth_date && (same_phone || agree(Name::has_last_name_of))
     }
 }
 
 impl Requests {
-    /// The main registrations of at most 50 people, by name, and whether there are more. Each is an audited read.
-    pub async fn find_patients(&self, actor: &Actor, search: &Search) -> Result<(Vec<OpenPatient>, bool), Error> {
+    /// Each patient found is an audited read.
+    pub async fn find_patients(&self, actor: &Actor, search: &Search) -> Result<Matches, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let mut is_approximate = false;
         let found = match search {
             Search::Cpf(cpf) => self.with_cpf(cpf)?,
             Search::Phone(digits) => self.scan(&|one| one.has_phone(digits)).await?,
             Search::CpfOrPhone(digits) => {
                 [self.with_cpf(digits)?, self.scan(&|one| one.has_phone(digits)).await?].concat()
             }
-            Search::Name(words) => {
-                self.scan(&|one| words.split_whitespace().all(|word| one.name.contains(word))).await?
+            Search::BirthDateOrPhone { birth_date, digits } => {
+                self.scan(&|one| one.birth_date == *birth_date || one.has_phone(digits)).await?
+            }
+            Search::Email(address) => {
+                let address = address.to_lowercase();
+                self.scan(&|one| one.email == address).await?
+            }
+            Search::Name(words) => self.with_words(words, "", Name::has).await?,
+            Search::Typed { words, birth_date } => {
+                let mut found = self.with_words(words, birth_date, Name::has).await?;
+                if found.is_empty() {
+                    found = self.with_words(words, birth_date, Name::nearly_has).await?;
+                    is_approximate = !found.is_empty();
+                }
+                found
             }
             Search::Like(who) => {
                 let wanted = Zeroizing::new(Traits::of(who));
@@ -91,11 +130,20 @@ impl Requests {
             let main = rows::same_person(view, *id)?.first().copied().unwrap_or(*id);
             if let Some(row) = rows::patient(view, main)?.filter(|_| patients.iter().all(|one| one.id != main)) {
                 self.note(actor, Object::Patient(main), Some(main), Some(row.version)).await?;
-                patients.push(self.open_patient(main, &row, row.version)?);
+                patients.push(self.open_with_duplicates(main, &row)?);
             }
         }
-        patients.sort_by_cached_key(|one| fold(&one.content.name));
-        Ok((patients, found.len() > FOUND_MAX))
+        patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).called()));
+        Ok(Matches { patients, has_more: found.len() > FOUND_MAX, is_approximate })
+    }
+
+    async fn with_words(&self, words: &str, born: &str, has: fn(&Name, &str) -> bool) -> Result<Vec<PatientId>, Error> {
+        let typed = Name::new(words);
+        // Punctuation alone would find everybody.
+        if typed.words().next().is_none() && born.is_empty() {
+            return Ok(Vec::new());
+        }
+        self.scan(&|one| (born.is_empty() || one.birth_date == born) && one.has_words(&typed, has)).await
     }
 
     fn with_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
@@ -144,7 +192,8 @@ mod tests {
     #[test]
     fn a_duplicate_is_the_same_person_and_no_relative() {
         let person = |name, born: &str, phone: &str| Traits {
-            name: fold(name),
+            names: vec![Name::new(name)],
+            email: String::new(),
             birth_date: born.into(),
             phones: vec![phone.into()],
             has_cpf: false,

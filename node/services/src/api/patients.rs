@@ -27,10 +27,11 @@ writes! {
     ) -> Result<Response<v1::FindPatientsResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
         let search = convert::search(request.get_ref().by.as_ref()).map_err(refuse)?;
-        let (found, more) = self.0.find_patients(&actor, &search).await.map_err(refuse)?;
-        let patients = found.into_iter().map(convert::patient).collect();
+        let found = self.0.find_patients(&actor, &search).await.map_err(refuse)?;
+        let (more, approximate) = (found.has_more, found.is_approximate);
+        let patients = found.patients.into_iter().map(convert::patient).collect();
         let as_of = convert::as_of(&reading, self.0.node());
-        Ok(Response::new(v1::FindPatientsResponse { as_of, patients, more }))
+        Ok(Response::new(v1::FindPatientsResponse { as_of, patients, more, approximate }))
     }
 
     async fn list_patients(

@@ -18,6 +18,7 @@ writes! {
     v1::record_service_server::RecordService;
     add_record: AddRecordRequest -> AddRecordResponse, "AddRecord", convert::record_draft;
     amend_record: AmendRecordRequest -> AmendRecordResponse, "AmendRecord", convert::amend_record_draft;
+    withdraw_record: WithdrawRecordRequest -> WithdrawRecordResponse, "WithdrawRecord", convert::withdraw_record_draft;
     ;
     async fn get_record(
         &self,
@@ -29,7 +30,11 @@ writes! {
         let id = convert::record_id("record_id", &message.record_id).map_err(refuse)?;
         let reading = self.0.fresh_record(who, consistency, id, message.version);
         let (open, reading) = reading.await.map_err(refuse)?;
+        // Programs read records at a high rate, and the name of a certificate costs a scan.
+        let authors = who.person.iter().map(|_| open.author);
+        let author_name = self.0.author_names(authors).map_err(refuse)?.into_values().next().unwrap_or_default();
         Ok(Response::new(v1::GetRecordResponse {
+            author_name,
             as_of: convert::as_of(&reading, self.0.node()),
             head: Some(convert::open_record_head(&open)),
             document: open.document.into(),
@@ -49,13 +54,27 @@ writes! {
         let order = convert::order(message.newest_first);
         let found = self.0.records(&actor, patient, order, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, convert::record_token);
-        let records = found.iter().map(|(id, row)| {
+        let listed = found.iter().filter(|(_, row)| message.with_withdrawn || row.withdrawn_in.is_none());
+        let records = listed.map(|(id, row)| {
             let (at, by) = self.0.record_step(*id, row.version)?;
             Ok(convert::record_head(*id, row, row.version, at, by))
         });
         let records = records.collect::<Result<_, Error>>().map_err(refuse)?;
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token }))
+    }
+
+    async fn open_chart(
+        &self,
+        request: Request<v1::OpenChartRequest>,
+    ) -> Result<Response<v1::OpenChartResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let message = request.get_ref();
+        let patient = convert::patient_id("patient_id", &message.patient_id).map_err(refuse)?;
+        let after = convert::record_cursor(&message.page_token).map_err(refuse)?;
+        let kinds = convert::pinned_kinds(&message.pinned_kinds).map_err(refuse)?;
+        let chart = self.0.open_chart(&actor, patient, after, kinds).await.map_err(refuse)?;
+        Ok(Response::new(convert::chart(chart, convert::as_of(&reading, self.0.node()))))
     }
 
     type ReadRecordsStream = Pin<Box<dyn Stream<Item = Result<v1::ReadRecordsResponse, Status>> + Send>>;
@@ -74,7 +93,7 @@ writes! {
         let (sender, answers) = tokio::sync::mpsc::channel(1);
         work::spawn(async move {
             loop {
-                let ids: Vec<_> = page.iter().map(|(id, _)| *id).collect();
+                let ids: Vec<_> = page.iter().filter(|(_, row)| row.withdrawn_in.is_none()).map(|(id, _)| *id).collect();
                 let mut opened = stream::iter(ids).map(|id| requests.record(&actor, id, 0)).buffered(STREAM_AHEAD);
                 while let Some(open) = opened.next().await {
                     let answer = open.map_err(refuse).map(|open| v1::ReadRecordsResponse {

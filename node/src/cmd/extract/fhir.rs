@@ -82,14 +82,18 @@ pub(super) fn retired(mut resource: Value, retired_at: Option<ClusterTime>) -> V
 /// `group` has all registrations of this person, the main one first.
 pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
     let before = Value::from(stored("Patient", &person.document).unwrap_or_default());
-    // The rows know one name, the CPF, phones, one e-mail address and merges. What else these lists have stays.
+    // The rows know two names, the CPF, phones, one e-mail address and merges. What else these lists have stays.
     let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
         let entries = before[list].as_array().into_iter().flatten();
         entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
     };
     let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
 
-    let other_names = kept("name", "use", &|usage| matches!(usage, "usual" | "nickname" | "maiden" | "old"));
+    let mut other_names = match &person.social_name {
+        Some(social) => vec![json!({ "use": "usual", "text": social })],
+        None => kept("name", "use", &|usage| usage == "usual"),
+    };
+    other_names.extend(kept("name", "use", &|usage| matches!(usage, "nickname" | "maiden" | "old")));
     let mut name = json!({ "text": person.name });
     if !other_names.is_empty() {
         name["use"] = "official".into();
@@ -252,8 +256,14 @@ mod tests {
     #[test]
     fn a_record_keeps_its_numbers_and_never_becomes_a_consent() {
         let (patient, unit) = (PatientId::from_bytes([1; 16]), UnitId::from_bytes([2; 16]));
-        let row =
-            |kind: &str| RecordRow { patient, unit, kind: kind.to_owned(), authored_at: ClusterTime::MIN, version: 1 };
+        let row = |kind: &str| RecordRow {
+            patient,
+            unit,
+            kind: kind.to_owned(),
+            authored_at: ClusterTime::MIN,
+            version: 1,
+            withdrawn_in: None,
+        };
         let line = record(
             "r",
             &row("Observation"),
@@ -286,6 +296,7 @@ mod tests {
             phones: Vec::new(),
             email: String::new(),
             birth_date: String::new(),
+            social_name: None,
             document: document.to_string().into_bytes(),
         };
         let link = |kind: &str, other: PatientId| json!([{ "other": reference("Patient", other), "type": kind }]);
@@ -293,6 +304,9 @@ mod tests {
         assert_eq!([0, 1, 2].map(|at| first["identifier"][at]["value"].clone()), ["52998224725", "7", "PR-4"]);
         assert_eq!([0, 1].map(|at| first["name"][at]["text"].clone()), ["Helena", "Lena"]);
         assert_eq!((&first["link"], &first["active"]), (&link("replaces", duplicate), &json!(true)));
+        let renamed = DemographicsContent { social_name: Some("Leo".into()), ..person.clone() };
+        let names = json!([{ "use": "official", "text": "Helena" }, { "use": "usual", "text": "Leo" }]);
+        assert_eq!(patient(main, "centro", &renamed, &[])["name"], names);
         let second = patient(duplicate, "centro", &person, &[main, duplicate]);
         assert_eq!((&second["link"], &second["active"]), (&link("replaced-by", main), &json!(false)));
         assert_eq!(patient(duplicate, "centro", &person, &[duplicate]).get("link"), None);

@@ -30,7 +30,8 @@ impl Output {
         let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
         output.list("index.ndjson")?;
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
-        output.line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de")?;
+        output
+            .line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social")?;
         output.line(
             AGENDA_TABLE,
             "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso",

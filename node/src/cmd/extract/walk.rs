@@ -160,8 +160,10 @@ impl<'a> Walk<'a> {
         self.out.line("patients.ndjson", resource)?;
         let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
         let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
-        self.out
-            .row(PATIENTS_TABLE, &[name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main])?;
+        let social_name = person.social_name.clone().unwrap_or_default();
+        let cells: [&str; 9] =
+            [name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main, &social_name];
+        self.out.row(PATIENTS_TABLE, &cells)?;
         for version in self.history(row.version) {
             let (person, stored) = self.person(patient, version)?;
             let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
@@ -243,8 +245,17 @@ impl<'a> Walk<'a> {
         };
         let document = Document { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
         let (bytes, _) = open(&self.plain, row.version)?;
-        self.current(&document, &bytes)?;
-        self.out.line("records.ndjson", fhir::record(&uuid(id), row, &bytes))?;
+        if let Some(version) = row.withdrawn_in {
+            // It is kept, but an import must not put it back into the chart.
+            let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
+            let reason = self.plain.of_patient(row.patient, &id, version, Kind::Reason, &frame)?;
+            let mut line = self.store(&document, format!("records/{}.withdrawn", uuid(id)), &bytes)?;
+            line["withdrawn"] = String::from_utf8_lossy(&reason).into();
+            self.out.line("index.ndjson", line)?;
+        } else {
+            self.current(&document, &bytes)?;
+            self.out.line("records.ndjson", fhir::record(&uuid(id), row, &bytes))?;
+        }
         for version in self.history(row.version) {
             let (bytes, stored) = open(&self.plain, version)?;
             let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };

@@ -154,6 +154,12 @@ impl Writer<'_> {
         let requests = self.requests;
         let (seen_version, to) = (item.seen, item.to.unwrap_or(item.seen));
         let draft = match item.subject {
+            Subject::Record { id, .. }
+                if requests.was_withdrawn(id, to)? != requests.was_withdrawn(id, seen_version)? =>
+            {
+                let (reason, undo) = (self.restore.reason.clone(), !requests.was_withdrawn(id, to)?);
+                Draft::WithdrawRecord { id, seen_version, reason, undo, document_of: to }
+            }
             Subject::Record { id, .. } => {
                 let document = requests.old_record(item.patient, id, to)?;
                 Draft::AmendRecord { id, seen_version, reason: self.restore.reason.clone(), document }
@@ -162,7 +168,9 @@ impl Writer<'_> {
                 // Below this level a patient's version has no reason.
                 let has_reason = requests.level()? >= LEVEL_OF_VERSIONS;
                 let reason = if has_reason { self.restore.reason.clone() } else { String::new() };
-                let content = requests.old_patient(item.patient, to)?;
+                let mut content = requests.old_patient(item.patient, to)?;
+                // An empty name removes a social name that was added since.
+                content.social_name.get_or_insert_default();
                 Draft::AmendPatient { id: item.patient, seen_version, content, reason }
             }
         };

@@ -50,6 +50,24 @@ impl Requests {
         Ok(authors)
     }
 
+    /// The names of these authors as staff know them: a person's full name, or the name of a certificate.
+    ///
+    /// # Errors
+    /// As [`Requests::authors`].
+    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+        let (mut names, mut programs) = (Authors::new(), Vec::new());
+        for id in ids.collect::<BTreeSet<_>>() {
+            match self.profile_of(id)? {
+                Some(profile) => drop(names.insert(id, profile.name)),
+                None => programs.push(id),
+            }
+        }
+        if !programs.is_empty() {
+            names.extend(self.authors(programs.into_iter())?);
+        }
+        Ok(names)
+    }
+
     /// Everybody whom `name` can mean, each with the units in which they work. Blocks.
     pub(super) fn find_authors(&self, network: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
         let (view, name) = (&**self.state(), name.trim().to_lowercase());

@@ -72,7 +72,10 @@ impl Requests {
             |version| Ok(rows::record_version(view, id, version)?.map(|row| Written { at: row.at, by: row.by }));
         let found = target::<ViewFault>(row.version, since, scope.changed_by, written)?;
         let is_same = |to| {
-            Ok::<_, Error>(self.old_record(row.patient, id, to)? == self.old_record(row.patient, id, row.version)?)
+            Ok::<_, Error>(
+                self.was_withdrawn(id, to)? == row.withdrawn_in.is_some()
+                    && self.old_record(row.patient, id, to)? == self.old_record(row.patient, id, row.version)?,
+            )
         };
         let Some((step, to)) = step_of(found, is_same)? else { return Ok(None) };
         let Some(last) = written(row.version)? else { return Ok(None) };
@@ -104,6 +107,10 @@ impl Requests {
     pub(super) fn old_record(&self, patient: PatientId, id: RecordId, version: u32) -> Result<Vec<u8>, Error> {
         let row = rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
         self.open_of_patient(patient, id.as_bytes(), version, Kind::Record, &row.content)
+    }
+
+    pub(super) fn was_withdrawn(&self, id: RecordId, version: u32) -> Result<bool, Error> {
+        Ok(rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?.withdrawn_in.is_some())
     }
 
     /// As [`Self::old_record`], a version of a patient's own data.

@@ -30,6 +30,7 @@ pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
         Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => {
             let mut texts = vec![content.name, content.cpf, content.email, content.birth_date];
             texts.extend(content.phones);
+            texts.extend(content.social_name);
             (texts, vec![content.document])
         }
         Draft::Book { encaixe_reason, document, .. } => (encaixe_reason.into_iter().collect(), vec![document]),
@@ -37,6 +38,7 @@ pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
         Draft::State { reason, .. } | Draft::RevokeConsent { reason, .. } => (vec![reason], Vec::new()),
         Draft::Record { kind, document, .. } => (vec![kind], vec![document]),
         Draft::AmendRecord { reason, document, .. } => (vec![reason], vec![document]),
+        Draft::WithdrawRecord { reason, .. } => (vec![reason], Vec::new()),
         Draft::Consent { document, .. } => (Vec::new(), vec![document]),
     })
 }

@@ -1,7 +1,6 @@
 //! Patients, and how they are looked for.
 
 use super::*;
-use plantao_client_core::words::fold;
 use plantao_node_data::requests::Search;
 
 fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<DemographicsContent> {
@@ -9,6 +8,8 @@ fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<Demo
     if d.phones.len() > 8 {
         return invalid("demographics.phones", "are more than 8");
     }
+    let social_name =
+        d.social_name.as_deref().map(|name| line("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
     Ok(DemographicsContent {
         name: line("demographics.name", &d.name, 1, NAME_CHARS_MAX)?,
         cpf: cpf("demographics.cpf", &d.cpf)?,
@@ -16,6 +17,7 @@ fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<Demo
         email: line("demographics.email", &d.email, 0, 254)?,
         birth_date: date("demographics.birth_date", &d.birth_date)?,
         document: document("demographics.document", &d.document, 0, DOCUMENT_BYTES_MAX)?,
+        social_name: social_name.transpose()?,
     })
 }
 
@@ -37,21 +39,21 @@ pub(crate) fn amend_patient_draft(request: &v1::AmendPatientRequest) -> Checked<
 }
 
 pub(crate) fn patient(open: OpenPatient) -> v1::Patient {
-    let OpenPatient { id, unit, version, content, merged_into } = open;
+    let OpenPatient { id, unit, version, content, merged_into, duplicates, combined } = open;
     v1::Patient {
         id: wire(id.as_bytes()),
         unit_id: wire(unit.as_bytes()),
         version,
         merged_into_id: merged_into.map(|main| wire(main.as_bytes())).unwrap_or_default(),
-        demographics: Some(v1::Demographics {
-            name: content.name,
-            cpf: content.cpf,
-            phones: content.phones,
-            email: content.email,
-            birth_date: content.birth_date,
-            document: content.document.into(),
-        }),
+        duplicate_ids: duplicates.iter().map(|duplicate| wire(duplicate.as_bytes())).collect(),
+        demographics: Some(demographics(content)),
+        combined: combined.map(demographics),
     }
+}
+
+fn demographics(content: DemographicsContent) -> v1::Demographics {
+    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = content;
+    v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name }
 }
 
 pub(crate) fn patient_summary(id: PatientId, row: &rows::PatientRow) -> v1::PatientSummary {
@@ -79,15 +81,49 @@ pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Sear
         Some(By::Cpf(text)) if text.is_empty() => invalid("by.cpf", "must not be empty"),
         Some(By::Cpf(text)) => Ok(Search::Cpf(cpf("by.cpf", text)?)),
         Some(By::Phone(text)) => last_digits(text).map(Search::Phone),
-        Some(By::Text(text)) if !without_carrier_mark(text).contains(char::is_alphabetic) => {
-            cpf("by.cpf", &last_digits(text)?).map(Search::CpfOrPhone).or_else(|_| last_digits(text).map(Search::Phone))
-        }
-        Some(By::Name(text) | By::Text(text)) if text.chars().count() < 3 => {
-            invalid("by.name", "has fewer than 3 characters")
-        }
-        Some(By::Name(text) | By::Text(text)) => Ok(Search::Name(fold(&line("by.name", text, 3, NAME_CHARS_MAX)?))),
+        Some(By::Name(text)) => name_words(text).map(Search::Name),
+        Some(By::Text(text)) => typed_search(text),
         Some(By::Like(who)) => demographics_content(Some(who)).map(Search::Like),
     }
+}
+
+/// Tells by its form what a person typed into one search field.
+fn typed_search(text: &str) -> Checked<Search> {
+    if text.contains('@') {
+        return line("by.text", text.trim(), 3, NAME_CHARS_MAX).map(Search::Email);
+    }
+    if let Some((word, birth_date)) = text.split_whitespace().find_map(|word| Some((word, typed_date(word)?))) {
+        return Ok(Search::Typed {
+            words: line("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?,
+            birth_date,
+        });
+    }
+    if without_carrier_mark(text).contains(char::is_alphabetic) {
+        return Ok(Search::Typed { words: name_words(text)?, birth_date: String::new() });
+    }
+    let digits = last_digits(text)?;
+    if let Ok(cpf) = cpf("by.cpf", &digits) {
+        return Ok(Search::CpfOrPhone(cpf));
+    }
+    let as_date = (digits.len() == 8).then(|| format!("{}/{}/{}", &digits[..2], &digits[2..4], &digits[4..]));
+    Ok(match as_date.as_deref().and_then(typed_date) {
+        Some(birth_date) => Search::BirthDateOrPhone { birth_date, digits },
+        None => Search::Phone(digits),
+    })
+}
+
+/// `12/4/1990`, `12.04.1990` or `1990-04-12`, as it is stored.
+fn typed_date(word: &str) -> Option<String> {
+    let [first, month, last] = word.splitn(4, ['/', '-', '.']).collect::<Vec<_>>()[..] else { return None };
+    let (year, day) = if first.len() == 4 { (first, last) } else { (last, first) };
+    date("by.text", &format!("{year}-{month:0>2}-{day:0>2}")).ok()
+}
+
+fn name_words(text: &str) -> Checked<String> {
+    if text.chars().count() < 3 {
+        return invalid("by.name", "has fewer than 3 characters");
+    }
+    line("by.name", text, 3, NAME_CHARS_MAX)
 }
 
 /// A number has at most 15 digits. Before it may come `00` and the code of a carrier.
@@ -107,4 +143,35 @@ pub(crate) fn merge_draft(request: &v1::MergePatientsRequest) -> Checked<Draft> 
     let (duplicate, main) =
         (patient_id("duplicate_id", &request.duplicate_id)?, patient_id("main_id", &request.main_id)?);
     Ok(Draft::Plain(Command::MergePatients(plantao_domain::patients::Merge { duplicate, main, undo: request.undo })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_field_takes_names_dates_numbers_and_addresses() {
+        let understood = |text| match typed_search(text) {
+            Ok(Search::Typed { words, birth_date }) => format!("name {} born {birth_date}", words.trim()),
+            Ok(Search::BirthDateOrPhone { birth_date, .. }) => format!("phone or born {birth_date}"),
+            Ok(Search::Phone(_)) => "phone".to_owned(),
+            Ok(Search::CpfOrPhone(_)) => "phone or CPF".to_owned(),
+            Ok(Search::Email(_)) => "e-mail".to_owned(),
+            _ => "refused".to_owned(),
+        };
+        for (text, expected) in [
+            ("12/4/1990", "name  born 1990-04-12"),
+            ("1990-04-12", "name  born 1990-04-12"),
+            ("maria 12.04.1990", "name maria born 1990-04-12"),
+            ("d'ávila", "name d'ávila born "),
+            ("12041990", "phone or born 1990-04-12"),
+            ("11-98888-7777", "phone"),
+            ("111.444.777-35", "phone or CPF"),
+            ("ana@example.com", "e-mail"),
+            ("é/é/éé", "name é/é/éé born "),
+            ("an", "refused"),
+        ] {
+            assert_eq!(understood(text), expected, "{text}");
+        }
+    }
 }

@@ -1,6 +1,9 @@
 //! Records.
 
 use super::*;
+use plantao_node_data::requests::{Chart, ChartRecord};
+
+const PINNED_KINDS_MAX: usize = 8;
 
 pub(crate) fn record_cursor(token: &[u8]) -> Checked<Option<RecordCursor>> {
     Ok(place(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
@@ -30,6 +33,40 @@ pub(crate) fn amend_record_draft(request: &v1::AmendRecordRequest) -> Checked<Dr
     })
 }
 
+pub(crate) fn withdraw_record_draft(request: &v1::WithdrawRecordRequest) -> Checked<Draft> {
+    Ok(Draft::WithdrawRecord {
+        id: record_id("record_id", &request.record_id)?,
+        seen_version: request.seen_version,
+        reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        undo: request.undo,
+        document_of: request.seen_version,
+    })
+}
+
+pub(crate) fn pinned_kinds(kinds: &[String]) -> Checked<&[String]> {
+    if kinds.len() > PINNED_KINDS_MAX { invalid("pinned_kinds", "are more than 8") } else { Ok(kinds) }
+}
+
+pub(crate) fn chart(chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
+    let record = |ChartRecord { open, author_name, first_author_name }| v1::ChartRecord {
+        head: Some(open_record_head(&open)),
+        document: open.document.into(),
+        reason: open.reason,
+        author_name,
+        first_author_name,
+    };
+    v1::OpenChartResponse {
+        as_of,
+        records: chart.records.into_iter().map(record).collect(),
+        next_page_token: chart
+            .next
+            .map(|last| place_token(last.authored_at, last.record.as_bytes()))
+            .unwrap_or_default(),
+        pinned: chart.pinned.into_iter().map(record).collect(),
+        more_pinned: chart.has_more_pinned,
+    }
+}
+
 pub(crate) fn record_head(
     id: RecordId,
     row: &rows::RecordRow,
@@ -46,9 +83,11 @@ pub(crate) fn record_head(
         version,
         written_ms: written_at.millis(),
         author_id: wire(author.as_bytes()),
+        withdrawn: row.withdrawn_in.is_some(),
     }
 }
 
 pub(crate) fn open_record_head(open: &OpenRecord) -> v1::RecordHead {
-    record_head(open.id, &open.row, open.version, open.written_at, open.author)
+    let head = record_head(open.id, &open.row, open.version, open.written_at, open.author);
+    v1::RecordHead { withdrawn: open.is_withdrawn, ..head }
 }

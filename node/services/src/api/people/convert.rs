@@ -262,6 +262,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
     Ok(v1::GetSessionResponse {
         units: units.collect::<Result<_, Error>>()?,
         has_second_factor: ticket.has_second_factor,
+        draft_key: requests.draft_key(row.id)?.to_vec().into(),
         person: Some(person(&row, requests.profile(&row)?, requests)?),
     })
 }

@@ -1,0 +1,77 @@
+//! What format level 5 adds to charts: withdrawn records, and one CPF in merged registrations.
+
+use crate::world::*;
+use plantao_domain::bounds::NO_TOKEN;
+use plantao_domain::*;
+
+fn withdraw(seen_version: u32, reason: &str, undo: bool) -> Command {
+    let (reason, content) = (sealed(reason), sealed("document"));
+    Command::WithdrawRecord(records::Withdraw { record: record(1), seen_version, reason, content, undo })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![add_record(1, 1, 1), withdraw(1, "wrong patient", false)]
+}
+
+fn code(outcome: Outcome) -> u16 {
+    if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
+}
+
+#[test]
+fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
+    let mut world = World::begun_at(5);
+    let withdrawn_in = |world: &World| rows::record(&world.rows, record(1)).unwrap().unwrap().withdrawn_in;
+    world.send(add_record(1, 1, 1));
+    for stranger in [who(Role::Reception, Some(1)), who(Role::Manager, None), who(Role::Clinician, Some(2))] {
+        assert_eq!(world.send_as(stranger, withdraw(1, "why", false)), rejected(Rejection::Denied));
+    }
+    assert_eq!(world.send(withdraw(1, "", false)), rejected(Rejection::ReasonMissing));
+    assert_eq!(world.send(withdraw(1, "why", true)), confirmed(1, false));
+    assert_eq!(world.send(withdraw(1, "why", false)), confirmed(2, true));
+    assert_eq!(world.send(withdraw(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
+    let (reason, content) = (sealed("typo"), sealed("corrected"));
+    world.send(Command::AmendRecord { record: record(1), seen_version: 2, reason, content });
+    assert_eq!(withdrawn_in(&world), Some(2), "a correction does not bring it back");
+    assert_eq!(world.send(withdraw(3, "right patient", true)), confirmed(4, true));
+    assert_eq!(withdrawn_in(&world), None);
+    let versions = [1, 2, 3, 4].map(|n| rows::record_version(&world.rows, record(1), n).unwrap().unwrap().withdrawn_in);
+    assert_eq!(versions, [None, Some(2), Some(2), None]);
+
+    let mut older = World::begun_at(4);
+    older.send(add_record(1, 1, 1));
+    assert_eq!(older.send(withdraw(1, "why", false)), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+}
+
+#[test]
+fn a_cpf_is_shared_only_within_one_person() {
+    let merge = |duplicate, undo| {
+        Command::MergePatients(patients::Merge { duplicate: patient(duplicate), main: patient(7), undo })
+    };
+    let amend = |n, seen_version, cpf| Command::AmendPatient {
+        patient: patient(n),
+        seen_version,
+        tokens: vec![cpf],
+        content: sealed("who"),
+        reason: None,
+    };
+    let merged_at = |level| {
+        let mut world = World::begun_at(level);
+        for (n, cpf) in [(7, NO_TOKEN), (8, tag(88)), (9, NO_TOKEN)] {
+            world.send(register_patient(n, 1, vec![cpf]));
+        }
+        world.send(merge(8, false));
+        world
+    };
+    assert_eq!(code(merged_at(4).send(amend(7, 1, tag(88)))), 1211);
+    let mut world = merged_at(5);
+    for (command, expected) in [
+        (amend(7, 1, tag(88)), 0),
+        (amend(9, 1, tag(88)), 1211),
+        (merge(9, false), 0),
+        (merge(8, true), 1211),
+        (amend(7, 2, NO_TOKEN), 0),
+        (merge(8, true), 0),
+    ] {
+        assert_eq!(code(world.send(command.clone())), expected, "{command:?}");
+    }
+}

@@ -1,0 +1,106 @@
+//! Compares names as people spell them: D'Ávila, Dávila and D Avila are one name, and so are Villas-Boas and Villas Boas.
+
+use plantao_client_core::words::fold;
+use zeroize::Zeroize;
+
+/// Below this length, one letter more or less makes another name: Ana, Ani, Ian.
+const TYPO_LETTERS_MIN: usize = 4;
+
+/// A name in lower case without accents, with one blank wherever it had blanks, apostrophes, hyphens or dots.
+#[derive(Default, Zeroize)]
+pub(super) struct Name(String);
+
+impl Name {
+    pub(super) fn new(text: &str) -> Self {
+        let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.".contains(c);
+        Self(fold(text).split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" "))
+    }
+
+    pub(super) fn words(&self) -> impl DoubleEndedIterator<Item = &str> + Clone {
+        self.0.split_terminator(' ')
+    }
+
+    /// Whether `typed` is inside one word, or begins at a word and runs on into the next ones.
+    /// It must not begin in the middle of one and end in another: "ana" does not find Maria Nunes.
+    pub(super) fn has(&self, typed: &str) -> bool {
+        let mut starts = [0].into_iter().chain(self.0.match_indices(' ').map(|(at, _)| at + 1));
+        self.0.contains(typed) || starts.any(|at| begins_with(letters(&self.0[at..]), typed.chars()))
+    }
+
+    /// As [`Name::has`], and forgives one missing, extra, wrong or swapped letter in a whole word.
+    pub(super) fn nearly_has(&self, typed: &str) -> bool {
+        self.has(typed)
+            || (typed.chars().count() >= TYPO_LETTERS_MIN && self.words().any(|word| is_one_typo(word, typed)))
+    }
+
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        letters(&self.0).eq(letters(&other.0))
+    }
+
+    pub(super) fn has_first_name_of(&self, other: &Self) -> bool {
+        let begins =
+            |whole: &Self, part: &Self| begins_with(letters(&whole.0), part.words().next().unwrap_or_default().chars());
+        begins(self, other) && begins(other, self)
+    }
+
+    pub(super) fn has_last_name_of(&self, other: &Self) -> bool {
+        let ends = |whole: &Self, part: &Self| {
+            begins_with(letters(&whole.0).rev(), part.words().next_back().unwrap_or_default().chars().rev())
+        };
+        ends(self, other) && ends(other, self)
+    }
+}
+
+fn letters(name: &str) -> impl DoubleEndedIterator<Item = char> {
+    name.chars().filter(|c| *c != ' ')
+}
+
+fn begins_with(mut whole: impl Iterator<Item = char>, mut part: impl Iterator<Item = char>) -> bool {
+    part.all(|letter| whole.next() == Some(letter))
+}
+
+fn is_one_typo(word: &str, typed: &str) -> bool {
+    let same: usize = word.chars().zip(typed.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum();
+    let (word, typed) = (&word[same..], &typed[same..]);
+    let rest = |text, skipped| str::chars(text).skip(skipped);
+    let is_swapped = word.chars().next() == typed.chars().nth(1) && word.chars().nth(1) == typed.chars().next();
+    [(1, 0), (0, 1), (1, 1)].into_iter().any(|(ours, theirs)| rest(word, ours).eq(rest(typed, theirs)))
+        || (is_swapped && rest(word, 2).eq(rest(typed, 2)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Name;
+
+    fn finds(typed: &str, stored: &str) -> bool {
+        Name::new(typed).words().all(|word| Name::new(stored).has(word))
+    }
+
+    #[test]
+    fn every_spelling_finds_every_other() {
+        for spellings in [
+            &["D'Ávila", "D’Ávila", "D´Avila", "davila", "D Avila"][..],
+            &["Sant'Anna", "Santanna", "Sant Anna"],
+            &["Villas-Boas", "Villas Boas", "villasboas", "Villas–Bôas"],
+        ] {
+            for (typed, stored) in spellings.iter().flat_map(|one| spellings.iter().map(move |other| (one, other))) {
+                let [one, other] = [typed, stored].map(|surname| Name::new(&format!("Rita {surname}")));
+                assert!(finds(typed, &format!("Rita {stored} Reis")), "{typed} {stored}");
+                assert!(one.is_same(&other) && one.has_first_name_of(&other) && one.has_last_name_of(&other));
+            }
+        }
+        assert!(!finds("ana", "Maria Nunes"));
+        assert!(!Name::new("Ana Reis").has_first_name_of(&Name::new("Anabela Reis")));
+    }
+
+    #[test]
+    fn one_typo_is_forgiven_and_two_are_not() {
+        let name = Name::new("Débora Lins Ana");
+        for typed in ["debra", "deborah", "dabora", "deobra", "lims"] {
+            assert!(name.nearly_has(typed) && !name.has(typed), "{typed}");
+        }
+        for typed in ["dbra", "daborah", "ani", "密码密码"] {
+            assert!(!name.nearly_has(typed), "{typed}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! Looks up the Portuguese of `words.txt`.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+/// By key: the line, and the words.
+type Section = HashMap<&'static str, (usize, &'static str)>;
+
+static WORDS: LazyLock<HashMap<&str, Section>> = LazyLock::new(|| {
+    let (mut words, mut section) = (HashMap::<_, HashMap<_, _>>::new(), "");
+    for (place, line) in include_str!("words.txt").lines().enumerate().filter(|(_, line)| !line.starts_with('#')) {
+        if let Some((key, told)) = line.split_once('=') {
+            words.entry(section).or_default().insert(key.trim(), (place, told.trim()));
+        } else if line.starts_with('[') {
+            section = line.trim_matches(['[', ']']);
+        }
+    }
+    words
+});
+
+fn find(section: &str, key: &str) -> Option<(usize, &'static str)> {
+    WORDS.get(section)?.get(key).copied()
+}
+
+pub(super) fn kind(key: &str) -> &str {
+    find("kinds", key).map_or(key, |(_, told)| told)
+}
+
+pub(super) fn code(field: &str, key: &str) -> Option<&'static str> {
+    find(if field == "interpretation" { "interpretations" } else { "codes" }, key).map(|(_, told)| told)
+}
+
+/// The place of a field in a summary, and its label. Unknown fields come last, under their own name.
+pub(super) fn field(key: &str) -> (usize, &str) {
+    let without_type = || key.rmatch_indices(char::is_uppercase).find_map(|(at, _)| find("fields", &key[..at]));
+    find("fields", key).or_else(without_type).unwrap_or((usize::MAX, key))
+}

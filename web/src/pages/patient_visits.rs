@@ -1,0 +1,164 @@
+//! A patient's bookings in all units in which the person works, each in the time zone of its unit.
+
+use super::places::Places;
+use super::words;
+use crate::fields::id_text;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when;
+use axum::body::Bytes;
+use futures_util::TryStreamExt as _;
+use futures_util::future::try_join_all;
+use plantao_client::patients::overlaps_another;
+use plantao_client::services::LOCAL;
+use plantao_client::{Cluster, Error};
+use plantao_proto::public::v1::{self, AppointmentState};
+
+/// A booking in a mistyped year must show up too, so that somebody can cancel it.
+const REACH_MS: i64 = 100 * 365 * 86_400_000;
+
+/// How many bookings a page shows. The service of each is an audited read.
+pub(super) struct Wanted {
+    pub(super) coming: usize,
+    pub(super) past: usize,
+    pub(super) has_cancelled: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Visits {
+    /// From today on, the nearest first.
+    pub(super) coming: Vec<Row>,
+    /// The newest first.
+    pub(super) past: Vec<Row>,
+    /// Coming bookings beyond the wanted number.
+    pub(super) more_coming: usize,
+    /// Names the person's units, if the network has others.
+    pub(super) only_in: String,
+}
+
+pub(super) struct Row {
+    booking: v1::Appointment,
+    slot: v1::Slot,
+    pub(super) address: String,
+    pub(super) time: String,
+    pub(super) service: String,
+    /// Professional and unit.
+    pub(super) place: String,
+    pub(super) state: &'static str,
+    pub(super) tone: &'static str,
+    /// The patient has another booking at this time.
+    pub(super) overlaps: bool,
+}
+
+impl Visits {
+    pub(super) async fn of(visit: &Visit, places: &Places, patient: &Bytes, wanted: Wanted) -> Result<Self, Problem> {
+        let lists =
+            try_join_all(visit.units.iter().map(|unit| in_unit(visit, unit, patient)).collect::<Vec<_>>()).await?;
+        let mut all: Vec<v1::Appointment> = lists.into_iter().flatten().collect();
+        all.retain(|booking| wanted.has_cancelled || booking.state() != AppointmentState::Cancelled);
+        all.sort_by_key(start_ms);
+        let midnight = visit.zone.instant(visit.zone.today(), jiff::civil::Time::MIN)?;
+        let (past, coming) = all.split_at(all.partition_point(|booking| start_ms(booking) < midnight));
+        let shown: Vec<_> = coming.iter().take(wanted.coming).chain(past.iter().rev().take(wanted.past)).collect();
+
+        let mut professionals = Vec::new();
+        if !shown.is_empty() {
+            let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
+            professionals = visit.cluster.practitioners(request).try_collect().await?;
+        }
+        let rows = shown.into_iter().map(|booking| Row::of(visit, places, &professionals, booking, coming));
+        let mut rows = try_join_all(rows.collect::<Vec<_>>()).await?;
+        let own_units = || visit.units.iter().map(|unit| unit.name.as_str()).collect::<Vec<_>>().join(", ");
+        Ok(Self {
+            past: rows.split_off(coming.len().min(wanted.coming)),
+            coming: rows,
+            more_coming: coming.len().saturating_sub(wanted.coming),
+            only_in: if visit.units.len() < places.count() { own_units() } else { String::new() },
+        })
+    }
+
+    pub(super) fn has_overlap(&self) -> bool {
+        self.coming.iter().any(|row| row.overlaps)
+    }
+
+    /// Takes today's booking in this unit out of the coming ones: "hoje às 09:00, Laser, chegou há 6 min".
+    pub(super) async fn take_today(&mut self, visit: &Visit) -> String {
+        let is_today =
+            |row: &Row| row.slot.unit_id == visit.unit.id && visit.zone.day(row.slot.start_ms) == visit.zone.today();
+        let has_arrived = |row: &Row| is_today(row) && row.booking.state() == AppointmentState::Arrived;
+        let Some(at) = self.coming.iter().position(has_arrived).or(self.coming.iter().position(is_today)) else {
+            return String::new();
+        };
+        let row = self.coming.remove(at);
+        let state = match row.booking.state() {
+            AppointmentState::Booked => String::new(),
+            AppointmentState::Arrived => format!("chegou {}", waiting(visit, &row.booking).await).trim().to_owned(),
+            _ => row.state.to_lowercase(),
+        };
+        let mut parts = vec![format!("hoje às {}", visit.zone.clock(row.slot.start_ms)), row.service, state];
+        parts.retain(|part| !part.is_empty());
+        parts.join(", ")
+    }
+}
+
+impl Row {
+    async fn of(
+        visit: &Visit,
+        places: &Places,
+        professionals: &[v1::Practitioner],
+        booking: &v1::Appointment,
+        coming: &[v1::Appointment],
+    ) -> Result<Self, Error> {
+        let slot = booking.slot.clone().unwrap_or_default();
+        let unit = visit.units.iter().find(|unit| unit.id == slot.unit_id).unwrap_or(&visit.unit);
+        let zone = places.zone(&unit.id);
+        let mut time = zone.weekday_moment(slot.start_ms);
+        if zone.clock(slot.start_ms) != visit.zone.clock(slot.start_ms) {
+            time.push_str(" (hora local)");
+        }
+        let professional = professionals.iter().find(|one| one.id == slot.practitioner_id).map_or("", |one| &one.name);
+        let (state, tone) = words::state(booking.state());
+        Ok(Self {
+            address: format!("/agendamento?id={}&unidade={}", id_text(&booking.id), unit.slug),
+            time,
+            service: service(&visit.acting_in(unit)?, booking).await?,
+            place: format!("{professional} · {}", unit.name),
+            state,
+            tone,
+            overlaps: overlaps_another(booking, coming),
+            booking: booking.clone(),
+            slot,
+        })
+    }
+}
+
+async fn in_unit(visit: &Visit, unit: &v1::SessionUnit, patient: &Bytes) -> Result<Vec<v1::Appointment>, Error> {
+    let now = when::now_ms();
+    let request = v1::ListAppointmentsRequest {
+        read: Some(LOCAL),
+        of: Some(v1::list_appointments_request::Of::PatientId(patient.clone())),
+        from_ms: now - REACH_MS,
+        to_ms: now + REACH_MS,
+        page: None,
+    };
+    visit.acting_in(unit)?.appointments(request).try_collect().await
+}
+
+async fn service(cluster: &Cluster, booking: &v1::Appointment) -> Result<String, Error> {
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: booking.id.clone(), content: true };
+    let document = cluster.get_appointment(request).await?.appointment.unwrap_or_default().document;
+    let fhir: serde_json::Value = serde_json::from_slice(&document).unwrap_or_default();
+    Ok(fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str()).unwrap_or_default().to_owned())
+}
+
+/// "há 6 min". It is a courtesy, so a failure leaves it empty.
+async fn waiting(visit: &Visit, booking: &v1::Appointment) -> String {
+    let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
+    let versions = visit.cluster.list_appointment_versions(request).await.unwrap_or_default().versions;
+    let since_arrival = versions.iter().rev().take_while(|version| version.state() == AppointmentState::Arrived);
+    since_arrival.last().map(|arrival| when::ago(arrival.at_ms)).unwrap_or_default()
+}
+
+fn start_ms(booking: &v1::Appointment) -> i64 {
+    booking.slot.as_ref().map_or(0, |slot| slot.start_ms)
+}

@@ -1,0 +1,236 @@
+//! One record of a chart: its versions, a correction, its withdrawal, and the files inside it.
+
+use super::fhir::Summary;
+use super::notes;
+use super::patient_header::{Header, Tab};
+use super::patients;
+use super::places::Places;
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::{Problem, STALE_VERSION};
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use axum::response::IntoResponse as _;
+use futures_util::future::try_join_all;
+use plantao_client::services::LOCAL;
+use plantao_client::time::TIME_MS_MIN;
+use plantao_proto::public::v1;
+
+/// What a node accepts as the document of a record.
+const DOCUMENT_BYTES_MAX: usize = 48 << 10;
+/// The first version is shown besides these.
+const VERSIONS_SHOWN: u32 = 20;
+/// A record that reached the network this much after its own time says so.
+const LATE_MS: i64 = 3_600_000;
+
+/// One version of a record, as a page shows it.
+pub(super) struct Entry {
+    pub(super) id: String,
+    pub(super) head: v1::RecordHead,
+    pub(super) summary: Summary,
+    pub(super) day: String,
+    /// "4 dez, 10:00 · Helena Almeida · Jardins"
+    pub(super) byline: String,
+    /// When, by whom and why this version was written.
+    pub(super) change: String,
+    /// The unit that keeps the record, if the person works there. Only that unit may change it.
+    own_unit: Option<v1::SessionUnit>,
+    document: Bytes,
+}
+
+impl Entry {
+    pub(super) fn of(visit: &Visit, places: &Places, record: v1::ChartRecord) -> Self {
+        let head = record.head.unwrap_or_default();
+        let zone = places.zone(&head.unit_id);
+        // An import gives this time to records whose source has no date.
+        let (day, time) = match head.authored_ms {
+            TIME_MS_MIN => ("sem data".to_owned(), "sem data".to_owned()),
+            ms => (zone.short_day(ms), zone.short_moment(ms)),
+        };
+        let mut byline = format!("{time} · {} · {}", author(&record.first_author_name), places.name(&head.unit_id));
+        let is_by_person = author(&record.first_author_name) == record.first_author_name;
+        if is_by_person && head.version == 1 && head.written_ms > head.authored_ms + LATE_MS {
+            byline += &format!(" · transcrito em {}", zone.short_moment(head.written_ms));
+        }
+        let mut change = format!("{} por {}", zone.short_moment(head.written_ms), author(&record.author_name));
+        if !record.reason.is_empty() {
+            change += &format!(": {}", record.reason);
+        }
+        Self {
+            id: id_text(&head.id),
+            summary: Summary::of(&head.kind, &record.document, head.authored_ms, &zone),
+            own_unit: visit.units.iter().find(|unit| unit.id == head.unit_id).cloned(),
+            document: record.document,
+            day,
+            byline,
+            change,
+            head,
+        }
+    }
+
+    /// The caption of the link to its page.
+    pub(super) fn action(&self) -> &'static str {
+        if self.own_unit.is_some() && !self.head.withdrawn { "Corrigir" } else { "Ver" }
+    }
+
+    fn text(&self) -> Option<String> {
+        notes::text_of(&self.document)
+    }
+
+    fn can_end(&self) -> bool {
+        notes::with_end(&self.document, true).is_some()
+    }
+}
+
+/// The node names a certificate as UNIT/ROLE/NAME.
+fn author(name: &str) -> String {
+    match name.split('/').collect::<Vec<_>>()[..] {
+        [""] => "sistema da clínica".to_owned(),
+        [_, _, program] => format!("programa {program}"),
+        _ => name.to_owned(),
+    }
+}
+
+#[derive(Template)]
+#[template(path = "record.html")]
+struct Page<'a> {
+    fields: &'a Fields,
+    header: Header<'a>,
+    current: Entry,
+    /// Newest first.
+    earlier: Vec<Entry>,
+}
+
+#[derive(Template)]
+#[template(path = "unsaved.html")]
+struct Unsaved<'a> {
+    fields: &'a Fields,
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    let (patient, current, earlier) = match read(&visit).await {
+        Err(_) if visit.call.problem.is_some() && visit.call.fields.has("texto") => return unsaved(&visit),
+        other => other?,
+    };
+    let fields = &mut visit.call.fields;
+    fields.suggest("texto", current.text().unwrap_or_default());
+    fields.suggest("situacao", if current.summary.has_ended { "encerrado" } else { "vale" });
+    fields.suggest("versao", current.head.version);
+    let header = Header::new(&visit, &patient, Tab::Chart);
+    visit.page("Pacientes", &Page { fields: &visit.call.fields, header, current, earlier })
+}
+
+/// A write failed, and the page of its form cannot be read either. This one keeps the text and can send it again.
+pub(super) fn unsaved(visit: &Visit) -> Answer {
+    visit.page("Pacientes", &Unsaved { fields: &visit.call.fields })
+}
+
+async fn read(visit: &Visit) -> Result<(patients::Found, Entry, Vec<Entry>), Problem> {
+    let current = version(visit, 0).await?;
+    let head = current.head.clone().unwrap_or_default();
+    let numbers = (1..head.version).rev().filter(|number| *number == 1 || head.version - number <= VERSIONS_SHOWN);
+    let earlier = try_join_all(numbers.map(|number| version(visit, number)).collect::<Vec<_>>()).await?;
+    let first_author = earlier.last().unwrap_or(&current).author_name.clone();
+    let (patient, places) = (patients::get(visit, head.patient_id).await?, Places::of(visit).await?);
+    let entry = |v1::GetRecordResponse { head, document, reason, author_name, .. }| {
+        let first_author_name = first_author.clone();
+        Entry::of(visit, &places, v1::ChartRecord { head, document, reason, author_name, first_author_name })
+    };
+    Ok((patient, entry(current), earlier.into_iter().map(entry).collect()))
+}
+
+/// Version 0 is the current one.
+async fn version(visit: &Visit, version: u32) -> Result<v1::GetRecordResponse, Problem> {
+    let record_id = visit.call.fields.id("id")?;
+    Ok(visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version }).await?)
+}
+
+pub(super) async fn save(mut visit: Visit) -> Answer {
+    match visit.change(write(&visit)).await {
+        Err(problem) if problem.code == Some(STALE_VERSION) => {
+            visit.catch_up().await;
+            visit.call.fields.remove("versao");
+            let fix =
+                "O que você digitou ainda não foi salvo. Confira a versão atual, abaixo, antes de repetir.".to_owned();
+            show(visit.with(Problem { fix, ..problem })).await
+        }
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let v1::GetRecordResponse { head, document, .. } = version(visit, 0).await?;
+    let (head, seen_version) = (head.unwrap_or_default(), fields.parsed("versao")?);
+    let unit = visit.units.iter().find(|unit| unit.id == head.unit_id).ok_or_else(Problem::denied)?;
+    let (cluster, record_id) = (visit.acting_in(unit)?, head.id.clone());
+    let next = format!("/prontuario?paciente={}&salvo=1", id_text(&head.patient_id));
+    // A form that is sent twice finds its own change, and is done.
+    if fields.has("acao") {
+        let (undo, reason) = (fields.get("acao") == "devolver", typed_reason(fields, "porque")?);
+        if head.withdrawn == undo || head.version == seen_version {
+            cluster
+                .withdraw_record(v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo })
+                .await?;
+        }
+        return Ok(next);
+    }
+    let (corrected, reason) = (corrected(visit, &head, &document)?, typed_reason(fields, "motivo")?);
+    if corrected != document {
+        let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document: corrected };
+        cluster.amend_record(request).await?;
+    } else if head.version == seen_version {
+        return Err(Problem::invalid("A correção é igual ao que já está no prontuário."));
+    }
+    Ok(next)
+}
+
+fn corrected(visit: &Visit, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
+    let (fields, mut corrected) = (&visit.call.fields, document.to_vec());
+    if notes::text_of(document).is_some_and(|text| text != fields.get("texto")) {
+        corrected = notes::with_text(&corrected, typed_text(fields)?).unwrap_or(corrected);
+    }
+    let has_ended = |document: &[u8]| Summary::of(&head.kind, document, head.authored_ms, &visit.zone).has_ended;
+    let shall_end = fields.get("situacao") == "encerrado";
+    if fields.has("situacao") && shall_end != has_ended(&corrected) {
+        corrected = notes::with_end(&corrected, shall_end).unwrap_or(corrected);
+        // Another field, such as a last day, may end it too.
+        if shall_end != has_ended(&corrected) {
+            return Err(Problem::invalid("Este registro não pode voltar a valer. Escreva um novo no prontuário."));
+        }
+    }
+    within_limit(corrected)
+}
+
+pub(super) fn typed_text(fields: &Fields) -> Result<&str, Problem> {
+    Some(fields.get("texto")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::invalid("O texto está vazio."))
+}
+
+fn typed_reason(fields: &Fields, name: &'static str) -> Result<String, Problem> {
+    fields.has(name).then(|| fields.get(name).to_owned()).ok_or_else(|| Problem::invalid("Falta o motivo."))
+}
+
+pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
+    if document.len() > DOCUMENT_BYTES_MAX {
+        return Err(Problem::invalid("O texto é longo demais. Divida-o em partes de até 40 mil letras."));
+    }
+    Ok(document.into())
+}
+
+/// Always a download: nothing that was stored in a record may run as a page.
+pub(super) async fn file(visit: Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let record = version(&visit, fields.parsed("versao")?).await?;
+    let files = Summary::of("", &record.document, 0, &visit.zone).files;
+    let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
+    let (media_type, ending) = match file.bytes[..] {
+        _ if file.is_pdf() => ("application/pdf", "pdf"),
+        [0xff, 0xd8, 0xff, ..] => ("image/jpeg", "jpg"),
+        [0x89, b'P', b'N', b'G', ..] => ("image/png", "png"),
+        _ => ("application/octet-stream", "bin"),
+    };
+    let disposition = format!("attachment; filename=registro.{ending}");
+    Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())
+}

@@ -1,0 +1,245 @@
+//! *Cadastro*: registering and correcting a patient, beside the patient's bookings and merged registrations.
+
+use super::patient_header::{Header, Tab};
+use super::patient_visits::{Visits, Wanted};
+use super::patients::{self, Found, Matches};
+use super::places::Places;
+use super::words;
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::{Problem, STALE_VERSION};
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use jiff::civil::Date;
+use plantao_client::identity::Kind;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::find_patients_request::By;
+
+/// The fields of the form with their labels, in the order of [`values`].
+const FIELDS: [(&str, &str); 6] = [
+    ("nome", "Nome completo"),
+    ("social", "Nome social"),
+    ("nascimento", "Nascimento"),
+    ("cpf", "CPF"),
+    ("telefones", "Telefones"),
+    ("email", "E-mail"),
+];
+const VISITS: Wanted = Wanted { coming: 24, past: 8, has_cancelled: true };
+
+#[derive(Template)]
+#[template(path = "new_patient.html")]
+struct New<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    /// Probable duplicates.
+    matches: Matches,
+}
+
+#[derive(Template)]
+#[template(path = "patient.html")]
+struct Known<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    header: Header<'a>,
+    patient: &'a Found,
+    duplicates: &'a [Found],
+    /// The registration that the form corrects: the main one, or a duplicate.
+    edited: &'a Found,
+    visits: Option<Visits>,
+}
+
+pub(super) async fn form(mut visit: Visit) -> Answer {
+    if !visit.call.fields.has("id") {
+        return new_form(visit, Matches::default());
+    }
+    let patient = patients::get(&visit, visit.call.fields.id("id")?).await?;
+    let mut duplicates = Vec::new();
+    for id in &patient.stored.duplicate_ids {
+        duplicates.push(patients::registration(&visit, id.clone(), 0).await?);
+    }
+    let edited = duplicates.iter().find(|one| one.id == visit.call.fields.get("cadastro")).unwrap_or(&patient);
+    for ((name, _), value) in FIELDS.into_iter().zip(values(&edited.own())) {
+        visit.call.fields.suggest(name, value);
+    }
+    visit.call.fields.suggest("versao", edited.stored.version);
+    let mut visits = None;
+    if visit.offers("/agenda") {
+        visits = Some(Visits::of(&visit, &Places::of(&visit).await?, &patient.stored.id, VISITS).await?);
+    }
+    let (header, fields) = (Header::new(&visit, &patient, Tab::Registration), &visit.call.fields);
+    let page = Known { visit: &visit, fields, header, patient: &patient, duplicates: &duplicates, edited, visits };
+    visit.page("Pacientes", &page)
+}
+
+fn new_form(mut visit: Visit, matches: Matches) -> Answer {
+    let searched = visit.call.fields.get("busca").to_owned();
+    if let Some((name, value)) = field_of_search(&searched) {
+        visit.call.fields.suggest(name, value);
+    }
+    visit.call.fields.suggest_new_id()?;
+    visit.page("Pacientes", &New { visit: &visit, fields: &visit.call.fields, matches })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    let fields = &visit.call.fields;
+    if fields.has("id") {
+        return correct(visit).await;
+    }
+    // The search posts its text here, which keeps a name out of the browser's history.
+    if fields.has("abrir") {
+        return form(visit).await;
+    }
+    if !fields.has("outra") {
+        // Registering reports a wrong field.
+        let mut matches = patients::find(&visit, By::Like(typed(fields))).await.unwrap_or_default();
+        matches.found.retain(|one| one.id != fields.get("novo"));
+        if !matches.found.is_empty() {
+            return new_form(visit, matches);
+        }
+    }
+    match visit.change(register(&visit)).await {
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn register(visit: &Visit) -> Result<String, Problem> {
+    let (fields, who) = (&visit.call.fields, typed(&visit.call.fields));
+    check(&who, &v1::Demographics::default(), visit.zone.today())?;
+    let patient_id = fields.id("novo")?;
+    let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
+    let unit_id = visit.unit.id.clone();
+    let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
+    visit.cluster.register_patient(request).await?;
+    Ok(next)
+}
+
+async fn correct(mut visit: Visit) -> Answer {
+    match visit.change(amend(&visit)).await {
+        Err(problem) if problem.code == Some(STALE_VERSION) => {
+            let problem = take_in_other_change(&mut visit).await?;
+            form(visit.with(problem)).await
+        }
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn amend(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let patient_id = edited_id(fields)?;
+    let (stored, mut who) = (patients::registration(visit, patient_id.clone(), 0).await?.own(), typed(fields));
+    check(&who, &stored, visit.zone.today())?;
+    if stored.social_name.is_some() && fields.all("social").next().is_some() {
+        who.social_name.get_or_insert_default();
+    }
+    let is_as_stored = values(&who) == values(&stored);
+    // What other programs stored with the patient stays.
+    let demographics = Some(v1::Demographics { document: stored.document, ..who });
+    let request =
+        v1::AmendPatientRequest { header: None, patient_id, seen_version: fields.parsed("versao")?, demographics };
+    match visit.cluster.amend_patient(request).await {
+        // The form was sent twice.
+        Err(error) if error.code() == Some(STALE_VERSION) && is_as_stored => {}
+        other => _ = other?,
+    }
+    Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
+}
+
+/// Somebody saved the registration meanwhile. The form takes their changes, except in the fields that this person
+/// changed too, and it can then be saved again.
+async fn take_in_other_change(visit: &mut Visit) -> Result<Problem, Problem> {
+    let (id, seen_version) = (edited_id(&visit.call.fields)?, visit.call.fields.parsed("versao")?);
+    visit.catch_up().await;
+    let current = patients::registration(visit, id.clone(), 0).await?;
+    let seen = patients::registration(visit, id, seen_version).await?;
+    let (seen, theirs, ours) = (values(&seen.own()), values(&current.own()), values(&typed(&visit.call.fields)));
+    let mut changes = Vec::new();
+    for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != seen[*at]) {
+        changes.push(format!("{label} para “{}”", theirs[at]));
+        if ours[at] == seen[at] {
+            visit.call.fields.replace(name, &theirs[at]);
+        }
+    }
+    visit.call.fields.replace("versao", current.stored.version);
+    let what = match changes.join(", ") {
+        changes if changes.is_empty() => "Alguém salvou este cadastro depois que você abriu".to_owned(),
+        changes => format!("Alguém mudou isto depois que você abriu: {changes}"),
+    };
+    let fix = "O que você digitou continua abaixo e ainda não foi salvo. Confira e clique em Salvar.";
+    Ok(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix))
+}
+
+fn edited_id(fields: &Fields) -> Result<Bytes, Problem> {
+    fields.id(if fields.has("cadastro") { "cadastro" } else { "id" })
+}
+
+fn values(who: &v1::Demographics) -> [String; FIELDS.len()] {
+    let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "");
+    let phones: Vec<String> = who.phones.iter().map(|phone| digits(phone)).collect();
+    [
+        who.name.clone(),
+        who.social_name.clone().unwrap_or_default(),
+        who.birth_date.clone(),
+        words::cpf(&digits(&who.cpf)),
+        words::phones(&phones),
+        who.email.clone(),
+    ]
+}
+
+fn typed(fields: &Fields) -> v1::Demographics {
+    let phones = fields.get("telefones").split([',', ';', '/']).map(str::trim).filter(|phone| !phone.is_empty());
+    let [name, cpf, email, birth_date] = ["nome", "cpf", "email", "nascimento"].map(|name| fields.get(name).to_owned());
+    let social_name = fields.has("social").then(|| fields.get("social").to_owned());
+    let phones = phones.map(str::to_owned).collect();
+    v1::Demographics { name, social_name, cpf, phones, email, birth_date, document: Bytes::new() }
+}
+
+/// Catches slips that the node accepts, because imports have them. A value that is stored already may stay.
+fn check(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Result<(), Problem> {
+    if who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today) {
+        return Err(Problem::invalid("A data de nascimento está no futuro."));
+    }
+    if who.email != stored.email && !who.email.is_empty() && !is_email(&who.email) {
+        return Err(Problem::invalid("O e-mail está incompleto. Ele deve ser como maria@exemplo.com.br."));
+    }
+    Ok(())
+}
+
+fn is_email(text: &str) -> bool {
+    let Some((mailbox, domain)) = text.split_once('@') else { return false };
+    let is_domain = domain.contains('.') && !domain.contains('@') && domain.split('.').all(|label| !label.is_empty());
+    !mailbox.is_empty() && is_domain && !text.contains(char::is_whitespace)
+}
+
+/// Where the text of a search belongs in the form. Bare digits may be a CPF or part of a phone number, so they go nowhere.
+fn field_of_search(text: &str) -> Option<(&'static str, String)> {
+    if text.contains('@') {
+        Some(("email", text.to_owned()))
+    } else if let Ok(born) = Date::strptime("%d/%m/%Y", text) {
+        Some(("nascimento", born.to_string()))
+    } else {
+        (!text.contains(|c: char| c.is_ascii_digit())).then(|| ("nome", text.to_owned()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_slip_is_refused_and_an_old_one_does_not_block_a_correction() {
+        let who = |born: &str, email: &str| v1::Demographics {
+            birth_date: born.into(),
+            email: email.into(),
+            ..Default::default()
+        };
+        let today = jiff::civil::date(2026, 12, 4);
+        for wrong in [who("2085-01-01", ""), who("", "maria@"), who("", "maria@exemplo"), who("", "a b@c.d")] {
+            assert!(check(&wrong, &who("", ""), today).is_err() && check(&wrong, &wrong, today).is_ok(), "{wrong:?}");
+        }
+        assert!(check(&who("2026-12-04", "maria+1@exemplo.com.br"), &who("", ""), today).is_ok());
+    }
+}
