@@ -25,6 +25,7 @@ mod machine_keys;
 mod names;
 mod options;
 mod output;
+mod page_addresses;
 mod session;
 mod told;
 

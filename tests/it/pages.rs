@@ -34,6 +34,23 @@ fn each_role_reaches_its_pages_and_nothing_else() {
 }
 
 #[test]
+fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
+    let mut site = Site::new();
+    let said = site.follow(
+        "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade --page-host centro.example\n```",
+    );
+    assert!(said.contains("http://centro.example:7480"), "{said}");
+    site.join(site.spawn("centro", "plantao member add jardins"), "jardins", "--page-host jardins.example");
+    for unit in ["centro", "jardins"] {
+        site.run("centro", &format!("plantao unit add {unit} --name Unidade"));
+        let said =
+            site.run("centro", &format!("plantao person invite de.{unit} --name Ana --role reception --unit {unit}"));
+        assert!(said.contains(&format!("https://{unit}.example:7443/convite/")), "{said}");
+        assert_eq!(said.matches(".example:7443").count(), 2, "it names the other page too: {said}");
+    }
+}
+
+#[test]
 fn pages_stay_small_and_quick_for_fifty_browsers() {
     play("load.js", "node");
 }

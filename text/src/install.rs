@@ -75,7 +75,12 @@ crate::sentences::sentences! {
     lease_provisional(state) = "{state} (provisório; existe outro sem prazo)", "{state} (temporary; a lasting one exists)";
     lease_revoked() = "revogado", "revoked";
     page_at(address) = "Página da unidade: http://{address}", "The unit's page: http://{address}";
-    page_also_at(address) = "Na rede local deste computador: http://{address}", "In this computer's local network: http://{address}";
+    page_inside_ipv6(file) =
+        "Os navegadores da rede IPv6 (/64) deste computador contam como dentro da clínica. Para mudar: PLANTAO_WEB_INSIDE, em {file}.",
+        "Browsers in this computer's IPv6 network (/64) count as inside the clinic. To change that: PLANTAO_WEB_INSIDE, in {file}.";
+    page_not_local(file) =
+        "Esse endereço não é de uma rede local. A página só abre para as redes que você informar em PLANTAO_WEB_INSIDE, em {file}.",
+        "That address is not in a local network. The page opens only for the networks that you name in PLANTAO_WEB_INSIDE, in {file}.";
     page_process(process, log) = "A página roda com o PID {process}, com log em {log}.", "The page runs with PID {process} and logs to {log}.";
     page_missing() = "Sem página: falta o programa plantao-web ao lado deste.", "No page: plantao-web is missing beside this program.";
 }

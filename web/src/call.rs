@@ -86,6 +86,10 @@ impl Call {
         self.app.options.origin(authority(&self.head.uri, &self.head.headers))
     }
 
+    pub(crate) fn origin_for_others(&self) -> String {
+        self.app.options.origin_for_others(authority(&self.head.uri, &self.head.headers))
+    }
+
     pub(crate) fn is_outside(&self) -> bool {
         is_outside(self.peer, &self.head.headers)
     }

@@ -77,7 +77,8 @@ pub(crate) fn authority<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> &'a str {
 fn refuse_outside(peer: Peer) -> Problem {
     let fix = match peer.side {
         Side::Outside => format!(
-            "O endereço {} conta como de fora. Se ele é da clínica ou da VPN, peça à TI para incluí-lo em PLANTAO_WEB_INSIDE.",
+            "O seu endereço, {}, conta como de fora. Se ele é da clínica ou da VPN, peça à TI para incluir essa rede em \
+             PLANTAO_WEB_INSIDE, no arquivo /etc/plantao/web.env. De fora, use o endereço HTTPS.",
             peer.address
         ),
         Side::Inside | Side::Proxy => "Quem passa por um proxy conta como de fora. Use o endereço HTTPS.".to_owned(),

@@ -13,6 +13,7 @@ mod guard;
 mod monitor;
 mod networks;
 mod options;
+mod other_page;
 mod pages;
 mod problem;
 mod standing;
@@ -70,6 +71,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     });
     let mut terminate = signal(SignalKind::terminate())?;
     tokio::select! {
+        () = other_page::follow(monitor.sight(), &app.options) => {}
         () = monitor.run() => {}
         () = transport::serve(plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
         () = transport::serve(secure, Some(certificate), &app.options.networks, guard::secure(pages::all(), &app)) => {}

@@ -38,6 +38,7 @@ pub(crate) struct Sight {
     pub(crate) name: String,
     pub(crate) contact: String,
     pub(crate) other_page: Option<String>,
+    pub(crate) other_units: Vec<Ports>,
     /// At the computer of this unit, whichever node answers the pages.
     pub(crate) disk: BackupDisk,
     nodes: Cluster,
@@ -74,7 +75,6 @@ pub(crate) struct Monitor {
     tls: ClientTls,
     credentials: CredentialsPaths,
     given_nodes: Vec<String>,
-    given_page: Option<String>,
     file: PathBuf,
     remembered: Remembered,
     index: u64,
@@ -101,7 +101,8 @@ impl Monitor {
             data_ms: 0,
             name: String::new(),
             contact: String::new(),
-            other_page: None,
+            other_page: options.other_page.clone(),
+            other_units: Vec::new(),
             disk: BackupDisk::Unspecified,
             nodes: connect(&tls, &options.node)?,
             best: 0,
@@ -114,7 +115,6 @@ impl Monitor {
             tls,
             credentials: options.credentials(),
             given_nodes: options.node.clone(),
-            given_page: options.other_page.clone(),
             file,
             remembered,
             index: 0,
@@ -125,7 +125,15 @@ impl Monitor {
         };
         monitor.publish_remembered();
         monitor.look().await;
+        if monitor.is_watched {
+            // An invitation that follows the installation at once needs this page's address.
+            monitor.look().await;
+        }
         Ok((monitor, receiver))
+    }
+
+    pub(crate) fn sight(&self) -> watch::Sender<Sight> {
+        self.sight.clone()
     }
 
     pub(crate) async fn run(mut self) {
@@ -261,8 +269,7 @@ impl Monitor {
         let addresses: Vec<String> = self.given_nodes.iter().cloned().chain(others.iter().map(Ports::public)).collect();
         self.sight.send_modify(|sight| {
             (sight.name, sight.contact) = (name, contact);
-            sight.other_page =
-                self.given_page.clone().or_else(|| others.first().map(|other| format!("http://{}", other.http())));
+            sight.other_units = others;
             if let Ok(nodes) = connect(&self.tls, &addresses) {
                 sight.nodes = nodes;
             }

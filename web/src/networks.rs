@@ -3,16 +3,16 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
-/// Internet providers share this range between customers, and VPNs such as Tailscale use it (RFC 6598).
-const SHARED: Network = Network::Range { first: IpAddr::V4(Ipv4Addr::new(100, 64, 0, 0)), bits: 10 };
 /// The prefix of one IPv6 network. A computer may take any number of addresses in it.
 const LINK_BITS: u32 = 64;
 
 /// One value of `--inside` or `--proxy`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Network {
-    /// Private addresses, and the IPv6 network or the shared range in which the page itself was reached.
+    /// Private addresses. Tailscale's range is not among them, because internet providers use it too (RFC 6598).
     Local,
+    /// The IPv6 network in which the page itself was reached. It follows the provider's changes of the prefix.
+    OwnIpv6,
     Range {
         first: IpAddr,
         bits: u32,
@@ -23,10 +23,13 @@ impl FromStr for Network {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        const HELP: &str = "write an address such as 192.168.0.5, a network such as 192.168.0.0/24, or the word local";
+        const HELP: &str =
+            "write an address such as 192.168.0.5, a network such as 192.168.0.0/24, or the word local or own-ipv6";
         let text = text.trim();
-        if text == "local" {
-            return Ok(Self::Local);
+        match text {
+            "local" => return Ok(Self::Local),
+            "own-ipv6" => return Ok(Self::OwnIpv6),
+            _ => {}
         }
         let (first, bits) = text.split_once('/').map_or((text, None), |(first, bits)| (first, Some(bits)));
         let first = first.parse::<IpAddr>().map_err(|_| HELP)?.to_canonical();
@@ -40,14 +43,9 @@ impl Network {
     fn contains(self, address: IpAddr, own: IpAddr) -> bool {
         match (self, address) {
             (Self::Range { first, bits }, _) => prefix(first, bits) == prefix(address, bits),
-            (Self::Local, IpAddr::V4(ip)) => {
-                let is_shared = SHARED.contains(address, own) && SHARED.contains(own, own);
-                ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared
-            }
-            (Self::Local, IpAddr::V6(ip)) => {
-                let is_neighbour = prefix(address, LINK_BITS) == prefix(own, LINK_BITS);
-                ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local() || is_neighbour
-            }
+            (Self::Local, IpAddr::V4(ip)) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
+            (Self::Local, IpAddr::V6(ip)) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
+            (Self::OwnIpv6, _) => address.is_ipv6() && prefix(address, LINK_BITS) == prefix(own, LINK_BITS),
         }
     }
 }
@@ -90,7 +88,7 @@ impl Peer {
 /// The operator's description of the clinic's networks.
 #[derive(clap::Args)]
 pub(crate) struct Networks {
-    /// The clinic's addresses and networks; all others are outside. `local`: private addresses and this page's own network
+    /// The clinic's addresses and networks; all others are outside. `local`: private addresses; `own-ipv6`: this page's own /64
     #[arg(long, env = "PLANTAO_WEB_INSIDE", value_name = "NETWORK", value_delimiter = ',', default_value = "local")]
     inside: Vec<Network>,
     /// Addresses of reverse proxies and port forwarders. Everybody who comes through one is outside
@@ -124,20 +122,20 @@ mod tests {
     }
 
     #[test]
-    fn by_default_private_addresses_and_the_own_network_are_inside() {
-        for (address, own, expected) in [
-            ("192.168.1.2", "10.0.0.1", Inside),
-            ("::ffff:10.0.0.7", "::ffff:10.0.0.1", Inside),
-            ("fd00::1", "2001:db8::1", Inside),
-            ("2001:db8::a:b:c:d", "2001:db8::1", Inside),
-            ("2001:db8:0:1::1", "2001:db8::1", Outside),
-            ("100.127.0.9", "100.64.26.1", Inside),
-            ("100.64.0.1", "10.0.0.1", Outside),
-            ("100.128.0.1", "100.64.26.1", Outside),
-            ("172.32.0.1", "10.0.0.1", Outside),
-            ("203.0.113.7", "203.0.113.7", Outside),
+    fn tailscale_and_public_ipv6_are_outside_until_they_are_named() {
+        for (address, own, by_default, when_named) in [
+            ("192.168.1.2", "10.0.0.1", Inside, Inside),
+            ("::ffff:10.0.0.7", "::ffff:10.0.0.1", Inside, Inside),
+            ("fd00::1", "2001:db8::1", Inside, Inside),
+            ("2001:db8::a:b:c:d", "2001:db8::1", Outside, Inside),
+            ("2001:db8:0:1::1", "2001:db8::1", Outside, Outside),
+            ("100.127.0.9", "100.64.26.1", Outside, Inside),
+            ("100.128.0.1", "100.64.26.1", Outside, Outside),
+            ("172.32.0.1", "10.0.0.1", Outside, Outside),
+            ("203.0.113.7", "203.0.113.7", Outside, Outside),
         ] {
-            assert_eq!(side("local", "", address, own), expected, "{address} at {own}");
+            assert_eq!(side("local", "", address, own), by_default, "{address} at {own}");
+            assert_eq!(side("local,own-ipv6,100.64.0.0/10", "", address, own), when_named, "{address} at {own}");
         }
     }
 

@@ -31,10 +31,10 @@ pub(crate) struct Options {
         default_value = "127.0.0.1:7400"
     )]
     pub(crate) node: Vec<String>,
-    /// Where people go if this page is silent. Default: the usual port of another unit
+    /// Where people go if this page is silent. Default: another unit's page that this computer reaches
     #[arg(long, env = "PLANTAO_WEB_OTHER_PAGE", value_name = "URL")]
     pub(crate) other_page: Option<String>,
-    /// Names and addresses that browsers use
+    /// Names and addresses that browsers use. Links and e-mails name the first
     #[arg(long, env = "PLANTAO_WEB_HOST", value_delimiter = ',', default_value = "localhost,127.0.0.1")]
     pub(crate) host: Vec<SubjectName>,
     /// Only says whether the unit can work, and only inside the clinic
@@ -70,17 +70,46 @@ impl Options {
         Duration::from_secs(self.idle_seconds)
     }
 
+    /// Whether `address`, as `host:port`, is one of this page's own.
+    pub(crate) fn is_own(&self, address: &str) -> bool {
+        let ports = [self.http.port(), self.https.port()];
+        self.hosts().iter().any(|host| ports.iter().any(|port| address == format!("{host}:{port}")))
+    }
+
     /// The HTTPS address under the name that the browser used, if that is one of ours.
     pub(crate) fn origin(&self, asked: &str) -> String {
-        let hosts: Vec<String> = self
-            .host
-            .iter()
-            .map(ToString::to_string)
-            .map(|host| if host.contains(':') { format!("[{host}]") } else { host })
-            .collect();
+        let hosts = self.hosts();
         let known = hosts
             .iter()
             .find(|host| asked.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':')));
         format!("https://{}:{}", known.or(hosts.first()).map_or("localhost", String::as_str), self.https.port())
+    }
+
+    /// The same for a link that is opened on another computer, where `localhost` would lead nowhere.
+    pub(crate) fn origin_for_others(&self, asked: &str) -> String {
+        let is_this_computer = matches!(asked.split(':').next(), Some("localhost" | "127.0.0.1"));
+        self.origin(if is_this_computer { "" } else { asked })
+    }
+
+    /// As they stand in an address.
+    fn hosts(&self) -> Vec<String> {
+        let hosts = self.host.iter().map(ToString::to_string);
+        hosts.map(|host| if host.contains(':') { format!("[{host}]") } else { host }).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::Parser as _;
+
+    #[test]
+    fn a_link_for_somebody_else_never_names_localhost() {
+        let options = Options::parse_from(["plantao-web", "--host=192.168.0.10,2001:db8::1,localhost"]);
+        assert_eq!(options.origin("localhost:7443"), "https://localhost:7443");
+        for asked in ["localhost:7443", "unknown.example"] {
+            assert_eq!(options.origin_for_others(asked), "https://192.168.0.10:7443");
+        }
+        assert_eq!(options.origin_for_others("[2001:db8::1]:7443"), "https://[2001:db8::1]:7443");
     }
 }

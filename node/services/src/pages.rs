@@ -60,6 +60,11 @@ impl Pages {
         self.known().states()
     }
 
+    /// The address of the page of this node's own unit.
+    pub(crate) fn own_address(&self, node: u64) -> Option<String> {
+        self.known().own_address(node)
+    }
+
     /// The addresses of the pages that are down.
     pub(crate) fn silent(&self) -> Vec<String> {
         let silent = self.states().into_iter().filter(|(_, state)| matches!(state, PageState::Silent(_)));
@@ -167,6 +172,15 @@ impl Known {
         self.pages.iter().map(|(address, page)| (address.clone(), state(page))).collect()
     }
 
+    /// Prefers the page that was installed with the node, and its newest address.
+    fn own_address(&self, node: u64) -> Option<String> {
+        let installed = format!("/node-{node}");
+        // A page without `--host` calls itself `localhost`, which leads nobody else to it.
+        let named = self.pages.iter().filter(|(address, _)| !address.starts_with("localhost:"));
+        let best = named.max_by_key(|(_, page)| (page.identity.ends_with(&installed), page.first_call));
+        best.map(|(address, _)| address.clone())
+    }
+
     /// Removes the pages that made no call after the one with this number.
     fn retire(&mut self, call: u64) -> Vec<String> {
         let (calling, retired): (BTreeMap<_, _>, BTreeMap<_, _>) =
@@ -207,6 +221,14 @@ mod tests {
         assert_eq!(after(&mut known, 30, &[]), [PageState::Awaited]);
         assert_eq!(after(&mut known, 1, &[]), [PageState::Silent(LIMIT + TICK)]);
         assert_eq!(after(&mut known, 1, &[("a:7443", "another certificate")]), [PageState::Calling]);
+    }
+
+    #[test]
+    fn links_name_the_newest_address_of_the_page_that_came_with_the_node() {
+        let mut known = Known::parse("localhost:7443 web/other\n", LIMIT);
+        assert_eq!(known.own_address(1), None);
+        after(&mut known, 1, &[("old:7443", "web/node-1"), ("new:7443", "web/node-1"), ("guest:7443", "web/guest")]);
+        assert_eq!(known.own_address(1).as_deref(), Some("new:7443"));
     }
 
     #[test]

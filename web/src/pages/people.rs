@@ -85,7 +85,8 @@ async fn invite(visit: &Visit) -> Answer {
             error.into()
         }
     })?;
-    visit.page("Pessoas", &Link { person: &person, link: format!("{}/convite/{token}", visit.call.origin()) })
+    visit
+        .page("Pessoas", &Link { person: &person, link: format!("{}/convite/{token}", visit.call.origin_for_others()) })
 }
 
 async fn write(visit: &Visit) -> Result<String, Problem> {

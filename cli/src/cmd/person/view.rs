@@ -3,9 +3,9 @@
 use crate::cluster::ClusterCalls;
 use crate::cmd::directory::former_names;
 use crate::output::{Cell, Column, Items, Report, Table};
+use crate::page_addresses::{self, PageAddress};
 use crate::session::Session;
 use crate::{ids, when};
-use plantao_client::config::Ports;
 use plantao_client::services::roles_of;
 use plantao_proto::public::v1::{Person, PersonState, Unit};
 use plantao_text::audit::told;
@@ -20,12 +20,12 @@ pub(super) async fn report(
     session: &Session,
 ) -> Report {
     let words = Words { lang: session.out.lang, units: calls.units().await.unwrap_or_default().1 };
-    let page =
-        calls.client().addresses().first().and_then(|address| Ports::of_public(address)).map(|ports| ports.https());
-    let link = token.map(|token| format!("https://{}/convite/{token}", page.unwrap_or_default()));
-    let mut footer = Vec::new();
-    if let (Some(link), [person]) = (&link, people) {
-        footer.extend(words.invitation(person, link));
+    let (mut link, mut footer) = (None, Vec::new());
+    if let (Some(token), [person]) = (token, people) {
+        let (mut pages, units) = (page_addresses::ask(calls.client()).await, words.slugs(&person.unit_ids));
+        pages.sort_by_key(|page| !units.contains(&page.node));
+        let address = pages.first().map_or("", |page| page.address.as_str());
+        footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &pages);
     }
     footer.extend(people.iter().filter_map(|one| words.proposal(one)));
     let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
@@ -61,10 +61,12 @@ impl Words {
         texts.map(Cell::from).into()
     }
 
-    fn invitation(&self, person: &Person, link: &str) -> Vec<String> {
+    /// `link` leads to the first of `pages`.
+    fn invitation(&self, person: &Person, link: &str, pages: &[PageAddress]) -> Vec<String> {
         let lang = self.lang;
         let mut lines: Vec<String> = remarks::invitation(lang, link).lines().map(str::to_owned).collect();
         lines.push(remarks::other_address(lang));
+        lines.extend(pages.iter().skip(1).map(|page| format!("  {}: https://{}", page.node, page.address)));
         if person.state() == PersonState::Unconfirmed {
             lines.push(remarks::needs_second(lang));
         }

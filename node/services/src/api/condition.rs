@@ -43,6 +43,7 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
         Ok(Response::new(v1::GetConditionResponse {
             index,
             watches_pages: self.pages.is_some(),
+            page_address: self.pages.as_ref().and_then(|pages| pages.own_address(self.node.node.0)).unwrap_or_default(),
             changed_unit_ids: changed
                 .into_iter()
                 .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())

@@ -18,6 +18,23 @@ pub(super) fn addresses() -> Vec<Ipv4Addr> {
     local_addresses(&fs::read_to_string("/proc/net/fib_trie").unwrap_or_default())
 }
 
+/// This machine's address in the network of its router, where the unit's other computers are.
+pub(super) fn address_at_router() -> Option<Ipv4Addr> {
+    nearest_to_router(&addresses(), &fs::read_to_string("/proc/net/route").ok()?)
+}
+
+fn nearest_to_router(own: &[Ipv4Addr], routes: &str) -> Option<Ipv4Addr> {
+    // The default route with the lowest metric comes first. A tunnel's has no gateway.
+    let gateway = |route: &str| match route.split_whitespace().collect::<Vec<_>>()[..] {
+        [_, "00000000", gateway, _, _, _, _, "00000000", ..] => {
+            u32::from_str_radix(gateway, 16).ok().filter(|ip| *ip != 0)
+        }
+        _ => None,
+    };
+    let router = Ipv4Addr::from(routes.lines().find_map(gateway)?.to_ne_bytes());
+    own.iter().copied().min_by_key(|address| address.to_bits() ^ router.to_bits())
+}
+
 fn local_addresses(trie: &str) -> Vec<Ipv4Addr> {
     let own = trie.lines().zip(trie.lines().skip(1)).filter(|(_, below)| below.trim() == "/32 host LOCAL");
     let mut found: Vec<Ipv4Addr> = own.filter_map(|(line, _)| line.rsplit(' ').next()?.parse().ok()).collect();
@@ -59,5 +76,15 @@ mod tests {
         let own = ["127.0.0.1", "172.17.0.1", "192.168.0.7", "192.168.0.7"].map(|address| entry(address, "host LOCAL"));
         let found = local_addresses(&(entry("10.0.0.255", "link BROADCAST") + &own.concat()));
         assert_eq!(found, [Ipv4Addr::new(192, 168, 0, 7), Ipv4Addr::new(172, 17, 0, 1)]);
+    }
+
+    #[test]
+    fn the_address_at_the_router_is_not_that_of_a_vpn() {
+        let own = [[10, 8, 0, 2], [100, 64, 0, 9], [192, 168, 0, 7], [172, 17, 0, 1]].map(Ipv4Addr::from);
+        let tunnel = "wg0\t00000000\t00000000\t0001\t0\t0\t0\t00000000\t0\n";
+        let router =
+            format!("eth0\t00000000\t{:08X}\t0003\t0\t0\t9\t00000000\t0\n", u32::from_ne_bytes([192, 168, 0, 1]));
+        assert_eq!(nearest_to_router(&own, &format!("{tunnel}{router}")), Some(own[2]));
+        assert_eq!(nearest_to_router(&own, tunnel), None);
     }
 }

@@ -1,7 +1,7 @@
 //! The files of a machine that is being installed.
 
 use super::defaults::{self, KEY_MEDIUM};
-use super::page::Page;
+use super::page::{self, Page};
 use super::service::Service;
 use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
@@ -32,6 +32,9 @@ pub(in crate::cmd) struct MachineArguments {
     /// Name or IP address at which other units call this machine. Repeat it for further names that programs use.
     #[arg(long, value_name = "HOST")]
     host: Vec<SubjectName>,
+    /// Name or IP address at which this unit's staff open the page. Default: this machine's address in the local network.
+    #[arg(long, value_name = "HOST")]
+    page_host: Option<SubjectName>,
     /// The port for programs; the next two are for operators and for nodes. The page takes this plus 43 and plus 80.
     #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455))]
     port: u16,
@@ -220,7 +223,8 @@ impl Machine<'_> {
         roots: &str,
     ) -> anyhow::Result<()> {
         self.written.push(self.page().settings_file());
-        self.page().write(config.listen.public, &self.hosts, key, certificate, roots)
+        let hosts = page::hosts(self.arguments.page_host.as_ref(), config.listen.public, &self.hosts);
+        self.page().write(config.listen.public, &hosts, key, certificate, roots)
     }
 
     /// Hands the files to the service's user and puts the configuration in place. From here on nothing is undone.

@@ -1,5 +1,6 @@
 //! Installs `plantao-web` beside a unit's node. It runs as another user, who cannot read the node's keys or data.
 
+use super::defaults;
 use super::service::{self, Service, Started};
 use crate::cmd::console::Console;
 use crate::storage::fs::{create_dir_durably, write_durably};
@@ -8,7 +9,7 @@ use plantao_client::config::Ports;
 use plantao_client::pki::{KeyRequest, SubjectName};
 use plantao_text::install as say;
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -36,15 +37,19 @@ impl Page<'_> {
         }
         service.give(&directory)?;
         let listen = Ports { host: node.ip().to_string(), first: node.port() };
-        let settings = [
+        let mut settings = vec![
             ("PLANTAO_WEB_DIR", directory.display().to_string()),
             ("PLANTAO_WEB_NODE", service::local(node).to_string()),
             ("PLANTAO_WEB_HOST", hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
             ("PLANTAO_WEB_HTTP", listen.http()),
             ("PLANTAO_WEB_HTTPS", listen.https()),
         ];
-        let lines = settings.map(|(name, value)| format!("{name}={value}\n"));
-        Ok(write_durably(&self.settings_file(), lines.concat().as_bytes())?)
+        // The clinic's own browsers come from public addresses too, and would be refused at the link that we print.
+        if hosts.iter().any(is_public_ipv6) {
+            settings.push(("PLANTAO_WEB_INSIDE", "local,own-ipv6".to_owned()));
+        }
+        let lines: String = settings.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
+        Ok(write_durably(&self.settings_file(), lines.as_bytes())?)
     }
 
     /// Starts it with the settings in its file, and waits for its port.
@@ -70,12 +75,13 @@ impl Page<'_> {
         let listens = started.wait_for(https).await;
         listens.with_context(|| format!("the node runs, but its page does not start: see {}", started.log()))?;
 
-        let mut hosts = setting("PLANTAO_WEB_HOST").split(',');
-        let address = |host: &str| Ports { host: host.to_owned(), first: http.port() }.public();
-        self.console.say(say::page_at(lang, address(hosts.next().unwrap_or_default())));
-        // The first is the address between the units, which may be that of a VPN or a router.
-        for host in hosts.filter(|host| host.parse().is_ok_and(|ip: Ipv4Addr| ip.is_private())) {
-            self.console.say(say::page_also_at(lang, address(host)));
+        let host = setting("PLANTAO_WEB_HOST").split(',').next().unwrap_or_default();
+        self.console.say(say::page_at(lang, Ports { host: host.to_owned(), first: http.port() }.public()));
+        if !setting("PLANTAO_WEB_INSIDE").is_empty() {
+            self.console.say(say::page_inside_ipv6(lang, self.settings_file().display()));
+        }
+        if host.parse().is_ok_and(|ip: Ipv4Addr| !ip.is_private() && !ip.is_loopback()) {
+            self.console.say(say::page_not_local(lang, self.settings_file().display()));
         }
         Ok(())
     }
@@ -94,9 +100,53 @@ impl Page<'_> {
     }
 }
 
+/// The names of the page. Links use the first: the one that the operator `named`, or else the address in the local network.
+/// The first of `of_node` is for other nodes, and may belong to a router or a VPN that staff cannot reach.
+pub(super) fn hosts(named: Option<&SubjectName>, listener: SocketAddr, of_node: &[SubjectName]) -> Vec<SubjectName> {
+    let local = match listener.ip() {
+        ip if ip.is_unspecified() => defaults::address_at_router(),
+        IpAddr::V4(ip) => Some(ip),
+        IpAddr::V6(_) => None,
+    };
+    // A name outlasts an address, so it stays first if it leads to the same place.
+    let local = local.filter(|ip| ip.is_private() && !of_node.first().is_some_and(|host| leads_to(host, *ip)));
+    let first = named.cloned().or(local.map(|ip| SubjectName::Ip(ip.into())));
+    let others = of_node.iter().filter(|host| Some(*host) != first.as_ref());
+    first.iter().chain(others).cloned().collect()
+}
+
+fn leads_to(host: &SubjectName, ip: Ipv4Addr) -> bool {
+    (host.to_string(), 0).to_socket_addrs().is_ok_and(|mut found| found.any(|address| address.ip() == ip))
+}
+
+fn is_public_ipv6(host: &SubjectName) -> bool {
+    matches!(host, SubjectName::Ip(IpAddr::V6(ip)) if !ip.is_unique_local() && !ip.is_loopback())
+}
+
 /// `plantao-web` beside this program, with the same suffix.
 pub(in crate::cmd) fn page_program() -> Option<PathBuf> {
     let own = std::env::current_exe().ok()?;
     let suffix = own.file_name()?.to_str()?.strip_prefix("plantaod")?;
     Some(own.with_file_name(format!("plantao-web{suffix}"))).filter(|program| program.is_file())
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    fn names(named: Option<&str>, listener: &str, of_node: &str) -> String {
+        let of_node: Vec<SubjectName> = of_node.split(',').map(|host| host.parse().unwrap()).collect();
+        let found = hosts(named.map(|host| host.parse().unwrap()).as_ref(), listener.parse().unwrap(), &of_node);
+        found.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+    }
+
+    #[test]
+    fn links_use_the_local_address_unless_the_operator_names_another() {
+        let (listener, behind_nat) = ("192.168.0.7:7400", "203.0.113.5,localhost,192.168.0.7");
+        assert_eq!(names(None, listener, behind_nat), "192.168.0.7,203.0.113.5,localhost");
+        assert_eq!(names(Some("centro.example"), listener, behind_nat), format!("centro.example,{behind_nat}"));
+        assert_eq!(names(None, listener, "192.168.0.7,localhost"), "192.168.0.7,localhost");
+        assert_eq!(names(None, "[2001:db8::1]:7400", "2001:db8::1,localhost"), "2001:db8::1,localhost");
+    }
 }
