@@ -48,7 +48,7 @@ impl Volume {
     pub fn of(path: &Path) -> Self {
         // An automounter mounts a folder only when somebody opens it.
         let _ = fs::read_dir(path);
-        let mounts = mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default());
+        let mounts = Mount::all();
         let mut volume = Self::among(&mounts, path);
         if OWN.iter().any(|own| Self::among(&mounts, Path::new(own)).shares_a_disk_with(&volume)) {
             volume.kind = VolumeKind::Own;
@@ -63,12 +63,8 @@ impl Volume {
 
     fn among(mounts: &[Mount], path: &Path) -> Self {
         let path = resolve(path);
-        let number = path.ancestors().find_map(|path| path.metadata().ok()).map(|found| device_number(found.dev()));
-        // Of several mounts on one folder the last one is visible. Btrfs gives files another number than their mount.
-        let above = mounts.iter().filter(|mount| path.starts_with(&mount.point));
-        let mount =
-            above.max_by_key(|mount| (Some(&mount.number) == number.as_ref(), mount.point.components().count()));
-        let mount = mount.cloned().unwrap_or_else(|| Mount { point: "/".into(), ..Mount::default() });
+        let number = number_at(&path);
+        let mount = Mount::among(mounts, &path).unwrap_or_else(|| Mount { point: "/".into(), ..Mount::default() });
         let device = BlockDevice::numbered(&mount.number).or_else(|| BlockDevice::at(Path::new(&mount.source)));
         let pool = mount.source.split('/').next().filter(|_| mount.kind == "zfs").map(|pool| format!("zfs {pool}"));
         let mut disks: BTreeSet<String> = number.into_iter().chain(pool).collect();
@@ -170,16 +166,42 @@ fn physical_disks(device: &Path) -> Vec<String> {
     }
 }
 
-/// One line of `mountinfo`.
+/// One line of `/proc/self/mountinfo`.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-struct Mount {
-    /// `major:minor`.
-    number: String,
+pub struct Mount {
+    /// `major:minor`. The major number is 0 where there is no device, or more than one.
+    pub number: String,
     /// The folder of the file system that appears at `point`.
-    root: PathBuf,
-    point: PathBuf,
-    kind: String,
-    source: String,
+    pub root: PathBuf,
+    /// Where it is mounted.
+    pub point: PathBuf,
+    /// The type of the file system, such as `ext4`.
+    pub kind: String,
+    /// Usually the device's file.
+    pub source: String,
+}
+
+impl Mount {
+    /// The mount that holds `path`, or would hold it. `None` without `/proc`.
+    pub fn of(path: &Path) -> Option<Self> {
+        Self::among(&Self::all(), &resolve(path))
+    }
+
+    fn all() -> Vec<Self> {
+        mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default())
+    }
+
+    fn among(mounts: &[Self], path: &Path) -> Option<Self> {
+        let number = number_at(path);
+        // Of several mounts on one folder the last one is visible. Btrfs gives files another number than their mount.
+        let above = mounts.iter().filter(|mount| path.starts_with(&mount.point));
+        above.max_by_key(|mount| (Some(&mount.number) == number.as_ref(), mount.point.components().count())).cloned()
+    }
+}
+
+/// The device number of `path`, or of the nearest folder above it that exists.
+fn number_at(path: &Path) -> Option<String> {
+    path.ancestors().find_map(|path| path.metadata().ok()).map(|found| device_number(found.dev()))
 }
 
 fn mounts(table: &[u8]) -> Vec<Mount> {

@@ -1,6 +1,7 @@
 //! Judges the copies of the archive: which are offline, and which need attention. `status`, e-mail and the page share this.
 
 use plantao_client_core::archive::DAY_MS;
+use plantao_client_core::archive::names_a_bucket;
 use plantao_domain::archive::{CopyKind, CopyRow};
 use plantao_domain::{ClusterTime, CopyId, NodeId, View, rows};
 use plantao_node_data::requests::Error;
@@ -31,7 +32,7 @@ impl Backup {
     pub(crate) fn kind(&self) -> Option<CopyKind> {
         match (&self.row.medium, &self.row.content.place) {
             (Some(medium), _) => Some(medium.kind),
-            (None, place) if place.starts_with("s3://") => Some(CopyKind::Bucket),
+            (None, place) if names_a_bucket(place) => Some(CopyKind::Bucket),
             (None, place) => place.ends_with("/.").then_some(CopyKind::Folder),
         }
     }

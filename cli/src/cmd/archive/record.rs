@@ -3,6 +3,7 @@
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::AdminNode;
+use plantao_client::archive::names_a_bucket;
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind, GetArchiveResponse};
 use plantao_text::disks as say;
 
@@ -11,7 +12,7 @@ const FOLDER_MARK: &str = "/.";
 
 /// Gives a copy the kind that its place shows, which an older node does not report.
 pub(super) fn complete(copy: &mut ArchiveCopy) {
-    if copy.place.starts_with("s3://") {
+    if names_a_bucket(&copy.place) {
         copy.set_kind(CopyKind::Bucket);
     } else if let Some(place) = copy.place.strip_suffix(FOLDER_MARK) {
         copy.place = place.to_owned();

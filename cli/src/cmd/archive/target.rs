@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::ids;
 use crate::session::Session;
 use plantao_client::Id;
-use plantao_client::archive::COPY_ID_FILE;
+use plantao_client::archive::{COPY_ID_FILE, names_a_bucket};
 use plantao_client::volume::{BlockDevice, Volume, VolumeKind, configured_mount_points};
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::fs;
@@ -19,7 +19,7 @@ const REMEMBERED_MAX: usize = 100;
 
 /// The place `name` in the form in which the network records it, without id and content.
 pub(super) fn describe(name: &str) -> ArchiveCopy {
-    if name.starts_with("s3://") {
+    if names_a_bucket(name) {
         return ArchiveCopy { place: name.to_owned(), kind: CopyKind::Bucket.into(), ..ArchiveCopy::default() };
     }
     let volume = Volume::of(Path::new(name));

@@ -8,6 +8,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use clap::{Args, Subcommand, ValueEnum};
+use plantao_client::archive::names_a_bucket;
 use plantao_proto::admin::v1::{self, DrillScenario, DrillVerdict};
 use plantao_text::archive::ArchiveSay;
 use std::path::{Path, PathBuf};
@@ -80,9 +81,8 @@ async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
         return Err(Failure::BadValue { field: "--from", why: "only the scenario ransomware reads a copy".to_owned() });
     }
     // The node has another working directory.
-    let absolute = |from: &String| {
-        Some(std::path::absolute(from).ok().filter(|_| !from.starts_with("s3://"))?.display().to_string())
-    };
+    let absolute =
+        |from: &String| Some(std::path::absolute(from).ok().filter(|_| !names_a_bucket(from))?.display().to_string());
     let copy = args.from.as_ref().and_then(absolute).or(args.from).unwrap_or_default();
     let (node, about) = Archives::ask(session).await?.only(args.node.as_deref())?.best_unit();
     let number = node

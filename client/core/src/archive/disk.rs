@@ -4,6 +4,7 @@ use super::place::{Backend, Entry, Files};
 use super::{Error, FILE_BYTES_MAX, Unfit};
 use crate::files::{self, Readers};
 use crate::time::unix_ms;
+use crate::volume::Mount;
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File, TryLockError};
@@ -88,16 +89,8 @@ impl Disk {
     }
 }
 
-/// Whether the file system on `device` is FAT, by the kernel's table of mounts.
-fn is_fat(device: u64) -> bool {
-    let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-    mounts.lines().any(|mount| {
-        let Some((place, kind)) = mount.split_once(" - ") else { return false };
-        let is_device =
-            |point: &str| fs::metadata(point.replace("\\040", " ")).is_ok_and(|found| found.dev() == device);
-        matches!(kind.split(' ').next(), Some("vfat" | "msdos" | "fuse.fusefat"))
-            && place.split(' ').nth(4).is_some_and(is_device)
-    })
+fn is_fat(folder: &Path) -> bool {
+    Mount::of(folder).is_some_and(|mount| matches!(mount.kind.as_str(), "vfat" | "msdos" | "fuse.fusefat"))
 }
 
 fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
@@ -149,7 +142,7 @@ impl Backend for Disk {
             return Err(Error::Unfit { place: self.name(), why: Unfit::DataDirectory });
         }
         // A copy that an older program began on FAT32 goes on for as long as it fits.
-        if self.with("archive", |disk, archive| Ok(is_fat(disk.device) && !archive.exists())).await? {
+        if self.with("archive", |disk, archive| Ok(is_fat(&disk.root) && !archive.exists())).await? {
             return Err(Error::Unfit { place: self.name(), why: Unfit::Fat });
         }
         let root = self.with("", |_, root| File::open(root)).await?;

@@ -42,7 +42,7 @@ pub use head::{Grant, Head, SignedGrant};
 pub use history::{Gap, Histories, History, Undecided};
 pub use lineage::{Fork, HistoryId};
 pub use name::{FileKind, FileName, chunk_path, parse_chunk_path};
-pub use place::{Entry, Files, Place};
+pub use place::{Entry, Files, Place, names_a_bucket};
 pub use signature::{PublicKey, Signer};
 pub use sums::{Digest, sha256};
 pub use survey::Survey;

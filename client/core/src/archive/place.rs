@@ -14,6 +14,12 @@ use std::sync::Arc;
 
 /// Entries of a directory that are looked at for a copy in one of them.
 const FOLDERS_MAX: usize = 1_000;
+const BUCKET_SCHEME: &str = "s3://";
+
+/// Whether `name` is that of a bucket and not of a directory.
+pub fn names_a_bucket(name: &str) -> bool {
+    name.starts_with(BUCKET_SCHEME)
+}
 
 /// Something that gives files: a place, or a node over the network.
 #[tonic::async_trait]
@@ -66,7 +72,7 @@ impl Place {
     /// # Errors
     /// The directory is not there, or a setting of the bucket is missing.
     pub fn open(name: &str) -> Result<Self, Error> {
-        match name.strip_prefix("s3://") {
+        match name.strip_prefix(BUCKET_SCHEME) {
             None => Self::directory(Path::new(name), Readers::Everybody),
             #[cfg(feature = "s3")]
             Some(location) => Ok(Self { name: name.to_owned(), backend: Arc::new(Bucket::open(location)?) }),
@@ -100,7 +106,7 @@ impl Place {
 
     /// Whether it is a bucket.
     pub fn is_bucket(&self) -> bool {
-        self.name.starts_with("s3://")
+        names_a_bucket(&self.name)
     }
 
     /// Writes a file durably. After a crash it is whole or absent.

@@ -1,5 +1,6 @@
 //! Settings of recovery drills.
 
+use plantao_client_core::archive::names_a_bucket;
 use plantao_node_base::config::forms::{YEAR, boolean, duration, number, text};
 use plantao_node_base::config::settings;
 use std::time::Duration;
@@ -14,7 +15,7 @@ settings! {
         /// The disk or bucket for the ransomware drill, as this node reaches it; absent: that drill runs on request only.
         copy: Option<String> = "copy", optional("\"/media/backup\""),
             text("an absolute path or s3://BUCKET/PREFIX", |text| {
-                (text.starts_with('/') || text.starts_with("s3://")).then(|| text.to_owned())
+                (text.starts_with('/') || names_a_bucket(text)).then(|| text.to_owned())
             });
         /// A restore may lack changes of this age (RPO).
         rpo_goal: Duration = "rpo_goal", default("\"15min\""), duration(Duration::ZERO..=YEAR);

@@ -6,15 +6,14 @@
 //! ```
 //! A disk that encrypts by itself, or the disk of a virtual machine's host, looks like any other from here.
 
+use plantao_client_core::volume::Mount;
 use rustix::fs::{AtFlags, CWD, StatxAttributes, StatxFlags, major, minor, statx};
 use std::fs;
-use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// LUKS below LVM below RAID is three.
 const DEPTH_MAX: usize = 16;
-const MOUNTS_BYTES_MAX: u64 = 4 << 20;
 
 /// Whether a directory's volume is encrypted.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -42,54 +41,16 @@ fn encryption(directory: &Path) -> Encryption {
     if flags.is_ok_and(|found| found.stx_attributes.contains(StatxAttributes::ENCRYPTED)) {
         return Encryption::Encrypted("fscrypt");
     }
-    let looked = fs::canonicalize(directory).and_then(|directory| Ok((directory, read_mounts()?)));
-    let (directory, mounts) = match looked {
-        Ok(looked) => looked,
-        Err(error) => return Encryption::Unknown(error.to_string()),
-    };
-    let Some(mount) = mount_of(&mounts, &directory) else {
+    if let Err(error) = fs::metadata(directory) {
+        return Encryption::Unknown(error.to_string());
+    }
+    let Some(mount) = Mount::of(directory) else {
         return Encryption::Unknown("/proc/self/mountinfo".to_owned());
     };
     of_mount(&mount, Path::new("/sys"), |source| {
         let device = fs::metadata(source).ok()?.rdev();
         Some(format!("{}:{}", major(device), minor(device)))
     })
-}
-
-fn read_mounts() -> io::Result<String> {
-    let mut text = String::new();
-    fs::File::open("/proc/self/mountinfo")?.take(MOUNTS_BYTES_MAX).read_to_string(&mut text)?;
-    Ok(text)
-}
-
-/// A line of `/proc/self/mountinfo`.
-#[derive(Clone, PartialEq, Eq, Debug)]
-struct Mount {
-    /// `major:minor`; major 0 where there is no device, or more than one.
-    device: String,
-    kind: String,
-    source: String,
-}
-
-/// The mount that holds `directory`: the longest path, and of mounts over each other the last.
-fn mount_of(mounts: &str, directory: &Path) -> Option<Mount> {
-    let read = |line: &str| {
-        let (before, after) = line.split_once(" - ")?;
-        let mut before = before.split(' ');
-        let (device, point) = (before.nth(2)?, before.nth(1)?);
-        let mut after = after.split(' ');
-        let (kind, source) = (after.next()?.to_owned(), plain(after.next()?));
-        Some((PathBuf::from(plain(point)), Mount { device: device.to_owned(), kind, source }))
-    };
-    let holding = mounts.lines().filter_map(read).filter(|(point, _)| directory.starts_with(point));
-    holding.max_by_key(|(point, _)| point.components().count()).map(|(_, mount)| mount)
-}
-
-/// Blanks and the like stand there as `\040`.
-fn plain(text: &str) -> String {
-    [("\\040", " "), ("\\011", "\t"), ("\\012", "\n"), ("\\134", "\\")]
-        .iter()
-        .fold(text.to_owned(), |text, (code, c)| text.replace(code, c))
 }
 
 /// `sys` is where the system describes its devices; `device_of` gives the number of one that a mount names.
@@ -99,8 +60,8 @@ fn of_mount(mount: &Mount, sys: &Path, device_of: impl Fn(&str) -> Option<String
     }
     // btrfs has a number of its own; its source names one of its devices. Others without a device (layers of a container,
     // ZFS, memory, another computer's disk) show nothing of what lies below.
-    let number = match mount.device.starts_with("0:") {
-        false => Some(mount.device.clone()),
+    let number = match mount.number.starts_with("0:") {
+        false => Some(mount.number.clone()),
         true if mount.kind == "btrfs" => device_of(&mount.source),
         true => None,
     };
@@ -161,15 +122,8 @@ mod tests {
     use super::*;
     use std::os::unix::fs::symlink;
 
-    const MOUNTS: &str = "\
-22 1 8:2 / / rw,relatime shared:1 - ext4 /dev/sda2 rw
-30 22 253:1 / /var/lib rw,relatime shared:2 - xfs /dev/mapper/vg-data rw
-31 30 0:41 /@ /var/lib/pla\\040ntao rw shared:3 - btrfs /dev/mapper/secret rw
-32 22 0:50 / /layers rw - overlay overlay rw,lowerdir=/a
-";
-
-    fn on(path: &str) -> Mount {
-        mount_of(MOUNTS, Path::new(path)).unwrap()
+    fn mount(number: &str, kind: &str) -> Mount {
+        Mount { number: number.to_owned(), kind: kind.to_owned(), source: "/dev/sda2".to_owned(), ..Mount::default() }
     }
 
     /// `/sys` with a disk, a partition on it, LUKS on that, LVM on LUKS, and a RAID of LUKS and a second disk.
@@ -204,35 +158,25 @@ mod tests {
     }
 
     #[test]
-    fn the_volume_of_a_directory_is_the_innermost_mount() {
-        assert_eq!(on("/etc").source, "/dev/sda2");
-        assert_eq!(on("/var/lib/other").kind, "xfs");
-        assert_eq!(on("/var/lib/pla ntao/node").source, "/dev/mapper/secret");
-        assert_eq!(on("/var/library").source, "/dev/sda2");
-    }
-
-    #[test]
     fn encryption_below_lvm_counts_and_a_plain_part_spoils_it() {
         let system = system();
         let look = |mount: &Mount| of_mount(mount, system.path(), |_| Some("253:0".to_owned()));
-        let number = |number: &str| Mount { device: number.to_owned(), ..on("/etc") };
-        assert_eq!(look(&on("/etc")), Encryption::Plain("/dev/sda2".to_owned()));
-        assert_eq!(look(&on("/var/lib/x")), Encryption::Encrypted("dm-crypt"));
-        assert_eq!(look(&on("/var/lib/pla ntao")), Encryption::Encrypted("dm-crypt"));
+        assert_eq!(look(&mount("8:2", "ext4")), Encryption::Plain("/dev/sda2".to_owned()));
+        assert_eq!(look(&mount("253:1", "xfs")), Encryption::Encrypted("dm-crypt"));
+        assert_eq!(look(&mount("0:41", "btrfs")), Encryption::Encrypted("dm-crypt"));
         for plain in ["9:0", "253:2"] {
-            assert!(matches!(look(&number(plain)), Encryption::Plain(_)), "{plain}");
+            assert!(matches!(look(&mount(plain, "ext4")), Encryption::Plain(_)), "{plain}");
         }
         // A second, plain device of the same btrfs.
         symlink(system.path().join("sdb"), system.path().join("fs/btrfs/0123/devices/sdb")).unwrap();
-        assert!(matches!(look(&on("/var/lib/pla ntao")), Encryption::Plain(_)));
+        assert!(matches!(look(&mount("0:41", "btrfs")), Encryption::Plain(_)));
     }
 
     #[test]
     fn what_does_not_show_is_unknown_and_never_plain() {
         let system = system();
         let look = |mount: &Mount| of_mount(mount, system.path(), |_| None);
-        let number = |number: &str| Mount { device: number.to_owned(), ..on("/etc") };
-        for mount in [on("/layers/x"), on("/var/lib/pla ntao"), number("7:0"), number("99:0")] {
+        for mount in [mount("0:50", "overlay"), mount("0:41", "btrfs"), mount("7:0", "ext4"), mount("99:0", "ext4")] {
             assert!(matches!(look(&mount), Encryption::Unknown(_)), "{mount:?}");
         }
         let none = Path::new("/none/such");
