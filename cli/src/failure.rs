@@ -417,7 +417,7 @@ impl Failure {
             Self::NotThisStep { .. } => 9092,
             Self::Archive(archive::Error::Damaged { .. }) => 9081,
             Self::Archive(archive::Error::Foreign { .. }) => 9082,
-            Self::Archive(archive::Error::Empty { .. } | archive::Error::Below { .. }) => 9083,
+            Self::Archive(archive::Error::Empty { .. } | archive::Error::WrongFolder { .. }) => 9083,
             Self::Archive(archive::Error::InUse { .. }) => 9084,
             Self::Archive(archive::Error::OtherHistory { .. }) => 9046,
             Self::Archive(archive::Error::Rewound { .. }) => 9047,

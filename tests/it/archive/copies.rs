@@ -105,8 +105,11 @@ pub(crate) fn verify_says_what_a_restore_would_give(clinic: &Clinic) {
     let replayed = clinic.json(0, "plantao archive verify conferido --recovery-file papel.txt");
     assert_eq!(["bookings", "images"].map(|kind| &replayed["check"]["replay"]["counts"][kind]), [6, 1], "{replayed}");
     clinic.says(1, &format!("echo 0000 >errado.txt; {verify} --recovery-file errado.txt"), "did NOT rebuild");
-    // Without these records, as on a disk of an older program, only the rows know that images are missing.
-    clinic.output(0, &format!("rm -r conferido/chunks conferido/archive/*/heads/*.images && {verify}"));
+    for command in ["attach conferido/archive", "attach conferido/chunks/nova", "verify conferido/archive"] {
+        clinic.says(7, &format!("plantao archive {command} --lang en"), "/conferido instead");
+    }
+    clinic.output(0, "test ! -e conferido/archive/archive && test ! -e conferido/chunks/nova");
+    clinic.says(9, &format!("rm -r conferido/chunks conferido/archive/*/heads/*.images && {verify}"), "chunks/lists");
     clinic.says(9, &format!("{verify} --recovery-file papel.txt"), "chunks/");
     clinic.says(9, "plantaod verify --from conferido --recovery-file papel.txt", "chunks/");
     clinic.output(0, "plantao archive attach conferido");

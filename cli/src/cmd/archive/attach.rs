@@ -70,6 +70,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     let network = archives.best_informed().clone();
     let nodes = archives.only(args.node.as_deref())?.nodes;
     let (target, remembered) = (target::describe(&args.to.place), Remembered::load(session));
+    target::check_not_nested(&target)?;
     if !args.folder {
         target::check_mounted(&target, &[network.copies.as_slice(), &remembered.disks].concat())?;
     }

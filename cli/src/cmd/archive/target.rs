@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::ids;
 use crate::session::Session;
 use plantao_client::Id;
-use plantao_client::archive::{COPY_ID_FILE, names_a_bucket};
+use plantao_client::archive::{COPY_ID_FILE, Error, enclosing_copy, names_a_bucket};
 use plantao_client::volume::{BlockDevice, Volume, VolumeKind, configured_mount_points};
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::fs;
@@ -39,6 +39,17 @@ pub(super) fn describe(name: &str) -> ArchiveCopy {
         }
     }
     copy
+}
+
+/// Refuses to begin a copy among the files of another one. A copy that an older program began there goes on.
+pub(super) fn check_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
+    let path = Path::new(&target.place);
+    match enclosing_copy(path) {
+        Some(folder) if target.kind() != CopyKind::Bucket && stored_id(path).is_none() => {
+            Err(Error::WrongFolder { place: target.place.clone(), folder: folder.display().to_string() }.into())
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Refuses a place at which a disk belongs and none is mounted.

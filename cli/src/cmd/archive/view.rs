@@ -307,6 +307,7 @@ pub(crate) mod samples {
             recovery_slot: Vec::new(),
             incarnation: 1,
             lineage: Vec::new(),
+            images: 0,
             sequence: 1,
             until_ms: MOMENT,
         };

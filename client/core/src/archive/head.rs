@@ -111,6 +111,8 @@ pub struct Head {
     pub incarnation: u32,
     /// Those restores and recoveries, from old to new. It is empty in the first history, and in heads of older programs.
     pub lineage: Vec<Fork>,
+    /// How many images the rows hold. It is 0 in heads of older programs.
+    pub images: u64,
     /// Counts the heads of the series.
     pub sequence: u64,
     /// The series holds every change up to this time, apart from its gaps.
@@ -159,11 +161,12 @@ impl Head {
 
     pub(super) fn text(&self) -> String {
         format!(
-            "{}# recovery-slot {}\n# incarnation {}\n{}# sequence {}\n# until {}\n",
+            "{}# recovery-slot {}\n# incarnation {}\n{}# images {}\n# sequence {}\n# until {}\n",
             self.grant.text(),
             HEXLOWER.encode(&self.recovery_slot),
             self.incarnation,
             self.lineage.iter().map(Fork::line).collect::<String>(),
+            self.images,
             self.sequence,
             format_rfc3339(self.until_ms).unwrap_or_default()
         )
@@ -177,6 +180,7 @@ impl Head {
             recovery_slot: HEXLOWER.decode(field(text, "recovery-slot")?.as_bytes()).ok()?,
             incarnation: field(text, "incarnation")?.parse().ok()?,
             lineage: text.lines().filter_map(Fork::parse).collect(),
+            images: field(text, "images").map_or(Some(0), |count| count.parse().ok())?,
             sequence: field(text, "sequence")?.parse().ok()?,
             until_ms: parse_rfc3339(field(text, "until")?).ok()?,
         })

@@ -42,7 +42,7 @@ pub use head::{Grant, Head, SignedGrant};
 pub use history::{Gap, Histories, History, Undecided};
 pub use lineage::{Fork, HistoryId};
 pub use name::{FileKind, FileName, chunk_path, parse_chunk_path};
-pub use place::{Entry, Files, Place, names_a_bucket};
+pub use place::{Entry, Files, Place, enclosing_copy, names_a_bucket};
 pub use signature::{PublicKey, Signer};
 pub use sums::{Digest, sha256};
 pub use survey::Survey;
@@ -99,12 +99,12 @@ pub enum Error {
         /// Directory or bucket.
         place: String,
     },
-    /// There is no head, but a copy lies one folder further down.
+    /// There is no head, but a copy lies one folder further down, or the place is a part of one.
     #[error("{place} is not the folder of the copy; give {folder} instead")]
-    Below {
+    WrongFolder {
         /// The directory.
         place: String,
-        /// The directory in it that holds a copy.
+        /// The directory that holds the copy.
         folder: String,
     },
     /// One writer at a time.

@@ -9,7 +9,7 @@ use crate::files::Readers;
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Entries of a directory that are looked at for a copy in one of them.
@@ -19,6 +19,12 @@ const BUCKET_SCHEME: &str = "s3://";
 /// Whether `name` is that of a bucket and not of a directory.
 pub fn names_a_bucket(name: &str) -> bool {
     name.starts_with(BUCKET_SCHEME)
+}
+
+/// The folder of the copy to whose own files `path` belongs, as `DISK/archive` does. `path` is absolute and without links.
+pub fn enclosing_copy(path: &Path) -> Option<PathBuf> {
+    let parts = path.ancestors().filter(|part| part.ends_with("archive") || part.ends_with("chunks"));
+    parts.filter_map(Path::parent).find(|folder| folder.join(super::COPY_ID_FILE).is_file()).map(Path::to_owned)
 }
 
 /// Something that gives files: a place, or a node over the network.
@@ -98,10 +104,15 @@ impl Place {
     pub fn has_no_archive(&self) -> Error {
         let folders = std::fs::read_dir(&self.name).into_iter().flatten().flatten().take(FOLDERS_MAX);
         let below = folders.map(|entry| entry.path()).find(|folder| folder.join(super::COPY_ID_FILE).is_file());
-        match below.filter(|_| !self.is_bucket()) {
-            Some(folder) => Error::Below { place: self.to_string(), folder: folder.display().to_string() },
+        match below.or_else(|| enclosing_copy(Path::new(&self.name))).filter(|_| !self.is_bucket()) {
+            Some(folder) => Error::WrongFolder { place: self.to_string(), folder: folder.display().to_string() },
             None => Error::Empty { place: self.to_string() },
         }
+    }
+
+    /// Whether it is a node's data directory, which has no lists of its chunks.
+    pub(super) async fn is_data_directory(&self) -> Result<bool, Error> {
+        Ok(!self.is_bucket() && self.read("identity").await?.is_some())
     }
 
     /// Whether it is a bucket.

@@ -39,6 +39,7 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
         recovery_slot: vec![1],
         incarnation: 1,
         lineage: Vec::new(),
+        images: to - from + 1,
         sequence: to,
         until_ms: to as i64 * DAY_MS,
     };
@@ -175,10 +176,20 @@ async fn images_that_are_gone_with_their_lists_or_never_came_are_noticed() {
     let (directory, place) = disk_with(&archive).await;
     std::fs::remove_dir_all(directory.path().join("chunks")).unwrap();
     assert_eq!(check(&place).await.damaged, ["chunks/lists"]);
+    place.remove(&archive.0.head.chunk_count_path()).await.unwrap();
+    assert_eq!(check(&place).await.damaged, ["chunks/lists"], "the signed head counts the images too");
     archive.1.0.insert(chunk_path(&[9; 32]), "not that chunk".into());
     attach(&place, &archive, Recheck::Names, 0).await.unwrap();
     let found = check(&place).await;
     assert_eq!((found.damaged.len(), found.missing_chunks[&archive.0.head.series()]), (0, 1));
+}
+
+#[tokio::test]
+async fn a_whole_copy_of_an_older_tool_needs_no_count_of_its_chunks() {
+    let archive = archive(1, 1, 2);
+    let (_directory, place) = disk_with(&archive).await;
+    place.remove(&archive.0.head.chunk_count_path()).await.unwrap();
+    assert_eq!(check(&place).await.damaged, [""; 0]);
 }
 
 #[tokio::test]
@@ -212,7 +223,7 @@ async fn a_copy_in_a_folder_of_the_disk_is_named() {
     assert!(matches!(place.has_no_archive(), Error::Empty { .. }));
     place.write(&format!("Cópia/{COPY_ID_FILE}"), "x".into()).await.unwrap();
     let refusal = verify(&place, Recheck::Names, &|_, _| ()).await.unwrap_err();
-    assert!(matches!(&refusal, Error::Below { folder, .. } if folder.ends_with("/Cópia")), "{refusal}");
+    assert!(matches!(&refusal, Error::WrongFolder { folder, .. } if folder.ends_with("/Cópia")), "{refusal}");
 }
 
 #[tokio::test]

@@ -60,6 +60,9 @@ pub async fn verify(
             // The most recent catalog is the last. An earlier one may count chunks that a repair could not list again.
             chunks_min = count.listed;
             missing_chunks.insert(catalog.head.series(), count.missing);
+        } else if catalog.head.images > chunks_min && !place.is_data_directory().await? {
+            // An older tool wrote the copy, or the count is lost too. Each image has at least one chunk of its own.
+            chunks_min = catalog.head.images;
         }
     }
     let has_lost_lists = damaged_lists.is_empty() && (chunks.len() as u64) < chunks_min;

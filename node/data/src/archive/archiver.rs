@@ -224,6 +224,7 @@ impl Archiver {
         if let Some(cluster) = rows::cluster(&*self.0.input.state).map_err(WriteError::input)? {
             writer.series.set_lineage(lineage::of(&cluster, self.0.identity.incarnation));
         }
+        writer.series.set_images(rows::images_head(&*self.0.input.state).map_err(WriteError::input)?.images);
         let news = std::mem::take(&mut *self.news());
         for name in &news.damaged {
             writer.series.recheck(name).await?;
@@ -252,6 +253,7 @@ impl Archiver {
                 recovery_slot: recovery_slot.0,
                 incarnation,
                 lineage: Vec::new(),
+                images: 0,
                 sequence: 0,
                 until_ms: 0,
             };

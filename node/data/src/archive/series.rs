@@ -111,6 +111,12 @@ impl Series {
         self.head.lineage = lineage;
     }
 
+    /// For the next head.
+    pub(super) fn set_images(&mut self, images: u64) {
+        self.is_changed |= self.head.images != images;
+        self.head.images = images;
+    }
+
     pub(super) fn periods(&self) -> &[Period] {
         &self.periods
     }
