@@ -41,7 +41,7 @@ pub(crate) enum NoticeCommand {
 }
 
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("change").required(true).multiple(true).args(["smtp", "from", "to", "contact", "off"])))]
+#[command(group(ArgGroup::new("change").required(true).multiple(true).args(["smtp", "user", "password_file", "from", "to", "contact", "off"])))]
 pub(crate) struct SetArgs {
     /// Mail server, host:port; replaces its TLS and login too
     #[arg(long, value_name = "ADDRESS", value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -53,10 +53,10 @@ pub(crate) struct SetArgs {
     #[arg(long, value_name = "FILE", requires = "smtp")]
     smtp_ca: Option<PathBuf>,
     /// Login at the mail server
-    #[arg(long, value_name = "NAME", requires = "smtp")]
+    #[arg(long, value_name = "NAME")]
     user: Option<String>,
     /// File with its password; default: ask for it
-    #[arg(long, value_name = "FILE", requires = "user")]
+    #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
     /// Sender
     #[arg(long, value_name = "EMAIL")]
@@ -119,26 +119,38 @@ async fn set(network: &Cluster, request: SetMailRequest) -> Result<(), Failure> 
     .map_err(Failure::of_order)
 }
 
-/// All settings after the request; `None` if they would lack a password or a server.
+/// All settings after the request; `None` if they would lack a server or a part of its login.
 fn completed(request: &SetMailRequest, old: &Mail) -> Option<Mail> {
     let new = request.mail.as_ref()?;
     let pick = |keep| if keep { old } else { new };
-    let whole = Mail {
+    let mut whole = Mail {
         from: pick(request.keep_from).from.clone(),
         to: pick(request.keep_to).to.clone(),
         contact: pick(request.keep_contact).contact.clone(),
         ..pick(request.keep_server).clone()
     };
-    let lacks_server = whole.server.is_empty() && !(whole.from.is_empty() && whole.to.is_empty());
-    (!lacks_server && (!request.keep_server || old.user.is_empty())).then_some(whole)
+    if request.new_login {
+        whole.password.clone_from(&new.password);
+        if !new.user.is_empty() {
+            whole.user.clone_from(&new.user);
+        }
+    }
+    let lacks_server =
+        whole.server.is_empty() && !(whole.from.is_empty() && whole.to.is_empty() && whole.user.is_empty());
+    let lacks_login =
+        if request.new_login { whole.user.is_empty() } else { request.keep_server && !old.user.is_empty() };
+    (!lacks_server && !lacks_login).then_some(whole)
 }
 
 fn request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> {
+    // A new server comes with its whole login. With a password alone, the node says that the user is missing.
+    let new_login = if args.user.is_some() { args.smtp.is_none() } else { args.password_file.is_some() };
     Ok(SetMailRequest {
         keep_server: !args.off && args.smtp.is_none(),
         keep_from: !args.off && args.from.is_none(),
         keep_to: !args.off && args.to.is_empty(),
         keep_contact: args.contact.is_none(),
+        new_login,
         mail: Some(mail(args, session)?),
     })
 }
@@ -147,8 +159,8 @@ fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
     let read =
         |path: &Path| input::text_file(path, FILE_BYTES_MAX).map(|text| text.trim_end_matches(['\r', '\n']).to_owned());
     let password = match (&args.user, &args.password_file) {
-        (None, _) => String::new(),
         (_, Some(file)) => read(file)?,
+        (None, None) => String::new(),
         _ if session.may_ask() => input::secret(&remarks::ask_smtp_password(session.out.lang))?,
         _ => return Err(Failure::NeedsConfirmation { flag: "--password-file" }),
     };

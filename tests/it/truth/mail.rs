@@ -1,4 +1,4 @@
-//! E-mail, against a real SMTP server with STARTTLS.
+//! E-mail, against a real SMTP server with STARTTLS or implicit TLS.
 
 use super::leader;
 use crate::first_day::OFFICE;
@@ -21,6 +21,22 @@ class Box(aiosmtpd.handlers.Mailbox):
             return "550 no such mailbox"
         envelope.rcpt_tos.append(address)
         return "250 OK"
+"#;
+
+/// Speaks TLS from the first byte, and wants the password in the file `senha`.
+const IMPLICIT_TLS: &str = r#"
+import aiosmtpd.controller, aiosmtpd.handlers, aiosmtpd.smtp, pathlib, signal, ssl, sys
+def check(server, session, envelope, mechanism, login):
+    wanted = (b"avisos", pathlib.Path("senha").read_bytes().strip())
+    return aiosmtpd.smtp.AuthResult(success=(login.login, login.password) == wanted, handled=False)
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("tls/node.crt", "tls/node.key")
+aiosmtpd.controller.Controller(
+    aiosmtpd.handlers.Mailbox("box"), hostname=sys.argv[1], port=int(sys.argv[2]), server_hostname="smtp", ssl_context=tls,
+    authenticator=check, auth_required=True, auth_require_tls=False, ready_timeout=60,
+).start()
+print("listens now", flush=True)
+signal.pause()
 "#;
 
 fn server(site: &Site) -> Running {
@@ -47,6 +63,38 @@ fn expect(site: &Site, subjects: &[&str]) -> String {
     });
     assert!(fits && mail.lines().count() == subjects.len(), "{subjects:?}:\n{mail}");
     mail
+}
+
+#[test]
+fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
+    let mut site = Site::new();
+    if site.spawn("centro", "python3 -c 'import aiosmtpd'").end().0 != 0 {
+        return skip("Python's aiosmtpd is not installed");
+    }
+    site.follow(
+        "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade\n```",
+    );
+    // Only root may listen on that port. Any other needs the flag.
+    let may_listen = std::net::TcpListener::bind((site.address("centro"), 465)).is_ok();
+    let (port, security) = if may_listen { (465, "") } else { (4650, "--security tls") };
+    std::fs::write(site.path("centro/server.py"), IMPLICIT_TLS).unwrap();
+    let smtp = site.spawn("centro", &format!("echo velha >senha; exec python3 server.py 10.0.0.1 {port}"));
+    smtp.word_after("listens");
+
+    let set = format!("plantao notice set --smtp 10.0.0.1:{port} {security} --from a@c.example --to dona@c.example");
+    site.until("centro", "plantao notice set --password-file senha", 2, "--smtp");
+    site.until("centro", &format!("{set},ti.c.example"), 2, r#"não é válido: "ti.c.example""#);
+    site.until("centro", &format!("{set} && plantao notice test"), 6, "autoridade desconhecida");
+    site.until(
+        "centro",
+        &format!("{set} --smtp-ca tls/ca.crt && plantao notice set --password-file senha"),
+        2,
+        "--user",
+    );
+    site.run("centro", "plantao notice set --user avisos --password-file senha && plantao notice test");
+    site.until("centro", "echo nova >senha; plantao notice test", 6, "535");
+    site.run("centro", "plantao notice set --password-file senha && plantao notice test");
+    assert_eq!(site.run("centro", READ).matches("Teste de aviso").count(), 2);
 }
 
 #[test]

@@ -98,7 +98,7 @@ fn greeting(sender_domain: &str, network: &str) -> String {
 }
 
 fn mailbox(text: &str) -> anyhow::Result<Mailbox> {
-    text.parse().context("an e-mail address is not valid")
+    text.parse().ok().with_context(|| format!("this e-mail address is not valid: {text:?}"))
 }
 
 fn message(mail: &Mail, network: &str, notice: &Notice) -> anyhow::Result<Message> {

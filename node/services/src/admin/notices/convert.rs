@@ -11,13 +11,20 @@ use plantao_proto::admin::v1::{self, MailSecurity};
 pub(super) fn changed(view: &dyn View, request: &v1::SetMailRequest) -> Result<Mail, Error> {
     let (old, new) = (rows::mail(view)?, mail(request.mail.clone().unwrap_or_default()));
     let pick = |keep| if keep { &old } else { &new };
-    Ok(Mail {
+    let mut mail = Mail {
         from: pick(request.keep_from).from.clone(),
         to: pick(request.keep_to).to.clone(),
         contact: pick(request.keep_contact).contact.clone(),
         // A stored password never goes to another server.
         ..pick(request.keep_server).clone()
-    })
+    };
+    if request.new_login {
+        mail.password = new.password;
+        if !new.user.is_empty() {
+            mail.user = new.user;
+        }
+    }
+    Ok(mail)
 }
 
 fn mail(wire: v1::Mail) -> Mail {

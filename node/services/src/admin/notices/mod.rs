@@ -23,8 +23,11 @@ impl v1::notice_service_server::NoticeService for Notices {
         let mail = convert::changed(&**self.requests.state(), wanted).map_err(|error| status(&error))?;
         if !mail.server.is_empty() {
             smtp::check(&mail).map_err(|error| Status::invalid_argument(error.to_string()))?;
-        } else if wanted.keep_server && !(wanted.keep_from && wanted.keep_to) {
+        } else if wanted.keep_server && (wanted.new_login || !wanted.keep_from || !wanted.keep_to) {
             return Err(Status::invalid_argument("no mail server is set; give it with --smtp"));
+        }
+        if wanted.new_login && mail.user.is_empty() {
+            return Err(Status::invalid_argument("the mail server has no login; give it with --user"));
         }
         order(&self.requests, &request, |_| Ok(convert::set(mail))).await?;
         // The caller sends a test message next.
