@@ -9,7 +9,7 @@ pub(crate) mod rows;
 
 pub use commands::{BeginDrill, EndDrill, FINDING_BYTES_MAX, LEVEL_OF_DRILLS, NoteCopy, PLACE_BYTES_MAX};
 pub use report::{CopyEvent, ReportCopy};
-pub use restore::{FirstNode, prepare_restore};
+pub use restore::{FirstNode, prepare_restore, without_mail};
 pub use restored::{reason_of_restore, restored_at};
 pub use rows::{
     CopyContent, CopyKind, CopyMedium, CopyRow, DRILL_MS_MAX, DrillResult, DrillRow, Measure, Scenario, Verdict,

@@ -4,6 +4,7 @@
 use crate::id::NodeId;
 use crate::lead::rows::{handover_key, lead_policy_key};
 use crate::members::rows::{self, ClusterRow, LayoutRow, NodeDescription, NodeRow};
+use crate::notices::rows::{Mail, mail, mail_key, notice_key, outbox};
 use crate::row::{PAGE_ROWS_MAX, delete, put};
 use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
@@ -41,6 +42,24 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNod
     let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_key(&row.token));
     for key in tokens.chain([rows::standing_key(node), handover_key(), lead_policy_key()]) {
         delete(&mut changes, key);
+    }
+    Ok(changes)
+}
+
+/// Ends e-mail in restored rows and drops the messages that wait. `SetMail` would announce that to the real recipients, who
+/// must not hear from a rehearsal.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn without_mail(view: &dyn View) -> Result<Changes, ViewFault> {
+    let mut changes = Changes::new();
+    let Mail { server, contact, .. } = mail(view)?;
+    // A network below format level 4 must not get this row.
+    if !server.is_empty() {
+        put(&mut changes, mail_key(), &Mail { contact, ..Mail::default() });
+    }
+    for notice in outbox(view)? {
+        delete(&mut changes, notice_key(notice.at, &notice.id));
     }
     Ok(changes)
 }

@@ -139,7 +139,7 @@ pub struct Outage {
     pub was_stopped: bool,
 }
 
-pub(super) fn mail_key() -> Vec<u8> {
+pub(crate) fn mail_key() -> Vec<u8> {
     key(prefix::MAIL, &[])
 }
 
@@ -162,7 +162,7 @@ pub fn incidents(view: &dyn View) -> Result<Vec<Incident>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::INCIDENT, &[])), Order::Ascending, PAGE_ROWS_MAX)
 }
 
-pub(super) fn notice_key(at: ClusterTime, id: &str) -> Vec<u8> {
+pub(crate) fn notice_key(at: ClusterTime, id: &str) -> Vec<u8> {
     key(prefix::NOTICE, &[&at.to_key(), id.as_bytes()])
 }
 

@@ -1,7 +1,6 @@
 //! Judges the copies of the archive: which are offline, and which need attention. `status`, e-mail and the page share this.
 
-use plantao_client_core::archive::DAY_MS;
-use plantao_client_core::archive::names_a_bucket;
+use plantao_client_core::archive::{DAY_MS, names_a_bucket};
 use plantao_domain::archive::{CopyKind, CopyRow};
 use plantao_domain::{ClusterTime, CopyId, NodeId, View, rows};
 use plantao_node_data::requests::Error;

@@ -116,7 +116,7 @@ const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
 pub fn main() -> ExitCode {
     let arguments: Arguments = super::help::parse();
     let console = arguments.console();
-    let report = |error: &anyhow::Error| report(error, console);
+    let report = |error: &anyhow::Error| report(error, &arguments.command, console);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(async_threads()).enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
@@ -152,8 +152,13 @@ pub fn main() -> ExitCode {
 }
 
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
-fn report(error: &anyhow::Error, console: Console) -> ExitCode {
-    eprintln!("plantaod: {}", console.translate(error));
+fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCode {
+    let mut message = console.translate(error);
+    // The reader of archives asks for another copy by the flag that all other commands have.
+    if matches!(command, Command::Setup(_)) && error.is::<ReadError>() {
+        message = message.replace(" --from", " --restore");
+    }
+    eprintln!("plantaod: {message}");
     for cause in error.chain().skip(1) {
         eprintln!("  {}", console.translate(format_args!("because {cause}")));
     }

@@ -2,6 +2,7 @@
 
 use crate::first_day::site::{Running, Site};
 use crate::machine::skip;
+use crate::truth::alerts::{expect, mail_server};
 use plantao_client::AdminNode;
 use plantao_proto::admin::v1;
 use serde_json::Value;
@@ -83,15 +84,24 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
     if let (1.., why) = site.spawn("centro", prepare).end() {
         return skip(&format!("no ext4 disk can be mounted here: {why}"));
     }
-    let centro = set_up(&mut site, "centro", "");
+    let centro = set_up(&mut site, "centro", r#"--set 'notices.after="1s"'"#);
     a_folder_is_named_and_a_missing_disk_is_refused(&site);
     a_clone_becomes_a_copy_of_its_own(&site);
     the_socket_only_copies(&site);
+    let _server = mail_server(&site);
+    site.run(
+        "centro",
+        "plantao notice set --smtp 10.0.0.1:2525 --security none --from a@c.example --to dona@c.example",
+    );
     plugging_in_a_known_disk_starts_its_backup(&site, &centro);
+    a_second_disk_that_does_not_mount_gets_an_e_mail_of_its_own(&site, &centro);
 
     // A rehearsal from the disk that the service wrote last.
     port(&site).by_hand("a", "cp -a /media/cofre/plantao /media/ensaio");
-    let spare = set_up(&mut site, "reserva", "--restore /media/ensaio --recovery-file papel.txt");
+    a_restore_warns_of_e_mail_and_names_its_own_flags(&site);
+    let spare = set_up(&mut site, "reserva", "--restore /media/ensaio --recovery-file papel.txt --no-mail");
+    let mail = &site.json("reserva", "plantao notice show")["mail"];
+    assert!(mail["server"] == "" && mail["waiting"] == serde_json::json!([]), "{mail}");
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Nova"));
     let usb = port(&site);
     let service = usb.serve("reserva");
@@ -164,4 +174,25 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     assert!(!usb.visit("foreign", host, "O backup falhou"), "it has only the UUID of a known disk");
     drop(service);
     usb.by_hand("a", &format!("test -e {old} && test -z \"$(find /media/cofre/plantao -user root)\" && rm {old}"));
+}
+
+/// The first disk at this path has failed already, and is not repaired.
+fn a_second_disk_that_does_not_mount_gets_an_e_mail_of_its_own(site: &Site, host: &str) {
+    expect(site, "falhou", "dona");
+    // Linux refuses a file system with a feature that it does not know.
+    site.run("centro", "debugfs -w -R 'feature FEATURE_I31' b");
+    let usb = port(site);
+    let _service = usb.serve("centro");
+    assert!(!usb.visit("b", host, "O backup falhou"));
+    expect(site, "falhou", "dona dona");
+}
+
+fn a_restore_warns_of_e_mail_and_names_its_own_flags(site: &Site) {
+    let copy = "/media/ensaio --recovery-file papel.txt";
+    let restore = format!("plantaod restore --lang pt-br --set node.data_dir=$PWD/restaurado --from {copy}");
+    let said = site.run("centro", &restore);
+    assert!(said.contains("destinatários de verdade da clínica (1)") && said.contains("--no-mail"), "{said}");
+    let setup = "plantaod setup --network clinica --name centro --host 10.0.0.9 --authority /media/outra";
+    let said = site.until("cedo", &format!("{setup} --restore {copy} --at '2020-01-01 08:00'"), 2, "com --restore");
+    assert!(!said.contains("--from"), "{said}");
 }

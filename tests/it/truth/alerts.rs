@@ -2,7 +2,7 @@
 
 use super::leader;
 use crate::first_day::OFFICE;
-use crate::first_day::site::{Site, eventually};
+use crate::first_day::site::{Running, Site, eventually};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Writes `RECIPIENT SUBJECT` to `mails`. While the file `full` exists, it defers `ti` at once and `rh` after the data.
@@ -32,6 +32,12 @@ class Session(socketserver.StreamRequestHandler):
 socketserver.ThreadingTCPServer((sys.argv[1], 2525), Session).serve_forever()
 "#;
 
+/// Starts that server on `centro`.
+pub(crate) fn mail_server(site: &Site) -> Running {
+    std::fs::write(site.path("centro/server.py"), SERVER).unwrap();
+    site.spawn("centro", "exec python3 server.py 10.0.0.1")
+}
+
 /// Who has received a message with these words, in alphabetical order and with repeats.
 fn recipients(site: &Site, words: &str) -> String {
     let mails = std::fs::read_to_string(site.path("centro/mails")).unwrap_or_default();
@@ -42,7 +48,7 @@ fn recipients(site: &Site, words: &str) -> String {
 }
 
 #[track_caller]
-fn expect(site: &Site, words: &str, expected: &str) {
+pub(crate) fn expect(site: &Site, words: &str, expected: &str) {
     eventually(|| {
         Some(recipients(site, words))
             .filter(|found| found == expected)
@@ -64,8 +70,8 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     let mut site = Site::new();
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "1s".into()), ("PLANTAO_NOTICES_PAGE_SILENCE", "4s".into())];
     site.follow(include_str!("../../../docs/operations/instalar.md"));
-    std::fs::write(site.path("centro/server.py"), SERVER).unwrap();
-    let _server = site.spawn("centro", "touch full; exec python3 server.py 10.0.0.1");
+    site.run("centro", "touch full");
+    let _server = mail_server(&site);
     site.until(OFFICE, "plantao notice set --to dona@c.example", 2, "--smtp");
     site.run(
         OFFICE,

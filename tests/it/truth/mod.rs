@@ -1,6 +1,6 @@
 //! What operators and owners are told is true: status, causes, history, runbooks, e-mail.
 
-mod alerts;
+pub(crate) mod alerts;
 mod desk;
 mod mail;
 

@@ -51,6 +51,9 @@ pub(in crate::cmd) struct Setup {
     /// Restore although no copy has some files intact.
     #[arg(long, requires = "restore")]
     accept_loss: bool,
+    /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
+    #[arg(long, requires = "restore")]
+    no_mail: bool,
     #[command(flatten)]
     config: ConfigArguments,
 }
@@ -99,7 +102,10 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let config = machine.prepare(&name, &ports, Purpose::Unit)?;
     let authority = certify(&mut machine, &config, &network, &medium, &phrase)?;
     match &archive {
-        Some(archive) => restore::restore(&config, archive, Output::Text, runtime)?,
+        Some(archive) => {
+            let mailing = if arguments.no_mail { restore::Mailing::End } else { restore::Mailing::Keep };
+            restore::restore(&config, archive, mailing, Output::Text, runtime)?;
+        }
         None => {
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;
             match &arguments.recovery_file {

@@ -16,13 +16,20 @@ use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
 use plantao_domain::Changes;
-use plantao_domain::archive::{FirstNode, prepare_restore};
+use plantao_domain::archive::{FirstNode, prepare_restore, without_mail};
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
 use std::path::Path;
+
+/// What becomes of the restored mail settings.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::cmd) enum Mailing {
+    Keep,
+    End,
+}
 
 /// What happened after the restored time and must not be undone.
 #[derive(Default)]
@@ -87,6 +94,7 @@ pub(super) fn begin(
     state: &dyn StateStore,
     replayed: Replayed,
     later: Later,
+    mailing: Mailing,
     platform: &Platform,
 ) -> anyhow::Result<u64> {
     let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
@@ -110,6 +118,9 @@ pub(super) fn begin(
         FirstNode { node, description, next_node: NodeId(later.next_node), at },
     )?);
 
+    if mailing == Mailing::End {
+        rows.write(without_mail(&state)?);
+    }
     rows.write(later.ended);
     let revocations = later.revocations.len() as u64;
     let mut applied =

@@ -32,9 +32,10 @@ use anyhow::{Context, bail};
 use directory::Unfinished;
 pub(super) use images::put_chunks;
 use incarnation::Later;
+pub(super) use incarnation::Mailing;
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
-use plantao_domain::{NodeId, upgrade};
+use plantao_domain::{NodeId, rows, upgrade};
 use serde_json::json;
 use std::io::Write;
 use std::sync::Arc;
@@ -48,6 +49,9 @@ pub struct Restore {
     config: ConfigArguments,
     #[command(flatten)]
     archive: ArchiveArguments,
+    /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
+    #[arg(long)]
+    no_mail: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = Output::Text)]
     output: Output,
@@ -59,7 +63,8 @@ pub struct Restore {
 /// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
-    restore(&arguments.config.load()?, &arguments.archive, arguments.output, runtime)?;
+    let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Keep };
+    restore(&arguments.config.load()?, &arguments.archive, mailing, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other computer")?;
     }
@@ -70,12 +75,13 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
 pub(super) fn restore(
     config: &Config,
     archive: &ArchiveArguments,
+    mailing: Mailing,
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let _owner = KeepOwner::of(&DataDir::new(&config.node.data_dir));
     let sources = archive.open(runtime)?;
-    let node = NewNode::from_archive(config, &sources, archive.at)?;
+    let node = NewNode::from_archive(config, &sources, archive.at, mailing)?;
     put_chunks(config, &sources, &node.state, |_| true)?;
     let revoked = sources.revoked_certificates()?;
     super::archived::warn_of_buckets(&sources);
@@ -83,6 +89,7 @@ pub(super) fn restore(
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
     let people = access::people(&sources, &node.state)?;
+    let recipients = rows::mail(&node.state)?.to.len();
     let identity = node.finish(runtime)?;
 
     let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), Translated::default());
@@ -122,6 +129,15 @@ pub(super) fn restore(
     sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
     lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
     access::report(&people, &time);
+    if mailing == Mailing::End {
+        writeln!(out, "e-mail is off in the restored network")?;
+    } else if recipients > 0 {
+        writeln!(
+            out,
+            "warning: the restored network sends e-mail to the clinic's real recipients ({recipients})\n\
+             if this is only a rehearsal, stop this node, and restore again with --no-mail"
+        )?;
+    }
     writeln!(out, "this is node {node} ({name}), the only computer of the restored network until you add the others")?;
     Ok(())
 }
@@ -141,7 +157,12 @@ pub(super) struct NewNode {
 
 impl NewNode {
     /// The rows at `at_ms`, or the newest ones, in the data directory of `config`.
-    pub(super) fn from_archive(config: &Config, sources: &Sources, at_ms: Option<i64>) -> anyhow::Result<Self> {
+    pub(super) fn from_archive(
+        config: &Config,
+        sources: &Sources,
+        at_ms: Option<i64>,
+        mailing: Mailing,
+    ) -> anyhow::Result<Self> {
         let (platform, head) = (Platform::default(), sources.newest());
         let tls = certificates(config, &platform.clock)?;
         let node = match tls.identity() {
@@ -183,7 +204,7 @@ impl NewNode {
             Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
             None => Later::default(),
         };
-        let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, &platform)?;
+        let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, mailing, &platform)?;
         let level = upgrade::level(&state)?;
         identity.raised = (level > LEVEL_FIRST).then(|| Raised { level, program: PROGRAM.to_owned() });
         Ok(Self { state, replayed, consents_revoked, identity, snapshots, seal, tls, directory })

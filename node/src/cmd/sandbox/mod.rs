@@ -4,7 +4,7 @@
 mod client;
 mod machine;
 
-use super::restore::{NewNode, put_chunks};
+use super::restore::{Mailing, NewNode, put_chunks};
 use crate::app::{App, Platform};
 use crate::archive::{Loss, ReadError, Secret, Sources, chunks_of_image};
 use crate::crypto::RootKey;
@@ -48,7 +48,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
     let began = Instant::now();
     let sources = Sources::open(runtime.clone(), &order.places, Secret::Root(root.into()), Loss::Refuse)?;
     let machine = Machine::create(&order.directory, &sources.newest().grant.network)?;
-    let node = NewNode::from_archive(&machine.config, &sources, None)?;
+    let node = NewNode::from_archive(&machine.config, &sources, None, Mailing::Keep)?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
     let restored_ms = node.replayed.time.millis();
     keep_restored(&mut order.samples, view);
