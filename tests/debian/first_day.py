@@ -5,7 +5,8 @@
     tests/debian/first_day.py ROOT target/debian/plantao_*.deb target/debian/plantaod_*.deb
 
 Each machine is an overlay of ROOT in namespaces of its own, and each command has a terminal.
-Then QEMU boots one machine twice under systemd. Needs root, iproute2 and qemu-system-x86.
+Then QEMU boots one machine twice under systemd, and plugs a backup disk into it.
+Needs root, iproute2 and qemu-system-x86.
 """
 
 import os
@@ -13,6 +14,7 @@ import pty
 import re
 import select
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -20,19 +22,37 @@ from pathlib import Path
 
 PAGE = Path(__file__).resolve().parents[2] / "docs/operations/instalar.md"
 MACHINES = ["centro", "jardins", "cofre", "escritorio"]
+PAPER = r"\w{4}(?:-\w{4}){7}"
 PATIENCE_SECONDS = 120
+BOOT_SECONDS_MAX = 1500
 BOOT = """set -e
+page() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/7480; printf "GET / HTTP/1.0\\n\\n" >&3; cat <&3'; }
+plug() { echo 'hand: plug'; until blkid -p /dev/sda >/dev/null 2>&1; do sleep 1; done; }
+unplug() { echo 'hand: unplug'; while [ -e /dev/sda ]; do sleep 1; done; }
 if [ ! -e /etc/plantao/plantaod.toml ]; then
-    mkdir -p /media/autoridade && mount -t tmpfs stick /media/autoridade
+    mkdir -p /media/autoridade /media/backup && mount -t tmpfs stick /media/autoridade
     plantaod setup --network clinica --name centro --host localhost </dev/null
     plantao unit add centro --name Centro
+    plug
+    mount /dev/sda /media/backup
+    plantao archive attach /media/backup/plantao --timeout 120
+    umount /media/backup
+    unplug
     exec systemctl reboot
 fi
-trap 'systemctl poweroff' EXIT
+trap 'journalctl --no-pager -u plantao-backup; systemctl poweroff' EXIT
 plantao unit list --timeout 120 | grep Centro
-page() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/7480; printf "GET / HTTP/1.0\\n\\n" >&3; cat <&3'; }
 until page | grep 'PODE TRABALHAR'; do sleep 1; done
 echo "runs as $(stat -c %U /proc/$(systemctl show -P MainPID plantaod)) after a reboot"
+
+plantao unit add nova --name 'Unidade Nova' --timeout 120
+plug
+until page | grep -E 'Backup concluído|backup falhou|backup não foi feito'; do sleep 2; done
+page | grep 'Pode desconectar o disco'
+echo "mounts of the disk: $(cat /proc/[0-9]*/mountinfo 2>/dev/null | grep -c /dev/sda)"
+unplug
+while page | grep -qi backup; do sleep 2; done
+echo "restarts of the backup service: $(systemctl show -P NRestarts plantao-backup)"
 """
 UNIT = """[Unit]
 FailureAction=poweroff
@@ -117,7 +137,7 @@ def follow(work: Path) -> None:
         if command == "plantaod setup":
             for question, typed in re.findall(r"(.*\]:) ?(.*)", shown):
                 terminal.answer(question, typed)
-            paper = terminal.expect(r"\w{4}(?:-\w{4}){7}")
+            paper = terminal.expect(PAPER)
         if "member add" in command or "context setup" in command:
             terminal.answer("Senha de papel: ", paper)
         if "member add" in command:
@@ -132,17 +152,57 @@ def follow(work: Path) -> None:
         terminal.succeed()
 
 
-def boot(root: Path) -> None:
+def boot(root: Path, disk: Path) -> str:
+    """Runs BOOT, plugs and unplugs `disk` when it asks, and returns the paper passphrase."""
     (root / "boot.sh").write_text(BOOT)
     (root / "etc/systemd/system/trial.service").write_text(UNIT)
-    sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 6G")
+    sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 6G; mkfs.ext4 -q {disk} 64M")
     machine = f"-m 1024 -nographic -nic none -drive file={root}.img,format=raw,if=virtio"
+    port = f"-device virtio-scsi-pci -monitor unix:{root}.monitor,server,nowait"
     kernel = f"-kernel {root}/vmlinuz -initrd {root}/initrd.img"
     options = "root=/dev/vda rw quiet systemd.wants=trial.service"
-    qemu = ["qemu-system-x86_64", *machine.split(), *kernel.split(), "-append", options]
-    said = subprocess.check_output(qemu, stdin=subprocess.DEVNULL, text=True, timeout=900)
-    print(said)
-    assert "Serviço plantaod ativado" in said and "runs as plantao after a reboot" in said
+    qemu = f"timeout {BOOT_SECONDS_MAX} qemu-system-x86_64 {machine} {port} {kernel} -append"
+    orders = {
+        "hand: plug": f"drive_add 0 if=none,id=disk,format=raw,file={disk}\n"
+        "device_add scsi-hd,drive=disk,id=backup\n",
+        "hand: unplug": "device_del backup\n",
+    }
+    said = ""
+    with (
+        subprocess.Popen(
+            [*qemu.split(), options],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            errors="replace",
+        ) as running,
+        socket.socket(socket.AF_UNIX) as monitor,
+    ):
+        is_connected = False
+        for line in running.stdout or []:
+            print(line, end="", flush=True)
+            said += line
+            if order := orders.get(line.strip()):
+                if not is_connected:
+                    monitor.connect(f"{root}.monitor")
+                    is_connected = True
+                monitor.sendall(order.encode())
+    for words in [
+        "Serviço plantaod ativado",
+        "runs as plantao after a reboot",
+        "mounts of the disk: 0",
+        "restarts of the backup service: 0",
+    ]:
+        assert words in said, f"no {words}"
+    return str(re.findall(PAPER, said)[0])
+
+
+def check_backup(root: Path, disk: Path, paper: str) -> None:
+    """The disk was unmounted before it left, and holds the unit that only the service copied."""
+    assert "needs_recovery" not in subprocess.check_output(["dumpe2fs", "-h", disk], text=True)
+    sh(f"e2fsck -fn {disk}; debugfs -R 'rdump /plantao {root}/root' {disk}")
+    (root / "root/outro-papel.txt").write_text(paper)
+    extract = "plantaod extract --from plantao --recovery-file outro-papel.txt --out documentos"
+    Terminal(root, f"{extract} && grep -rl 'Unidade Nova' documentos").succeed()
 
 
 def main() -> None:
@@ -160,7 +220,8 @@ def main() -> None:
     sh(f"mount -t tmpfs stick {stick}; mount --bind {stick} {work}/escritorio/media/autoridade")
     follow(work)
     install(work / "booted", debian, packages)
-    boot(work / "booted")
+    paper = boot(work / "booted", work / "backup.img")
+    check_backup(work / "escritorio", work / "backup.img", paper)
     print("the first day works as the page says")
 
 
