@@ -27,21 +27,24 @@ PATIENCE_SECONDS = 120
 BOOT_SECONDS_MAX = 1500
 BOOT = """set -e
 page() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/7480; printf "GET / HTTP/1.0\\n\\n" >&3; cat <&3'; }
+# An emulated machine may be too slow for a time limit. Each of these commands may be repeated.
+retry() { for _ in 1 2 3 4 5; do "$@" && return; done; return 1; }
 plug() { echo 'hand: plug'; until blkid -p /dev/sda >/dev/null 2>&1; do sleep 1; done; }
 unplug() { echo 'hand: unplug'; while [ -e /dev/sda ]; do sleep 1; done; }
 if [ ! -e /etc/plantao/plantaod.toml ]; then
     mkdir -p /media/autoridade /media/backup && mount -t tmpfs stick /media/autoridade
-    plantaod setup --network clinica --name centro --host localhost </dev/null
-    plantao unit add centro --name Centro
+    retry plantaod setup --network clinica --name centro --host localhost --recovery-file /papel
+    cat /papel
+    plantao unit add centro --name Centro --timeout 120
     plug
     mount /dev/sda /media/backup
-    plantao archive attach /media/backup/plantao --timeout 120
+    retry plantao archive attach /media/backup/plantao --timeout 120
     umount /media/backup
     unplug
     exec systemctl reboot
 fi
 trap 'journalctl --no-pager -u plantao-backup; systemctl poweroff' EXIT
-plantao unit list --timeout 120 | grep Centro
+retry plantao unit list --timeout 120 | grep Centro
 until page | grep 'PODE TRABALHAR'; do sleep 1; done
 echo "runs as $(stat -c %U /proc/$(systemctl show -P MainPID plantaod)) after a reboot"
 
