@@ -159,8 +159,10 @@ fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCod
         message = message.replace(" --from", " --restore");
     }
     eprintln!("plantaod: {message}");
+    // Translated together, "because X is missing" would match the sentence "{} is missing".
+    let because = if console.lang == Lang::PtBr { "porque" } else { "because" };
     for cause in error.chain().skip(1) {
-        eprintln!("  {}", console.translate(format_args!("because {cause}")));
+        eprintln!("  {because} {}", console.translate(cause));
     }
     ExitCode::from(match error.downcast_ref::<ReadError>() {
         Some(ReadError::NotCovered { .. } | ReadError::Forked(_) | ReadError::NoSuchHistory(_)) => exit::USAGE,
