@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
 
-const FILES: [&str; 28] = [
+const FILES: [&str; 29] = [
     "plantao/admin/v1/archive.proto",
     "plantao/admin/v1/certificates.proto",
     "plantao/admin/v1/cluster.proto",
@@ -31,6 +31,7 @@ const FILES: [&str; 28] = [
     "plantao/public/v1/condition.proto",
     "plantao/public/v1/consents.proto",
     "plantao/public/v1/directory.proto",
+    "plantao/public/v1/files.proto",
     "plantao/public/v1/history.proto",
     "plantao/public/v1/images.proto",
     "plantao/public/v1/page.proto",

@@ -89,6 +89,9 @@ pub(crate) enum Command {
     /// Clinical images
     #[command(subcommand)]
     Image(cmd::image::ImageCommand),
+    /// Documents of patients and units: signed terms, reports, contracts
+    #[command(subcommand)]
+    File(cmd::file::FileCommand),
     /// Units
     #[command(subcommand)]
     Unit(cmd::directory::UnitCommand),
@@ -152,8 +155,8 @@ impl Command {
     fn needs(&self) -> Needs {
         use Command::*;
         match self {
-            Watch(_) | Import(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | Unit(_)
-            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
+            Watch(_) | Import(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_)
+            | Unit(_) | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
             Member(_) | Token(_) | Switchover(_) | Failback(_) | History(_) | Notice(_) => Needs::Leader,
             Pki(cmd::pki::PkiCommand::Admit(_) | cmd::pki::PkiCommand::List { dir: None, .. }) => Needs::AdminPorts,
             Pki(_)
@@ -198,6 +201,7 @@ impl Command {
             Self::Record(command) => Box::pin(cmd::record::run(command, session)),
             Self::Consent(command) => Box::pin(cmd::consent::run(command, session)),
             Self::Image(command) => Box::pin(cmd::image::run(command, session)),
+            Self::File(command) => Box::pin(cmd::file::run(command, session)),
             Self::Unit(command) => Box::pin(cmd::directory::units(command, session)),
             Self::Practitioner(command) => Box::pin(cmd::directory::practitioners(command, session)),
             Self::Room(command) => Box::pin(cmd::directory::rooms(command, session)),

@@ -100,6 +100,10 @@ lists! {
     images(patient: Id, newest_first: bool):
         list_images(ListImagesRequest { patient_id: patient.to_wire(), newest_first: newest_first })
         -> Image in images;
+    /// Documents or images, those in use or the withdrawn ones; audited.
+    files(of: &v1::list_files_request::Of, withdrawn: bool, newest_first: bool):
+        list_files(ListFilesRequest { of: Some(of.clone()), withdrawn: withdrawn, newest_first: newest_first })
+        -> File in files;
     /// A patient's consents, without documents.
     consents(patient: Id): list_consents(ListConsentsRequest { patient_id: patient.to_wire() }) -> Consent in consents;
 }
@@ -150,6 +154,12 @@ writes! {
     amend_record(AmendRecordRequest);
     /// Takes a record out of the chart, or brings it back.
     withdraw_record(WithdrawRecordRequest);
+    /// Takes a document or an image out of a chart.
+    withdraw_file(WithdrawFileRequest);
+    /// Removes a unit's document.
+    remove_file(RemoveFileRequest);
+    /// Undoes a withdrawal or a removal.
+    restore_file(RestoreFileRequest);
     /// Grants a consent.
     grant_consent(GrantConsentRequest);
     /// Revokes a consent.

@@ -267,6 +267,38 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao image verify 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913 --endpoint 10.0.0.2:7101 -o json",
         IMAGE,
     ),
+    of("file", "plantao file put laudo.pdf --patient 875ac127", "plantao file list --unit centro", IMAGE),
+    of(
+        "file put",
+        "plantao file put laudo.pdf --patient 875ac127 --kind report",
+        "plantao file put aluguel.pdf --unit centro --kind contract -o json",
+        &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, GoalNotMet, Busy, Connect, Unknown],
+    ),
+    of(
+        "file get",
+        "plantao file get 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913 --out laudo.pdf",
+        "plantao file get 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913 --out -",
+        &[Done, Failed, Usage, NoLeader, NotFound, Denied, Integrity, Connect],
+    ),
+    of("file list", "plantao file list --patient 875ac127", "plantao file list --unit centro --removed", READ),
+    of(
+        "file withdraw",
+        "plantao file withdraw 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913 --reason 'paciente errado'",
+        "plantao file withdraw laudo-7 --reason 'paciente errado' -o json",
+        WRITE,
+    ),
+    of(
+        "file remove",
+        "plantao file remove 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913",
+        "plantao file remove aluguel-2026 -o json",
+        WRITE,
+    ),
+    of(
+        "file restore",
+        "plantao file restore 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913",
+        "plantao file restore aluguel-2026 -o json",
+        WRITE,
+    ),
     of("record", "plantao record list --patient 875ac127", "plantao record get exame-9 --raw", READ),
     of(
         "record list",
@@ -311,7 +343,7 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         "plantao consent grant --patient 875ac127 --unit centro --purpose treatment --from '2026-11-21 09:00' \
          --document termo.pdf",
         "plantao consent grant --patient 875ac127 --unit centro --purpose treatment,clinical-images \
-         --from '2026-11-21 09:00' --until '2027-11-21 09:00' --document termo.pdf --id termo-3",
+         --from '2026-11-21 09:00' --until '2027-11-21 09:00' --term termo.pdf --id termo-3",
         WRITE,
     ),
     of(

@@ -109,6 +109,9 @@ fn reports_are_as_in_their_files() {
     check("image-put.txt", &every_format(cmd::image::samples::put));
     check("image-get.txt", &every_format(cmd::image::samples::get));
     check("image-verify.txt", &every_format(cmd::image::samples::verify));
+    check("file-list.txt", &every_format(cmd::file::samples::removed));
+    check("file-put.txt", &every_format(cmd::file::samples::put));
+    check("file-get.txt", &every_format(cmd::file::samples::get));
     check("record-list.txt", &every_format(cmd::record::samples::list));
     check("record-get.txt", &every_format(cmd::record::samples::get));
     check("consent-list.txt", &every_format(cmd::consent::samples::list));
@@ -150,6 +153,7 @@ fn no_report_moves_the_cursor() {
         cmd::history::samples::some,
         cmd::image::samples::list,
         cmd::image::samples::show,
+        cmd::file::samples::removed,
         cmd::image::samples::put,
         cmd::member::samples::show,
         cmd::upgrade::samples::under_way,

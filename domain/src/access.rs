@@ -36,6 +36,8 @@ pub const fn scope(role: Role, module: Module, action: Action) -> Scope {
         Module::Cluster => members::scope(role, action),
         Module::Keys => keys::scope(role, action),
         Module::Images => images::scope(role, action),
+        Module::Documents => images::document_scope(role, action),
+        Module::UnitDocuments => images::unit_document_scope(role, action),
         Module::People => crate::people::scope(role, action),
     }
 }
@@ -57,7 +59,7 @@ mod tests {
         Role::Integration,
         Role::Node,
     ];
-    const MODULES: [Module; 10] = [
+    const MODULES: [Module; 12] = [
         Module::Directory,
         Module::Patients,
         Module::Agenda,
@@ -68,8 +70,10 @@ mod tests {
         Module::Keys,
         Module::Images,
         Module::People,
+        Module::Documents,
+        Module::UnitDocuments,
     ];
-    const ACTIONS: [Action; 24] = [
+    const ACTIONS: [Action; 25] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -94,6 +98,7 @@ mod tests {
         Action::Review,
         Action::Emergency,
         Action::Block,
+        Action::Withdraw,
     ];
 
     fn print() -> String {

@@ -7,7 +7,7 @@
 mod areas;
 
 use crate::id::*;
-use crate::images::{ChunkEntry, ChunkEpoch, ManifestPart, NewImage, Receipt};
+use crate::images::{ChunkEntry, ChunkEpoch, ManifestPart, NewImage, Receipt, Reinstate, Withdraw};
 use crate::lead::{LeadCause, LeadChange, Leadership};
 use crate::members::cluster::NodeDescription;
 use crate::members::layout::MemberChange;
@@ -490,6 +490,12 @@ pub enum Command {
         #[n(1)]
         chunks: Vec<ChunkEpoch>,
     },
+    /// Takes an image or a document out of use.
+    #[n(62)]
+    WithdrawFile(#[n(0)] Withdraw),
+    /// Brings it back.
+    #[n(63)]
+    ReinstateFile(#[n(0)] Reinstate),
     /// A leader tells how it came to lead. Once for each term; the same again changes nothing.
     #[n(30)]
     NoteLeadership(#[n(0)] Leadership),

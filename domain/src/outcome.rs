@@ -216,6 +216,18 @@ pub enum Rejection {
     #[n(28)]
     #[error("this is still in use")]
     StillInUse,
+    /// A withdrawn image or document is neither read nor stored again.
+    #[n(60)]
+    #[error("this file was withdrawn or removed")]
+    FileWithdrawn,
+    /// Only a unit's documents can be removed.
+    #[n(61)]
+    #[error("a patient's file is part of the chart and cannot be removed")]
+    PartOfChart,
+    /// The time for restoring a unit's document is over.
+    #[n(62)]
+    #[error("the document was removed more than 30 days ago")]
+    RemovedForGood,
     /// The node was drained: it is not to lead.
     #[n(40)]
     #[error("node {node} is drained")]
@@ -482,6 +494,9 @@ impl Rejection {
             Self::WrongClusterState => 1501,
             Self::TokenRefused => 1502,
             Self::NotCovered => 1302,
+            Self::FileWithdrawn => 1310,
+            Self::PartOfChart => 1311,
+            Self::RemovedForGood => 1312,
             Self::UploadClosed => 1601,
             Self::LeaseOver => 1602,
             Self::ManifestIncomplete { .. } => 1603,
@@ -538,6 +553,9 @@ impl Rejection {
             Self::WrongClusterState => "look at the state of the cluster with `plantao status`",
             Self::TokenRefused => "make a new token with `plantao token create`",
             Self::NotCovered => "register the patient's consent to clinical images, and name that one",
+            Self::FileWithdrawn => "if that was a mistake, bring it back with `plantao file restore`",
+            Self::PartOfChart => "withdraw it with a reason: `plantao file withdraw`",
+            Self::RemovedForGood => "store the file again",
             Self::UploadClosed => "look whether the image is there; if not, begin a new upload",
             Self::LeaseOver => "renew the upload and commit again, or begin a new one",
             Self::ManifestIncomplete { .. } => "send the missing part, then commit again",

@@ -7,7 +7,7 @@
 //! 10 to 1b  members, keys, lead, level      40 to 45  agenda                60, 61    answers
 //! 1c, 1d    archive                         1e, 1f    certificates          90 to 94  notices; a0 to a3  people
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
-//! 30 to 33  patients                        58 to 5a  consents              80 to 8f  images; 81, 82: members
+//! 30 to 33  patients                        58 to 5a  consents              80 to 8f, b0, b1  images; 81, 82: members
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.

@@ -31,6 +31,11 @@ pub enum Module {
     Images,
     #[n(9)]
     People,
+    /// Documents in patients' charts.
+    #[n(10)]
+    Documents,
+    #[n(11)]
+    UnitDocuments,
 }
 
 /// What was done to an object.
@@ -92,6 +97,9 @@ pub enum Action {
     Emergency,
     #[n(23)]
     Block,
+    /// A file is taken out of use, and kept.
+    #[n(24)]
+    Withdraw,
 }
 
 /// What an entry is about.
@@ -121,6 +129,8 @@ pub enum Object {
     Many,
     #[n(10)]
     Image(#[n(0)] ImageId),
+    #[n(13)]
+    Document(#[n(0)] ImageId),
     #[n(11)]
     Person(#[n(0)] ActorId),
     /// Days of a unit's agenda with patients' names, as the rows were at `as_of`.

@@ -15,6 +15,8 @@ const KEYS: &[(&str, &str)] = &[
     ("cluster", "rede"),
     ("keys", "chaves"),
     ("images", "imagens"),
+    ("documents", "documentos"),
+    ("unit_documents", "documentos da unidade"),
     // What was done.
     ("read", "consultou"),
     ("create", "criou"),
@@ -30,6 +32,7 @@ const KEYS: &[(&str, &str)] = &[
     ("note_copies", "registrou cópias"),
     ("expire", "venceu"),
     ("restore", "restaurou"),
+    ("withdraw", "retirou"),
     ("drill", "fez simulado"),
     ("merge", "unificou"),
     ("separate", "separou"),
@@ -57,12 +60,18 @@ const KEYS: &[(&str, &str)] = &[
     ("consent", "consentimento"),
     ("node", "nó"),
     ("image", "imagem"),
+    ("document", "documento"),
     ("many", "vários"),
     // Kinds of images.
     ("photo", "foto"),
     ("before", "antes"),
     ("after", "depois"),
     ("exam", "exame"),
+    // Kinds of documents.
+    ("term", "termo assinado"),
+    ("report", "laudo ou relatório"),
+    ("contract", "contrato"),
+    ("other", "outro"),
     // Why a certificate was revoked.
     ("key-compromise", "chave exposta"),
     ("superseded", "substituído"),

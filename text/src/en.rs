@@ -163,6 +163,8 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Value => "value",
         Word::Version => "version",
         Word::Visit => "visit",
+        Word::Withdrawn => "withdrawn",
+        Word::RestorableUntil => "restorable until",
         Word::What => "what",
         Word::Whole => "whole",
         Word::Written => "written",

@@ -165,6 +165,8 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Value => "valor",
         Word::Version => "versão",
         Word::Visit => "atendimento",
+        Word::Withdrawn => "retirado",
+        Word::RestorableUntil => "recuperável até",
         Word::What => "descrição",
         Word::Whole => "íntegra",
         Word::Written => "gravado",

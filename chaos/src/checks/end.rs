@@ -135,7 +135,7 @@ async fn trail(auditor: &Cluster) -> Result<Trail, plantao_client::Error> {
         {
             match entry.object_kind.as_str() {
                 "record" => *trail.noted.entry((object, entry.version)).or_default() += 1,
-                "image" => *trail.images_noted.entry(object).or_default() += 1,
+                "image" | "document" => *trail.images_noted.entry(object).or_default() += 1,
                 _ => {}
             }
         }

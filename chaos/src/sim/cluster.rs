@@ -132,6 +132,7 @@ impl Machine {
             entropy: Arc::new(SystemEntropy),
             network,
             storage: Storage::Foreign(machine.clone()),
+            thumbnailer: plantao_node::chunks::thumbnail::Thumbnailer::none(),
         }
     }
 

@@ -1,4 +1,4 @@
-//! Programs that store images and look at them: of a few contents that come again and again, so that images share chunks, in
+//! Programs that store images and documents and look at them: of a few contents that come again and again, so that images share chunks, in
 //! one piece and in several; some lose patience and go on with the same ids, give the upload up, or never come back. What one
 //! left behind is stored by it again just when nodes may be deleting it. Everything that they are shown is compared byte by byte.
 
@@ -7,7 +7,7 @@ use super::{Clinic, World};
 use bytes::Bytes;
 use plantao_chaos_common::ground::nanos;
 use plantao_chaos_common::seed::Chance;
-use plantao_client::images::{NewImage, PutError, PutOptions, ReadError};
+use plantao_client::images::{NewDocument, NewImage, PutError, PutOptions, ReadError, upload_id};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1;
 use std::collections::BTreeMap;
@@ -150,6 +150,26 @@ impl Stored {
     pub(crate) fn bytes(&self, seed: u64) -> Bytes {
         content(seed, self.content)
     }
+}
+
+/// One content of five is a patient's document, and one a unit's. A content stays what it is, so that a later upload needs the
+/// very chunks that an earlier one left behind.
+fn as_document(image: &NewImage, content: u64) -> Option<NewDocument> {
+    let patient_id = match content % 5 {
+        0 => Some(image.patient_id),
+        1 => None,
+        _ => return None,
+    };
+    Some(NewDocument {
+        id: image.image_id,
+        patient_id,
+        unit_id: image.unit_id,
+        consent_id: None,
+        kind: "report".to_owned(),
+        date_ms: image.taken_ms,
+        name: image.name.clone(),
+        remarks: image.remarks.clone(),
+    })
 }
 
 /// Looks at so much of an image and compares it with the same part of what was stored.
@@ -296,9 +316,10 @@ impl<W: World> Photographer<W> {
             None if is_hasty => (CARELESS_CONTENTS + self.chance.below(1 << 16), self.clinic.consent(&mut self.chance)),
             None => (self.chance.below(CONTENTS), self.clinic.consent(&mut self.chance)),
         };
+        let image_id = self.chance.id();
         let new = NewImage {
-            upload_id: self.chance.id(),
-            image_id: self.chance.id(),
+            upload_id: upload_id(image_id),
+            image_id,
             patient_id,
             unit_id: self.clinic.unit(&mut self.chance),
             visit_id: None,
@@ -309,6 +330,7 @@ impl<W: World> Photographer<W> {
             name: NEEDLE.to_owned(),
             remarks: NEEDLE.to_owned(),
         };
+        let document = as_document(&new, number);
         let stored = Stored { content: number, acknowledged_ns: None };
         self.album.with(|pages| pages.stored.insert(new.image_id, stored));
         let bytes = content(self.seed, number);
@@ -317,7 +339,12 @@ impl<W: World> Photographer<W> {
             let patience = self.chance.between(least, most);
             let options = PutOptions { patience, ..PutOptions::default() };
             let source = Arc::new(bytes.clone());
-            let putting = self.cluster.put_image_with(&new, source, &options, |_| {});
+            let putting = async {
+                match &document {
+                    Some(document) => self.cluster.put_document(document, source, &options, |_| {}).await,
+                    None => self.cluster.put_image_with(&new, source, &options, |_| {}).await,
+                }
+            };
             match tokio::time::timeout(patience, Box::pin(putting)).await {
                 Ok(Ok(_)) => return self.album.acknowledged(new.image_id, self.world.now_ns()),
                 Ok(Err(error)) => self.judge(new.image_id, &error),

@@ -42,6 +42,9 @@ pub(crate) enum ModuleArg {
     Cluster,
     Keys,
     Images,
+    Documents,
+    #[value(name = "unit_documents")]
+    UnitDocuments,
     People,
 }
 
@@ -57,6 +60,8 @@ impl From<ModuleArg> for Module {
             ModuleArg::Cluster => Self::Cluster,
             ModuleArg::Keys => Self::Keys,
             ModuleArg::Images => Self::Images,
+            ModuleArg::Documents => Self::Documents,
+            ModuleArg::UnitDocuments => Self::UnitDocuments,
             ModuleArg::People => Self::People,
         }
     }
@@ -75,6 +80,8 @@ pub(crate) fn module_name(module: Module) -> &'static str {
         Module::Cluster => "cluster",
         Module::Keys => "keys",
         Module::Images => "images",
+        Module::Documents => "documents",
+        Module::UnitDocuments => "unit_documents",
         Module::People => "people",
     }
 }

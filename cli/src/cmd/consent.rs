@@ -1,5 +1,6 @@
 //! `plantao consent list|get|grant|revoke`.
 
+use super::file::{self, Paper};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -12,6 +13,7 @@ use crate::session::{Change, Session};
 use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
+use plantao_client::images::{KIND_OF_TERM, NewDocument, PutOptions};
 use plantao_proto::public::v1::{AsOf, Consent, GrantConsentRequest, Purpose, RevokeConsentRequest};
 use plantao_text::{Lang, Word};
 use serde_json::{Value, json};
@@ -81,8 +83,11 @@ pub(crate) struct GrantArgs {
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     /// Signed document to keep byte by byte, at most 48 KiB; - is the standard input
+    #[arg(long, value_name = "FILE", required_unless_present = "term")]
+    document: Option<PathBuf>,
+    /// Signed term of any size, such as a scanned PDF; it becomes a document in the chart
     #[arg(long, value_name = "FILE")]
-    document: PathBuf,
+    term: Option<PathBuf>,
     /// Own id for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
@@ -127,7 +132,8 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
         ConsentCommand::Grant(args) => {
             let valid_from_ms = session.zone.parse(&args.from)?;
             let valid_until_ms = args.until.as_deref().map_or(Ok(0), |until| session.zone.parse(until))?;
-            let document = input::file(&args.document, DOCUMENT_BYTES_MAX)?;
+            let document = args.document.map(|path| input::file(&path, DOCUMENT_BYTES_MAX)).transpose()?;
+            let term = args.term.as_deref().map(Paper::open).transpose()?;
             let unit = ids::unit(&cluster, &args.unit).await?;
             let patient = ids::patient(&cluster, &args.patient).await?;
             let header = session.header(&args.write)?;
@@ -140,10 +146,17 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                 purposes: args.purpose.into_iter().map(|purpose| Purpose::from(purpose).into()).collect(),
                 valid_from_ms,
                 valid_until_ms,
-                document: document.into(),
+                document: document.unwrap_or_default().into(),
             };
             let written = cluster.grant_consent(&header, request).await;
-            session.written(Change { action: "consent.grant", object }, &header, written)
+            let exit = session.written(Change { action: "consent.grant", object }, &header, written)?;
+            // The consent is printed first: if the upload fails, `file put --consent` needs its id.
+            if let Some(paper) = term {
+                let term =
+                    NewDocument { consent_id: Some(object), ..paper.document(Some(patient), unit, KIND_OF_TERM) };
+                Box::pin(file::store(session, &paper, term, None, PutOptions::default().patience)).await?;
+            }
+            Ok(exit)
         }
         ConsentCommand::Revoke(args) => {
             let object = consent_id(&args.consent)?;

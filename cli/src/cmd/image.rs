@@ -30,6 +30,7 @@ use std::time::{Duration, Instant};
 #[cfg(test)]
 pub(crate) use view::samples;
 use view::{Put, PutTotals};
+pub(super) use view::{status_name, text_or_null};
 
 /// Longest remarks, in bytes, as the cluster takes them or more.
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
@@ -166,20 +167,34 @@ fn range(text: &str) -> Result<(u64, u64), String> {
 }
 
 /// A bar over all files of a command; bytes that a cut took back are taken back here too.
-struct Bar {
+pub(super) struct Bar {
     bar: ProgressBar,
     by_file: Mutex<HashMap<usize, u64>>,
 }
 
 impl Bar {
-    fn new(session: &Session, bytes: u64) -> Self {
+    pub(super) fn new(session: &Session, bytes: u64) -> Self {
         let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(bytes) };
         let template = "{msg:16} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
         bar.set_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()));
         Self { bar, by_file: Mutex::default() }
     }
 
-    fn set(&self, file: usize, bytes: u64) {
+    pub(super) fn show(&self, session: &Session, file: usize, progress: &Progress) {
+        match progress {
+            Progress::Sent { bytes } | Progress::Resumed { bytes } => {
+                self.bar.set_message("");
+                self.set(file, *bytes);
+            }
+            Progress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Word::AwaitsSite)),
+        }
+    }
+
+    pub(super) fn clear(&self) {
+        self.bar.finish_and_clear();
+    }
+
+    pub(super) fn set(&self, file: usize, bytes: u64) {
         let mut by_file = self.by_file.lock().unwrap_or_else(PoisonError::into_inner);
         by_file.insert(file, bytes);
         self.bar.set_position(by_file.values().sum());
@@ -240,20 +255,14 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = calls.client();
     let (common, bar) = (&common, &bar);
     let putting = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
-        let done = put_one(cluster, common, file, image, |progress| match progress {
-            Progress::Sent { bytes } | Progress::Resumed { bytes } => {
-                bar.bar.set_message("");
-                bar.set(nth, bytes);
-            }
-            Progress::Waiting { .. } => bar.bar.set_message(session.out.lang.word(Word::AwaitsSite)),
-        });
+        let done = put_one(cluster, common, file, image, |progress| bar.show(session, nth, &progress));
         (nth, Box::pin(done).await)
     });
     // Collected first: a stream over a closure that borrows would not be `Send`.
     let putting: Vec<_> = putting.collect();
     let mut done: Vec<_> =
         futures_util::stream::iter(putting).buffer_unordered(usize::from(args.at_once)).collect().await;
-    bar.bar.finish_and_clear();
+    bar.clear();
     done.sort_by_key(|(nth, _)| *nth);
     let puts: Vec<Put> = files
         .iter()
@@ -329,7 +338,7 @@ impl Common {
 }
 
 /// What a command ends with whose only image was not stored.
-fn put_failure(path: &Path, error: PutError) -> Failure {
+pub(super) fn put_failure(path: &Path, error: PutError) -> Failure {
     match error {
         PutError::Call(error) => Failure::from(error),
         PutError::CutShort => Failure::ImageCutShort { path: path.to_owned() },
@@ -375,14 +384,14 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         match saved.await {
             Ok((path, header)) => got.push((id, path, header)),
             Err(error) => {
-                bar.bar.finish_and_clear();
+                bar.clear();
                 // What is there is told before the reason why the rest is not.
                 session.out.report(&view::got(session.out.lang, &got))?;
                 return Err(get_failure(&args.out, error));
             }
         }
     }
-    bar.bar.finish_and_clear();
+    bar.clear();
     session.out.report(&view::got(session.out.lang, &got))?;
     Ok(Exit::Done)
 }
@@ -396,7 +405,7 @@ fn file_name(id: Id, header: &v1::ImageHeader, thumbnail: bool) -> String {
     format!("{id}{small}.{}", images::ending(header.media_type()))
 }
 
-fn get_failure(path: &Path, error: ReadError) -> Failure {
+pub(super) fn get_failure(path: &Path, error: ReadError) -> Failure {
     match error {
         ReadError::Call(error) => Failure::from(error),
         ReadError::Sink(source) => Failure::WriteFile { path: path.to_owned(), source },

@@ -18,6 +18,7 @@ pub(crate) mod endpoint;
 pub(crate) mod events;
 pub(crate) mod explain;
 pub(crate) mod failover;
+pub(crate) mod file;
 pub(crate) mod health;
 pub(crate) mod history;
 pub(crate) mod image;

@@ -296,7 +296,7 @@ impl Cluster {
         Self { current: Arc::new(AtomicUsize::new(self.current())), ..self.clone() }
     }
 
-    /// The same connections, with each call made for a person. Uploads of images stay the program's own.
+    /// The same connections, with each call made for a person.
     pub fn acting_for(&self, person: &Acting<'_>) -> Result<Self, crate::Error> {
         Ok(Self {
             person: Some(Arc::new(person.metadata().ok_or(crate::Error::Protocol("the id is not valid"))?)),

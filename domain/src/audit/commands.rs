@@ -75,6 +75,8 @@ fn module_of(object: Object, patient: Option<PatientId>) -> Module {
         Object::Record(_) => Module::Records,
         Object::Consent(_) => Module::Consents,
         Object::Image(_) => Module::Images,
+        Object::Document(_) if patient.is_some() => Module::Documents,
+        Object::Document(_) => Module::UnitDocuments,
         // A list of one patient's documents, or a search over patients.
         Object::Many if patient.is_some() => Module::Records,
         Object::Many => Module::Patients,

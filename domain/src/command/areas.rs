@@ -89,6 +89,8 @@ impl Command {
             Self::DropPart { upload, part } => ask(&images::DropPart { upload, part }),
             Self::PutTombstones { node, chunks } => ask(&images::PutTombstones { node, chunks }),
             Self::FinishGc { node, chunks } => ask(&images::FinishGc { node, chunks }),
+            Self::WithdrawFile(command) => ask(command),
+            Self::ReinstateFile(command) => ask(command),
             Self::NoteLeadership(told) => ask(told),
             Self::BeginHandover { to, term, cause, reason } => ask(&lead::BeginHandover { to, term, cause, reason }),
             Self::SetLead { change, reason } => ask(&lead::SetLead { change, reason }),

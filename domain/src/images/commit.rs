@@ -6,12 +6,12 @@ use super::placement::Books;
 use super::receipts::{Receipt, put_receipts};
 use super::rights::upon_upload;
 use super::rows::{self, ImageRow, PartOf, PartRow, UploadRow, UploadState};
+use super::shelf::Shelf;
 use super::status;
-use super::upload::{check_consent, put_part};
+use super::upload::{check_consent, check_patient, put_part};
 use crate::bounds::hold;
 use crate::id::UploadId;
 use crate::outcome::{Field, Rejection, What};
-use crate::patients;
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -74,10 +74,8 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     if case.at >= row.lease_until {
         return Err(Rejection::LeaseOver.into());
     }
-    if patients::rows::patient(view, row.patient)?.is_none() {
-        return Err(Rejection::Unknown { what: What::Patient }.into());
-    }
-    check_consent(case, row.consent, row.patient)?;
+    check_patient(view, row.patient)?;
+    check_consent(case, row.shelf(), row.consent.zip(row.patient))?;
 
     let mut changes = Changes::new();
     let mut books = Books::new(view);
@@ -109,10 +107,18 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     let image = ImageRow { thumbnail: thumbnail.is_some(), found: found.cloned(), ..ImageRow::of(id, &row, case.at) };
     put(&mut changes, rows::images_head_key(), &head);
     put(&mut changes, rows::image_key(row.image), &image);
-    mark(&mut changes, rows::image_by_patient_key(row.patient, row.taken_at, row.image));
-    mark(&mut changes, rows::image_by_unit_key(row.unit, case.at, row.image));
+    match row.patient {
+        Some(patient) if row.shelf() == Shelf::Images => {
+            mark(&mut changes, rows::image_by_patient_key(patient, row.taken_at, row.image));
+            mark(&mut changes, rows::image_by_unit_key(row.unit, case.at, row.image));
+        }
+        Some(patient) => mark(&mut changes, rows::document_by_patient_key(patient, row.taken_at, row.image)),
+        None => mark(&mut changes, rows::document_by_unit_key(row.unit, row.taken_at, row.image)),
+    }
     delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
-    delete(&mut changes, rows::upload_by_patient_key(row.patient, id));
+    if let Some(patient) = row.patient {
+        delete(&mut changes, rows::upload_by_patient_key(patient, id));
+    }
     let state = UploadState::Committed(case.at);
     put(&mut changes, rows::upload_key(id), &UploadRow { state, content: Sealed::default(), ..row });
     Ok(Done::changed(1, changes))

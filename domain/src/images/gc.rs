@@ -45,10 +45,7 @@ pub fn may_unlink(view: &dyn View, what: ChunkEpoch) -> Result<bool, ViewFault> 
     let Some(tombstone) = rows::tombstone(view, what.chunk)?.filter(|row| row.epoch == what.epoch) else {
         return Ok(false);
     };
-    let uploading = match tombstone.patient {
-        Some(patient) if !planted(Bug::EpochIgnored) => !rows::open_uploads_of_patient(view, patient, 1)?.is_empty(),
-        _ => false,
-    };
+    let uploading = !planted(Bug::EpochIgnored) && rows::is_uploading(view, tombstone.patient)?;
     Ok(planted(Bug::NamedUnlinked) || !uploading && !rows::is_named(view, what.chunk)?)
 }
 
@@ -105,12 +102,12 @@ impl Rule for DropPart<'_> {
         let id = *self.upload;
         let view = case.view;
         let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
-        if row.state != UploadState::Closed || !rows::open_uploads_of_patient(view, row.patient, 1)?.is_empty() {
+        if row.state != UploadState::Closed || rows::is_uploading(view, row.patient)? {
             return Err(Rejection::StillInUse.into());
         }
         let of = PartOf { upload: id, part: *self.part };
         let held = rows::part(view, of)?.ok_or(Rejection::Unknown { what: What::Part })?;
-        let mut burial = Burial::new(case, Some(row.patient))?;
+        let mut burial = Burial::new(case, row.patient)?;
         let chunks: BTreeSet<ChunkId> = held.chunks.iter().map(|entry| entry.chunk).collect();
         for chunk in chunks {
             delete(&mut burial.changes, rows::chunk_key(chunk, of));

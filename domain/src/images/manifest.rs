@@ -42,6 +42,9 @@ pub enum MediaType {
     /// `image/heic`
     #[n(4)]
     Heic,
+    /// A document: any bytes, which no node decodes. From level 5 on.
+    #[n(5)]
+    Document,
 }
 
 /// One chunk of a manifest.

@@ -1,6 +1,8 @@
-//! Clinical images: their bytes never enter the log (docs/decisions/images.md). Here are the rules of what does:
+//! Clinical images and documents: their bytes never enter the log (docs/decisions/images.md). Here are the rules of what does:
 //! intents, manifests, receipts, commits, and the tombstones without which no chunk is deleted. No byte of an image and
 //! no placing of copies is here: nodes cut, seal, move and choose; this module decides what counts.
+//!
+//! A document is stored as an image is, so "image" means both wherever only the bytes matter. `shelf` has the differences.
 //!
 //! ```text
 //! OpenUpload ─► PutManifestPart ─► PutReceipts ─► CommitUpload ─► the image is there      RePlace, PutReceipts go on
@@ -20,19 +22,24 @@ mod placement;
 mod receipts;
 mod rights;
 pub(crate) mod rows;
+mod shelf;
 mod status;
 mod upload;
+mod withdrawal;
 
 pub(crate) use commit::CommitUpload;
 pub(crate) use gc::{DropPart, FinishGc, PutTombstones};
 pub(crate) use placement::RePlace;
 pub(crate) use receipts::PutReceipts;
-pub(crate) use rights::scope;
+pub(crate) use rights::{document_scope, scope, unit_document_scope};
 pub(crate) use upload::{AbandonUpload, ExpireIntents, OpenUpload, PutManifestPart, RenewIntent};
 
 pub use gc::{ChunkEpoch, gc_epoch, may_unlink};
 pub use limits::*;
 pub use manifest::*;
 pub use receipts::Receipt;
+pub use rights::{is_limited_to_terms, opens_term};
+pub use shelf::{KIND_OF_TERM, Shelf};
 pub use status::{Copies, Holder, Holders, ImageStatus, read_block};
 pub use upload::NewImage;
+pub use withdrawal::{RESTORABLE_MS, Reinstate, Withdraw};

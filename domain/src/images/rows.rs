@@ -10,6 +10,7 @@
 //! 85 patient[16] | upload[16]         mark                 8b patient[16] | taken[8] | image[16] mark
 //! 86 upload[16]                       mark                 8c unit[16] | committed[8] | image[16]    mark
 //! 87 upload[16] | part u32            PartRow              8d to 8f                              see `chunks`
+//! b0 patient[16] | taken[8] | document[16]    mark         b1 unit[16] | taken[8] | document[16] mark
 //! ```
 
 mod chunks;
@@ -40,6 +41,8 @@ pub(crate) mod prefix {
     pub const IMAGE_CLAIM: u8 = 0x8a;
     pub const IMAGE_BY_PATIENT: u8 = 0x8b;
     pub const IMAGE_BY_UNIT: u8 = 0x8c;
+    pub const DOCUMENT_BY_PATIENT: u8 = 0xb0;
+    pub const DOCUMENT_BY_UNIT: u8 = 0xb1;
 }
 
 /// Counters of the area; all zero before the first command.
@@ -55,7 +58,7 @@ pub struct ImagesHead {
     /// Uploads that are open.
     #[n(2)]
     pub open_uploads: u32,
-    /// Images that are committed.
+    /// Images and documents that are committed.
     #[n(3)]
     pub images: u64,
     /// Their bytes, without sealing and copies.
@@ -86,18 +89,18 @@ pub struct UploadRow {
     /// What it becomes or became.
     #[n(0)]
     pub image: ImageId,
-    /// Of whom.
+    /// Of whom; `None` for a unit's document.
     #[n(1)]
-    pub patient: PatientId,
+    pub patient: Option<PatientId>,
     /// Who keeps it.
     #[n(2)]
     pub unit: UnitId,
     /// At which visit.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// Under which consent.
+    /// The consent that covers an image, or that a term was signed for.
     #[n(4)]
-    pub consent: ConsentId,
+    pub consent: Option<ConsentId>,
     /// Kind of image.
     #[n(5)]
     pub kind: String,
@@ -110,7 +113,7 @@ pub struct UploadRow {
     /// When it was taken.
     #[n(8)]
     pub taken_at: ClusterTime,
-    /// Sealed under the patient's key; empty once the image has it, or the upload is closed.
+    /// Sealed under its owner's key; empty once the image has it, or the upload is closed.
     #[n(9)]
     pub content: Sealed,
     /// The nodes that are to hold it, in ascending order.
@@ -130,24 +133,24 @@ pub struct UploadRow {
     pub state: UploadState,
 }
 
-/// A committed image; never written again.
+/// A committed image or document. Only its withdrawal ever changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImageRow {
     /// The upload that brought it, under which its manifest is.
     #[n(0)]
     pub upload: UploadId,
-    /// Of whom.
+    /// Of whom; `None` for a unit's document.
     #[n(1)]
-    pub patient: PatientId,
+    pub patient: Option<PatientId>,
     /// Who keeps it.
     #[n(2)]
     pub unit: UnitId,
     /// At which visit.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// Under which consent.
+    /// The consent that covers an image, or that a term was signed for.
     #[n(4)]
-    pub consent: ConsentId,
+    pub consent: Option<ConsentId>,
     /// Kind of image.
     #[n(5)]
     pub kind: String,
@@ -169,12 +172,29 @@ pub struct ImageRow {
     /// Whether its manifest has the thumbnail's part.
     #[n(11)]
     pub thumbnail: bool,
-    /// SHA-256 of the whole, name, remarks: sealed under the patient's key.
+    /// SHA-256 of the whole, name, remarks: sealed under its owner's key.
     #[n(12)]
     pub content: Sealed,
     /// What the node found while it read the bytes, likewise.
     #[n(13)]
     pub found: Option<Sealed>,
+    /// Set while it is out of use.
+    #[n(14)]
+    pub withdrawal: Option<Withdrawal>,
+}
+
+/// Who took a file out of use, when and why.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Withdrawal {
+    /// The network's time.
+    #[n(0)]
+    pub at: ClusterTime,
+    /// A person or a program.
+    #[n(1)]
+    pub by: ActorId,
+    /// Sealed under the key of the file's owner. The removal of a unit's document needs none.
+    #[n(2)]
+    pub reason: Option<Sealed>,
 }
 
 impl ImageRow {
@@ -195,6 +215,7 @@ impl ImageRow {
             thumbnail: false,
             content: row.content.clone(),
             found: None,
+            withdrawal: None,
         }
     }
 }
@@ -310,6 +331,12 @@ pub fn open_uploads_of_patient(
     behind_marks(view, &range, Order::Ascending, limit, upload)
 }
 
+/// Whether an open upload of this patient may name chunks of another of theirs. A unit's chunks do not wait for that:
+/// its uploads may never pause, and the epochs of receipts keep a deletion safe by themselves.
+pub fn is_uploading(view: &dyn View, patient: Option<PatientId>) -> Result<bool, ViewFault> {
+    patient.map_or(Ok(false), |patient| Ok(!open_uploads_of_patient(view, patient, 1)?.is_empty()))
+}
+
 /// Key of the mark of a closed upload whose parts wait to be dropped.
 pub fn upload_closed_key(id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD_CLOSED, &[id.as_bytes()])
@@ -399,6 +426,16 @@ pub fn image_by_unit_key(unit: UnitId, committed_at: ClusterTime, id: ImageId) -
     key(prefix::IMAGE_BY_UNIT, &[unit.as_bytes(), &committed_at.to_key(), id.as_bytes()])
 }
 
+/// Key of the mark of a document at its patient.
+pub fn document_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
+    key(prefix::DOCUMENT_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
+}
+
+/// Key of the mark of a unit's own document.
+pub fn document_by_unit_key(unit: UnitId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
+    key(prefix::DOCUMENT_BY_UNIT, &[unit.as_bytes(), &taken_at.to_key(), id.as_bytes()])
+}
+
 /// A place in a list of images by time: the last one of a page.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ImageCursor {
@@ -431,6 +468,28 @@ pub fn images_of_unit(
     limit: usize,
 ) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
     images_by_time(view, |at, id| image_by_unit_key(unit, at, id), committed, order, after, limit)
+}
+
+/// Documents of a patient by their date, withdrawn ones too, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn documents_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    images_by_time(view, |at, id| document_by_patient_key(patient, at, id), None, order, after, limit)
+}
+
+/// A unit's own documents, likewise.
+pub fn documents_of_unit(
+    view: &dyn View,
+    unit: UnitId,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    images_by_time(view, |at, id| document_by_unit_key(unit, at, id), None, order, after, limit)
 }
 
 fn images_by_time(

@@ -3,6 +3,7 @@
 
 use super::limits::{COPIES_WANTED, SITES_MIN};
 use super::rows::{self, ImageRow, PartOf, PartRow, ReceiptRow};
+use super::shelf::Shelf;
 use crate::consents::rows::{Purpose, consent, consents_of_patient};
 use crate::id::PatientId;
 use crate::id::{DiskId, NodeId, StoreIncarnation, UploadId};
@@ -149,15 +150,21 @@ pub enum ImageStatus {
     Protected,
 }
 
-/// Whether a revoked consent blocks reading an image at an instant, and with what answer. A consent that ran out blocks
+/// Whether a withdrawal or a revoked consent blocks reading a file at an instant, and with what answer. A consent that ran out blocks
 /// new images only: what was taken under it belongs to the record. A later consent of the same patient to clinical
 /// images lifts the block.
 pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
-    let linked = consent(view, image.consent)?;
+    if image.withdrawal.is_some() {
+        return Ok(Some(Rejection::FileWithdrawn));
+    }
+    let (Shelf::Images, Some(linked), Some(patient)) = (image.shelf(), image.consent, image.patient) else {
+        return Ok(None);
+    };
+    let linked = consent(view, linked)?;
     if linked.is_some_and(|row| row.revoked_at.is_none_or(|revoked| at < revoked)) {
         return Ok(None);
     }
-    for patient in crate::patients::rows::same_person(view, image.patient)? {
+    for patient in crate::patients::rows::same_person(view, patient)? {
         if allows_images(view, patient, at)? {
             return Ok(None);
         }

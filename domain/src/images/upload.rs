@@ -3,11 +3,13 @@
 use super::limits::{EXPIRED_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_content, check_lease, check_placement};
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, fits, part_digest};
 use super::placement;
-use super::rights::upon_upload;
+use super::rights::{upon, upon_upload};
 use super::rows::{self, ChunkRow, ImagesHead, PartOf, PartRow, UploadRow, UploadState};
+use super::shelf::Shelf;
 use crate::bounds::{hold, ids, is_kind, times};
 use crate::consents::rows::{Purpose, consent};
 use crate::id::*;
+use crate::level::{LEVEL_FIRST, LEVEL_HISTORIES};
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
@@ -20,24 +22,24 @@ use crate::{agenda, consents, directory, patients};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// An image that somebody wants to bring in.
+/// An image or a document that somebody wants to bring in.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NewImage {
     /// Its id.
     #[n(0)]
     pub image: ImageId,
-    /// Of whom.
+    /// Of whom; `None` for a unit's document.
     #[n(1)]
-    pub patient: PatientId,
+    pub patient: Option<PatientId>,
     /// Who keeps it.
     #[n(2)]
     pub unit: UnitId,
     /// At which visit, one of the same patient.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// The consent that covers clinical images of this patient.
+    /// The consent that covers clinical images of this patient. Of documents, only a signed term may name one.
     #[n(4)]
-    pub consent: ConsentId,
+    pub consent: Option<ConsentId>,
     /// What kind of image, e.g. `before`: letters and digits, 1 to 64.
     #[n(5)]
     pub kind: String,
@@ -50,7 +52,7 @@ pub struct NewImage {
     /// When it was taken, as its author says.
     #[n(8)]
     pub taken_at: ClusterTime,
-    /// SHA-256 of the whole, name, remarks: sealed under the patient's key, at most 4 KiB. The digest of a photograph
+    /// SHA-256 of the whole, name, remarks: sealed under its owner's key, at most 4 KiB. The digest of a photograph
     /// is not in clear, because whoever has the photograph could find the patient by it.
     #[n(9)]
     pub content: Sealed,
@@ -60,6 +62,11 @@ impl NewImage {
     fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.image.is_nil()])?;
         hold(is_kind(&self.kind), Field::Kind)?;
+        match self.shelf() {
+            Shelf::Images => hold(self.patient.is_some() && self.consent.is_some(), Field::Id)?,
+            Shelf::Documents | Shelf::UnitDocuments => hold(self.consent.is_none() || self.is_term(), Field::Kind)?,
+        }
+        hold(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
         hold((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
         times(&[self.taken_at])?;
         check_content(&self.content)
@@ -95,11 +102,12 @@ pub(crate) struct OpenUpload<'a> {
 
 impl Rule for OpenUpload<'_> {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right {
-            unit: Some(self.image.unit),
-            patient: Some(self.image.patient),
-            ..Right::new(Module::Images, Action::Create, Object::Image(self.image.image))
-        })
+        let new = self.image;
+        Ok(upon(new.shelf(), new.image, new.patient, new.unit, Action::Create))
+    }
+
+    fn level(&self) -> u32 {
+        if self.image.shelf() == Shelf::Images { LEVEL_FIRST } else { LEVEL_HISTORIES }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -116,7 +124,12 @@ impl Rule for OpenUpload<'_> {
             return match (is_same(&row, new), row.state) {
                 (false, _) => Err(Rejection::Exists { what: What::Upload }.into()),
                 (true, UploadState::Closed) => Err(Rejection::UploadClosed.into()),
-                (true, UploadState::Open | UploadState::Committed(_)) => Ok(Done::unchanged(0)),
+                (true, UploadState::Open) => Ok(Done::unchanged(0)),
+                // "It is stored already" would be false comfort for a file that no list shows.
+                (true, UploadState::Committed(_)) => match rows::image(view, row.image)? {
+                    Some(image) if image.withdrawal.is_some() => Err(Rejection::FileWithdrawn.into()),
+                    _ => Ok(Done::unchanged(0)),
+                },
             };
         }
         if rows::image_claim(view, new.image)?.is_some() {
@@ -125,16 +138,14 @@ impl Rule for OpenUpload<'_> {
         if directory::rows::unit(view, new.unit)?.is_none() {
             return Err(Rejection::Unknown { what: What::Unit }.into());
         }
-        if patients::rows::patient(view, new.patient)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Patient }.into());
-        }
-        if let Some(visit) = new.visit {
+        check_patient(view, new.patient)?;
+        if let Some((visit, patient)) = new.visit.zip(new.patient) {
             let row = agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
-            if !patients::rows::same_person(view, new.patient)?.contains(&row.patient) {
+            if !patients::rows::same_person(view, patient)?.contains(&row.patient) {
                 return Err(Rejection::Invalid { field: Field::Visit }.into());
             }
         }
-        check_consent(case, new.consent, new.patient)?;
+        check_consent(case, new.shelf(), new.consent.zip(new.patient))?;
         let placement = placement::check(view, self.placement)?;
         let mut head = rows::images_head(view)?;
         if head.open_uploads >= OPEN_UPLOADS_MAX {
@@ -163,7 +174,9 @@ impl Rule for OpenUpload<'_> {
         put(&mut changes, rows::upload_key(id), &row);
         put(&mut changes, rows::image_claim_key(new.image), &id);
         mark(&mut changes, rows::upload_lease_key(row.lease_until, id));
-        mark(&mut changes, rows::upload_by_patient_key(new.patient, id));
+        if let Some(patient) = new.patient {
+            mark(&mut changes, rows::upload_by_patient_key(patient, id));
+        }
         Ok(Done::changed(0, changes))
     }
 }
@@ -272,8 +285,8 @@ impl Rule for ExpireIntents {
         let mut about = Vec::new();
         for (id, row) in expired {
             about.push(About {
-                object: Object::Image(row.image),
-                patient: Some(row.patient),
+                object: row.shelf().object(row.image),
+                patient: row.patient,
                 unit: Some(row.unit),
                 version: None,
             });
@@ -284,11 +297,25 @@ impl Rule for ExpireIntents {
     }
 }
 
-/// Refuses a consent that does not cover clinical images of this patient now.
-pub(super) fn check_consent(case: &Case<'_>, id: ConsentId, patient: PatientId) -> Result<(), Stop> {
+pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), Stop> {
+    match patient {
+        Some(id) if patients::rows::patient(view, id)?.is_none() => {
+            Err(Rejection::Unknown { what: What::Patient }.into())
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Refuses another patient's consent and, for an image, one that does not cover clinical images now.
+pub(super) fn check_consent(case: &Case<'_>, shelf: Shelf, named: Option<(ConsentId, PatientId)>) -> Result<(), Stop> {
+    let Some((id, patient)) = named else { return Ok(()) };
     let row = consent(case.view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
     if !patients::rows::same_person(case.view, patient)?.contains(&row.patient) {
         return Err(Rejection::NotCovered.into());
+    }
+    if shelf != Shelf::Images {
+        // A term proves what was signed, also after the consent has ended.
+        return Ok(());
     }
     if row.revoked_at.is_some() {
         return Err(Rejection::Revoked.into());
@@ -356,7 +383,9 @@ fn close(
 ) -> Result<(), Stop> {
     head.open_uploads = head.open_uploads.saturating_sub(1);
     delete(changes, rows::upload_lease_key(row.lease_until, id));
-    delete(changes, rows::upload_by_patient_key(row.patient, id));
+    if let Some(patient) = row.patient {
+        delete(changes, rows::upload_by_patient_key(patient, id));
+    }
     delete(changes, rows::image_claim_key(row.image));
     if rows::parts(view, id, None, 1)?.is_empty() {
         delete(changes, rows::upload_key(id));

@@ -199,6 +199,8 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         | prefix::UPLOAD_BY_PATIENT
         | prefix::UPLOAD_CLOSED
         | prefix::IMAGE_BY_PATIENT
+        | prefix::DOCUMENT_BY_PATIENT
+        | prefix::DOCUMENT_BY_UNIT
         | prefix::IMAGE_BY_UNIT
         | prefix::PRACTITIONER_BY_UNIT
         | prefix::ROOM_BY_UNIT

@@ -10,6 +10,7 @@ mod chart;
 mod clinical;
 mod cluster;
 mod desk;
+mod documents;
 mod history;
 mod image_copies;
 mod images;

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 const ALL_CODES: &[u16] = &[
     1001, 1101, 1102, 1103, 1201, 1202, 1203, 1204, 1205, 1206, 1207, 1208, 1209, 1210, 1211, 1301, 1302, 1401, 1501,
     1502, 1601, 1602, 1603, 1604, 1605, 1606, 1607, 1608, 1609, 1701, 1702, 1703, 1704, 1721, 1722, 1723, 1724, 1731,
-    1732, 1733, 1741, 1742, 1751, 1752, 1213, 1801, 1802,
+    1732, 1733, 1741, 1742, 1751, 1752, 1213, 1801, 1802, 1310, 1311, 1312,
 ];
 
 /// A refusal that is added here needs its number above, or this does not compile.
@@ -19,6 +19,7 @@ fn is_listed(rejection: &Rejection) -> bool {
     use Rejection::*;
     match rejection {
         Denied | Expired | RequestIdReused | LifetimeTooLong | Unknown { .. } | Exists { .. } => true,
+        FileWithdrawn | PartOfChart | RemovedForGood => true,
         StaleVersion { .. } | SlotTaken { .. } | EmptyInterval | IntervalTooLong | TimeOutOfRange => true,
         ReasonMissing | NotAStep { .. } | Revoked | Invalid { .. } | WrongClusterState | TokenRefused => true,
         WrongUnit | Duplicate { .. } | NotCovered | UploadClosed | LeaseOver | ManifestIncomplete { .. } => true,
@@ -200,6 +201,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     reached.extend(crate::lead::refusals());
     reached.extend(crate::layout::refusals().iter().map(Rejection::code));
     reached.extend(crate::upgrade::refusals().iter().map(Rejection::code));
+    reached.extend(crate::documents::REFUSALS.iter().map(Rejection::code));
     reached.extend(crate::archive::REFUSALS.iter().map(Rejection::code));
     reached.extend(crate::certificates::REFUSALS.iter().map(Rejection::code));
     reached.extend(
@@ -306,12 +308,12 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (base.clone(), with(&|image, _, _| image.kind = "x y".into()), invalid(Field::Kind)),
         (base.clone(), with(&|image, _, _| image.taken_at = beyond()), TimeOutOfRange),
         (base.clone(), with(&|image, _, _| image.content = Sealed(vec![0; 4097])), invalid(Field::Content)),
-        (base.clone(), with(&|image, _, _| image.patient = patient(99)), unknown(What::Patient)),
+        (base.clone(), with(&|image, _, _| image.patient = Some(patient(99))), unknown(What::Patient)),
         (base.clone(), with(&|image, _, _| image.unit = unit(99)), unknown(What::Unit)),
         (base.clone(), with(&|image, _, _| image.visit = Some(appointment(99))), unknown(What::Appointment)),
         (visited, with(&|image, _, _| image.visit = Some(appointment(1))), invalid(Field::Visit)),
-        (base.clone(), with(&|image, _, _| image.consent = consent(99)), unknown(What::Consent)),
-        (base.clone(), with(&|image, _, _| image.consent = consent(2)), NotCovered),
+        (base.clone(), with(&|image, _, _| image.consent = Some(consent(99))), unknown(What::Consent)),
+        (base.clone(), with(&|image, _, _| image.consent = Some(consent(2))), NotCovered),
         (revoked.clone(), with(&|_, _, _| {}), Revoked),
         (base.clone(), with(&|_, placement, _| placement.clear()), invalid(Field::Placement)),
         (base.clone(), with(&|_, placement, _| *placement = vec![NodeId(1); 17]), invalid(Field::Placement)),

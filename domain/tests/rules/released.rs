@@ -87,6 +87,7 @@ fn items() -> BTreeSet<String> {
     let stories: [_; _] = [
         (World::empty(), samples()),
         (imaging(), image_samples()),
+        (crate::documents::network(), crate::documents::samples()),
         (lead::two_nodes(), lead::lead_samples()),
         (layout::network(3), layout::samples()),
         (upgrade::network(), upgrade::samples_of_level()),
@@ -150,6 +151,7 @@ fn more_outcomes() -> Vec<Outcome> {
     let held = [Resource::Practitioner(practitioner(1)), Resource::Room(room(1)), Resource::Patient(patient(1))];
     let mut refusals: Vec<Rejection> = layout::refusals();
     refusals.extend(upgrade::refusals());
+    refusals.extend(crate::documents::REFUSALS);
     refusals.extend(crate::archive::REFUSALS);
     refusals.extend(crate::certificates::REFUSALS);
     refusals.extend(crate::upkeep::refusals());

@@ -196,6 +196,8 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         Authenticate(_) | NoteName(_) => Role::Node,
         BreakGlass(_) => return signed_in(9, Role::Clinician),
         SetMail(_) => Role::Operator,
+        OpenUpload { image, .. } if image.patient.is_none() => Role::Integration,
+        WithdrawFile(_) | ReinstateFile(_) => Role::Integration,
         MergePatients(_) | SetUnitZone(_) => Role::Manager,
         Rename(_) | Retire(_) | AmendPerson(_) | SettleDuties(_) => Role::Manager,
         _ => Role::Clinician,
@@ -422,11 +424,16 @@ pub(crate) fn samples() -> Vec<Command> {
 /// A network that takes images: node 1 as before, node 2 on the other unit's site, node 3 off-site, node 4 on the site
 /// of node 1; a store on each; consents 1 to 3 of patients 1 to 3 cover clinical images.
 pub(crate) fn imaging() -> World {
-    let mut world = World::new();
+    with_stores(World::new())
+}
+
+/// The same at any format level.
+pub(crate) fn with_stores(mut world: World) -> World {
+    let level = rows::level(&world.rows).unwrap().map(|row| row.level);
     for (n, site, keyed) in [(2, "rj", true), (3, "cofre", false), (4, "sp", true)] {
         world.send(Command::CreateJoinToken { token: tag(n), not_after: time(START + 9 * HOUR), keyed, voter: false });
         let node = NodeDescription { site: site.into(), ..node_description("novo") };
-        world.send(Command::RedeemJoinToken { token: tag(n), node, level: None });
+        world.send(Command::RedeemJoinToken { token: tag(n), node, level });
     }
     for n in 1..=4 {
         assert_eq!(world.send(register_store(n, n)), confirmed(0, true));
@@ -452,10 +459,10 @@ pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
         upload: upload(n),
         image: NewImage {
             image: image(becomes),
-            patient: patient(whom),
+            patient: Some(patient(whom)),
             unit: unit(1),
             visit: None,
-            consent: consent(whom),
+            consent: Some(consent(whom)),
             kind: "before".into(),
             media_type: MediaType::Jpeg,
             bytes: u64::from(CHUNK_BYTES) + 1,

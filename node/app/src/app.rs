@@ -171,6 +171,7 @@ impl App {
             ),
             peers: ChunkPeers::new(core.affiliation(), core.consensus.clone(), core.channels.clone(), bandwidth),
             entropy: core.entropy.clone(),
+            thumbnailer: platform.thumbnailer.clone(),
         });
         let evidence = OwnEvidence::new(
             Arc::clone(&core.state),

@@ -77,6 +77,9 @@ enum Command {
     /// The sandbox of a drill; a node starts it.
     #[command(hide = true)]
     DrillSandbox,
+    /// Makes one thumbnail; a node starts it.
+    #[command(hide = true)]
+    Thumbnail,
 }
 
 fn language(name: &str) -> Result<Lang, &'static str> {
@@ -135,6 +138,7 @@ pub fn main() -> ExitCode {
         Command::Extract(arguments) => extract::run(arguments, runtime.handle()),
         Command::Restore(arguments) => restore::run(arguments, runtime.handle()),
         Command::DrillSandbox => sandbox::run(runtime.handle()),
+        Command::Thumbnail => crate::chunks::thumbnail::serve().map_err(Into::into),
         Command::Unseal(arguments) => unseal::run(arguments),
         Command::Quorum(arguments) => return quorum::run(arguments).unwrap_or_else(|error| report(&error)),
         Command::Completion(arguments) => manual::completion(arguments, Arguments::command()),

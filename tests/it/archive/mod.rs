@@ -3,6 +3,7 @@
 pub(crate) mod bucket;
 pub(crate) mod copies;
 mod disks;
+mod documents;
 pub(crate) mod drills;
 pub(crate) mod extract;
 pub(crate) mod history;

@@ -33,7 +33,7 @@ pub(super) async fn send(Visit { call, cluster, .. }: Visit) -> Answer {
         MediaType::Png => ("image/png", "inline"),
         MediaType::Webp => ("image/webp", "inline"),
         MediaType::Heic => ("image/heic", "attachment; filename=imagem.heic"),
-        MediaType::Dicom | MediaType::Unspecified => ("application/dicom", "attachment; filename=imagem.dcm"),
+        _ => ("application/dicom", "attachment; filename=imagem.dcm"),
     };
     let offsets = stream::iter((header.length..header.bytes).step_by(RANGE_BYTES as usize));
     let rest = offsets

@@ -90,7 +90,7 @@ fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     Cell { text, tone }
 }
 
-fn status_name(status: ImageStatus) -> &'static str {
+pub(in crate::cmd) fn status_name(status: ImageStatus) -> &'static str {
     match status {
         ImageStatus::AtRisk => "at_risk",
         ImageStatus::Committed => "committed",
@@ -101,7 +101,7 @@ fn status_name(status: ImageStatus) -> &'static str {
 }
 
 /// Empty fields, which a list does not have, are `null`.
-fn text_or_null(text: &str) -> Value {
+pub(in crate::cmd) fn text_or_null(text: &str) -> Value {
     if text.is_empty() { Value::Null } else { text.into() }
 }
 

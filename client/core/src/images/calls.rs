@@ -5,7 +5,6 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use crate::retry::{self, Intent};
-use crate::services::timed;
 use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
@@ -37,7 +36,7 @@ impl Cluster {
             let header = self.header(request.header.take())?;
             request.header = Some(header.clone());
             let calling = |channel, timeout| {
-                let message = timed(request.clone(), timeout);
+                let message = self.timed(request.clone(), timeout);
                 async move {
                     let response = client(channel).begin_upload(message).await?;
                     Ok(response.map(|response| (response.outcome, response.upload)))
@@ -62,7 +61,7 @@ impl Cluster {
             let request = v1::UploadStatusRequest { upload_id: upload_id.to_wire() };
             let response = self
                 .patient_read(STATUS_TIME_MAX, |channel, timeout| {
-                    let message = timed(request.clone(), timeout);
+                    let message = self.timed(request.clone(), timeout);
                     async move { client(channel).upload_status(message).await }
                 })
                 .await?;
@@ -79,7 +78,7 @@ impl Cluster {
             let header = self.new_header()?;
             let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
             self.write(&header, |channel, timeout| {
-                let message = timed(request.clone(), timeout);
+                let message = self.timed(request.clone(), timeout);
                 async move { Ok(client(channel).abandon_upload(message).await?.map(|response| response.outcome)) }
             })
             .await
@@ -96,11 +95,18 @@ impl Cluster {
     ) -> BoxFuture<'_, Result<v1::VerifyImageResponse, Error>> {
         Box::pin(async move {
             self.patient_read(VERIFY_TIME_MAX, |channel, timeout| {
-                let message = timed(request.clone(), timeout);
+                let message = self.timed(request.clone(), timeout);
                 async move { client(channel).verify_image(message).await }
             })
             .await
         })
+    }
+
+    /// A request that names the person for whom it is made, and tells the node its timeout.
+    pub(super) fn timed<M>(&self, message: M, timeout: Duration) -> tonic::Request<M> {
+        let mut request = self.request(message);
+        request.set_timeout(timeout);
+        request
     }
 
     /// A read whose single try may take longer than others.

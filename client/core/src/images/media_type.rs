@@ -38,6 +38,7 @@ pub const fn name(media_type: MediaType) -> &'static str {
         MediaType::Dicom => "application/dicom",
         MediaType::Webp => "image/webp",
         MediaType::Heic => "image/heic",
+        MediaType::Document => "application/octet-stream",
         MediaType::Unspecified => "",
     }
 }
@@ -55,8 +56,19 @@ pub const fn ending(media_type: MediaType) -> &'static str {
         MediaType::Dicom => "dcm",
         MediaType::Webp => "webp",
         MediaType::Heic => "heic",
-        MediaType::Unspecified => "bin",
+        MediaType::Document | MediaType::Unspecified => "bin",
     }
+}
+
+/// The ending under which a document of this name is safe to save. An unknown one becomes `bin`: it could name a person, or
+/// make a click run a script.
+pub fn document_ending(name: &str) -> &'static str {
+    const HARMLESS: [&str; 22] = [
+        "pdf", "jpg", "jpeg", "png", "heic", "tif", "tiff", "dcm", "stl", "mp3", "mp4", "mov", "txt", "csv", "rtf",
+        "doc", "docx", "odt", "xls", "xlsx", "ods", "zip",
+    ];
+    let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
+    HARMLESS.into_iter().find(|known| known.eq_ignore_ascii_case(ending)).unwrap_or("bin")
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Uploads and downloads images through any node that answers. This module splits, resumes and verifies the transfers,
+//! Uploads and downloads images and documents through any node that answers. This module splits, resumes and verifies the transfers,
 //! so a caller only passes a file and gets an acknowledgement, or names an image and gets a file.
 //!
 //! ```text
@@ -13,13 +13,16 @@
 
 mod calls;
 mod media_type;
+mod outcome;
 mod put;
 mod read;
 mod source;
+mod uploader;
 mod whole;
 
-pub use media_type::{HEAD_BYTES, MEDIA_TYPES, ending, guess, name, named};
-pub use put::{NewImage, Progress, PutError, PutOptions};
+pub use media_type::{HEAD_BYTES, MEDIA_TYPES, document_ending, ending, guess, name, named};
+pub use outcome::{Progress, PutError, PutOptions};
+pub use put::{KIND_OF_TERM, NewDocument, NewImage};
 pub use read::{ReadError, Replace};
 pub use source::{FileSource, ImageSource, SourceError, digest, sha256_of};
 pub use whole::is_cut_short;

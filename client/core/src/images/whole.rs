@@ -35,7 +35,7 @@ pub fn is_cut_short(source: &dyn ImageSource) -> io::Result<bool> {
             file.at(4)?.is_some_and(|length| 8 + u64::from(u32::from_le_bytes(length)) <= source.bytes())
         }
         Some(MediaType::Heic) => is_whole_heic(&mut file)?,
-        Some(MediaType::Dicom | MediaType::Unspecified) | None => true,
+        Some(MediaType::Dicom | MediaType::Document | MediaType::Unspecified) | None => true,
     };
     Ok(!is_whole)
 }

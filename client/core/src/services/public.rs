@@ -10,6 +10,7 @@ use plantao_proto::public::v1::audit_service_client::AuditServiceClient;
 use plantao_proto::public::v1::condition_service_client::ConditionServiceClient;
 use plantao_proto::public::v1::consent_service_client::ConsentServiceClient;
 use plantao_proto::public::v1::directory_service_client::DirectoryServiceClient;
+use plantao_proto::public::v1::file_service_client::FileServiceClient;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use plantao_proto::public::v1::page_service_client::PageServiceClient;
@@ -107,6 +108,12 @@ writes! {
     grant_consent(ConsentServiceClient, GrantConsentRequest);
     /// Revokes a consent.
     revoke_consent(ConsentServiceClient, RevokeConsentRequest);
+    /// Takes an image or a document out of use, with a reason.
+    withdraw_file(FileServiceClient, WithdrawFileRequest);
+    /// Removes a unit's document.
+    remove_file(FileServiceClient, RemoveFileRequest);
+    /// Undoes a withdrawal or a removal.
+    restore_file(FileServiceClient, RestoreFileRequest);
     /// Blocks time, or gives it back.
     block_time(AgendaServiceClient, BlockTimeRequest);
     /// Invites a person.
@@ -174,6 +181,8 @@ reads! {
     get_image(ImageServiceClient, GetImageRequest) -> v1::GetImageResponse;
     /// One page of a patient's images, without what is sealed.
     list_images(ImageServiceClient, ListImagesRequest) -> v1::ListImagesResponse;
+    /// One page of images or documents; audited.
+    list_files(FileServiceClient, ListFilesRequest) -> v1::ListFilesResponse;
     /// Entries of the audit trail.
     list_entries(AuditServiceClient, ListEntriesRequest) -> v1::ListEntriesResponse;
     /// Recomputes the chain of the audit trail on the node.

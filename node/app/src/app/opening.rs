@@ -168,7 +168,7 @@ impl Core {
         rows: Rows,
         begun: Option<Begun>,
     ) -> anyhow::Result<Self> {
-        let Platform { clock, entropy, network, storage: parts } = platform.clone();
+        let Platform { clock, entropy, network, storage: parts, .. } = platform.clone();
         let data = DataDir::new(&config.node.data_dir);
         if !data.identity().exists() {
             // Before the lock: a directory that is not there cannot be locked, and that would be told instead.

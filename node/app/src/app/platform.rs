@@ -7,6 +7,7 @@ use plantao_client_core::transport::Network;
 use plantao_node_base::clock::{SharedClock, SystemClock};
 use plantao_node_base::entropy::{SharedEntropy, SystemEntropy};
 use plantao_node_store::chunks::FileObserver;
+use plantao_node_store::chunks::thumbnail::Thumbnailer;
 use plantao_node_store::crypto::StorageSeal;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -61,6 +62,8 @@ pub struct Platform {
     pub network: Network,
     /// Log and rows.
     pub storage: Storage,
+    /// Starts the child process that decodes images.
+    pub thumbnailer: Thumbnailer,
 }
 
 impl Default for Platform {
@@ -71,6 +74,7 @@ impl Default for Platform {
             entropy: Arc::new(SystemEntropy),
             network: Network::System,
             storage: Storage::Disk,
+            thumbnailer: Thumbnailer::default(),
         }
     }
 }

@@ -53,6 +53,7 @@ use plantao_proto::public::v1::change_service_server::ChangeServiceServer;
 use plantao_proto::public::v1::condition_service_server::ConditionServiceServer;
 use plantao_proto::public::v1::consent_service_server::ConsentServiceServer;
 use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
+use plantao_proto::public::v1::file_service_server::FileServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
@@ -123,6 +124,7 @@ impl App {
             .add_service(AgendaServiceServer::new(services.clone()))
             .add_service(RecordServiceServer::new(services.clone()))
             .add_service(ConsentServiceServer::new(services.clone()))
+            .add_service(FileServiceServer::new(services.clone()))
             .add_service(AuditServiceServer::new(services.clone()))
             .add_service(HistoryServiceServer::new(services.clone()))
             .add_service(

@@ -65,13 +65,15 @@ fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, Cluster
         let Some((last, _)) = page.last() else { return Ok(first) };
         from = AuditFrom::After(*last);
         for (_, entry) in page {
-            let is_change = if entry.module == Module::Images {
-                entry.action == Action::Commit
-            } else {
-                entry.action != Action::Read
+            let (module, is_change) = match entry.module {
+                // A drill measures documents with the images, whose storage they share.
+                Module::Images | Module::Documents | Module::UnitDocuments => {
+                    (Module::Images, entry.action == Action::Commit)
+                }
+                module => (module, entry.action != Action::Read),
             };
             if is_change && entry.refusal == 0 {
-                first.entry(entry.module).or_insert(entry.at);
+                first.entry(module).or_insert(entry.at);
             }
         }
     }

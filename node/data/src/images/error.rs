@@ -39,6 +39,9 @@ pub enum Error {
         /// What it is; `None` for nothing that is taken.
         found: Option<ContentType>,
     },
+    /// As a document, a photograph of a patient would escape its consent.
+    #[error("this file is a picture, and photographs of patients are stored as images, with their consent")]
+    Photograph,
     /// Not the bytes that were meant.
     #[error("the content does not match its SHA-256")]
     OtherDigest,
@@ -113,6 +116,7 @@ impl Error {
         match self {
             Self::Request(error) => error.code(),
             Self::Blocked(rejection) | Self::Refused(rejection) => rejection.code(),
+            Self::Photograph => 1313,
             Self::Gap { .. } => 1620,
             Self::ChunkLength { .. } => 1621,
             Self::OtherBytes { .. } => 1622,
@@ -138,6 +142,9 @@ impl Error {
             Self::ChunkLength { .. } => "send the chunk whole: 1 MiB, and the rest as the last one",
             Self::OtherBytes { .. } => "abandon the upload and begin a new one: the file changed",
             Self::OtherType { .. } => "begin a new upload with the type that the file has",
+            Self::Photograph => {
+                "use `plantao image put`; for a photographed paper, give the kind term, report or contract"
+            }
             Self::OtherDigest => "abandon the upload and begin a new one with the file as it is now",
             Self::OtherSize { .. } => "abandon the upload and begin a new one with the right size",
             Self::Superseded => "nothing, if you sent both; else ask for the status of the upload",
@@ -156,6 +163,7 @@ impl Error {
             Self::ChunkLength { .. }
             | Self::OtherBytes { .. }
             | Self::OtherType { .. }
+            | Self::Photograph
             | Self::OtherDigest
             | Self::OtherSize { .. } => Class::Invalid,
             Self::Gap { .. } | Self::Incomplete { .. } | Self::Superseded | Self::Refused(_) => Class::Resume,

@@ -1,4 +1,4 @@
-//! Receives images from clients, replicates them and serves them.
+//! Receives images and documents from clients, replicates them and serves them.
 //!
 //! ```text
 //! api ─► upload (begin, take, finish) ─► session ─► copies ─► feeders ─► local directory, peers
@@ -78,6 +78,7 @@ pub struct Parts {
     /// Those of others.
     pub peers: ChunkPeers,
     pub entropy: SharedEntropy,
+    pub thumbnailer: Thumbnailer,
 }
 
 struct Inner {
@@ -85,7 +86,6 @@ struct Inner {
     sessions: Mutex<BTreeMap<UploadId, Arc<Session>>>,
     intakes: Arc<Semaphore>,
     readers: Arc<Semaphore>,
-    thumbnailer: Thumbnailer,
 }
 
 /// The entry point for uploading and reading images on this node. Cheap to clone.
@@ -99,7 +99,6 @@ impl Images {
             sessions: Mutex::default(),
             intakes: Arc::new(Semaphore::new(INTAKES_MAX)),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
-            thumbnailer: Thumbnailer::default(),
         }))
     }
 
@@ -131,7 +130,7 @@ impl Images {
     }
 
     fn thumbnailer(&self) -> &Thumbnailer {
-        &self.0.thumbnailer
+        &self.0.parts.thumbnailer
     }
 
     fn sessions(&self) -> MutexGuard<'_, BTreeMap<UploadId, Arc<Session>>> {
@@ -198,5 +197,6 @@ pub const fn content_type(media_type: MediaType) -> ContentType {
         MediaType::Dicom => ContentType::Dicom,
         MediaType::Webp => ContentType::Webp,
         MediaType::Heic => ContentType::Heic,
+        MediaType::Document => ContentType::Document,
     }
 }

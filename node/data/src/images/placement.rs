@@ -184,10 +184,10 @@ mod tests {
     fn open(placement: &[NodeId]) -> Command {
         let image = NewImage {
             image: ImageId::from_bytes([7; 16]),
-            patient: patient(1),
+            patient: Some(patient(1)),
             unit: UnitId::from_bytes([1; 16]),
             visit: None,
-            consent: ConsentId::from_bytes([1; 16]),
+            consent: Some(ConsentId::from_bytes([1; 16])),
             kind: "before".to_owned(),
             media_type: MediaType::Jpeg,
             bytes: 1,

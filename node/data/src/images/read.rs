@@ -76,13 +76,13 @@ impl Images {
         if let Some(rejection) = blocked {
             return Err(Error::Blocked(rejection));
         }
-        let key = self.requests().key_of_patient(row.patient).await?;
+        let key = self.requests().key_of_owner(row.owner()).await?;
         Ok(Opened { row, key })
     }
 
     pub(super) fn describe(&self, id: ImageId, opened: &Opened) -> Result<ImageContent, Error> {
         let Opened { row, key } = opened;
-        let mut content = self.requests().open_image(key, row.patient, id, &row.content)?;
+        let mut content = self.requests().open_image(key, row.owner(), id, &row.content)?;
         content.sha256 = self.requests().open_image_found(key, id, row)?.sha256;
         Ok(content)
     }
@@ -243,8 +243,8 @@ impl Images {
         id: ChunkId,
         holders: &[NodeId],
     ) -> Result<Bytes, Error> {
-        let (cluster, patient, key) = (self.requests().keyring().cluster(), row.patient, Arc::clone(key));
-        let opening = move |frame: Vec<u8>| open_chunk(cluster, patient, &key, frame);
+        let (cluster, owner, key) = (self.requests().keyring().cluster(), row.owner(), Arc::clone(key));
+        let opening = move |frame: Vec<u8>| open_chunk(cluster, owner, &key, frame);
         let is_held_here = holders.contains(&self.node());
         let here = if is_held_here {
             let opening = opening.clone();

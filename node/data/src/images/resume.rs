@@ -61,8 +61,8 @@ impl Images {
         is_fresh: bool,
     ) -> Result<Arc<Session>, Error> {
         let requests = self.requests();
-        let key = requests.key_of_patient(row.patient).await?;
-        let content = requests.open_image(&key, row.patient, row.image, &row.content)?;
+        let key = requests.key_of_owner(row.owner()).await?;
+        let content = requests.open_image(&key, row.owner(), row.image, &row.content)?;
         let declared = <[u8; 32]>::try_from(content.sha256.as_slice()).ok();
         let sites = self.sites_of(&row.placement)?;
         let cluster = requests.keyring().cluster();
@@ -109,7 +109,7 @@ impl Images {
                 }
             }
         }
-        let (cluster, patient) = (self.requests().keyring().cluster(), session.row.patient);
+        let (cluster, owner) = (self.requests().keyring().cluster(), session.row.owner());
         while let Some(id) = known.get(&intake.next).copied() {
             let sequence = intake.next;
             let nodes: Vec<NodeId> = holders.get(&sequence).into_iter().flatten().copied().collect();
@@ -120,7 +120,7 @@ impl Images {
             let Ok(frame) = self.fetch(id, &self.in_order(nodes.clone())).await else { break };
             let key = Arc::clone(&session.key);
             let opening = move || {
-                let plaintext = open_chunk(cluster, patient, &key, frame.to_vec()).ok()?;
+                let plaintext = open_chunk(cluster, owner, &key, frame.to_vec()).ok()?;
                 Some((SealedChunk { id, frame: frame.into() }, plaintext))
             };
             let Ok(Some((sealed, plaintext))) = work::blocking(opening).await else { break };

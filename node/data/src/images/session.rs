@@ -15,13 +15,13 @@ use super::error::Error;
 use super::local::KeepError;
 use super::peers::PeerError;
 use bytes::Bytes;
-use plantao_domain::images::{ChunkEntry, FRAME_BYTES, chunk_count, stored_bytes};
+use plantao_domain::images::{ChunkEntry, FRAME_BYTES, KIND_OF_TERM, Shelf, chunk_count, stored_bytes};
 use plantao_domain::rows::UploadRow;
 use plantao_domain::{ClusterId, NodeId, UploadId};
 use plantao_node_base::work;
-use plantao_node_store::chunks::PutError;
 use plantao_node_store::chunks::ingest::{Cutter, Declared, IngestError, Whole};
 use plantao_node_store::chunks::lanes::Lane;
+use plantao_node_store::chunks::{ContentType, PutError};
 use plantao_node_store::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
 use plantao_node_store::crypto::{DataKey, SealedChunk, seal_chunk};
 use std::collections::BTreeMap;
@@ -40,6 +40,8 @@ const VERIFY_MAX: usize = 16;
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 /// … up to here.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// Kinds of a patient's documents that may be a picture, because they are a photographed paper.
+const KINDS_OF_PAPERS: [&str; 3] = [KIND_OF_TERM, "report", "contract"];
 
 /// The part of the image that has arrived.
 pub(super) struct Intake {
@@ -225,12 +227,16 @@ impl Session {
         if data.is_empty() || data.len() != expected {
             return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
         }
+        let is_paper = KINDS_OF_PAPERS.contains(&self.row.kind.as_str());
+        if sequence == 0 && self.row.shelf() == Shelf::Documents && !is_paper && ContentType::sniff(&data).is_some() {
+            return Err(Error::Photograph);
+        }
         if sequence > intake.next {
             return Err(Error::Gap { sequence, next: intake.next });
         }
         if sequence < intake.next {
-            let (cluster, patient, key) = (self.cluster, self.row.patient, Arc::clone(&self.key));
-            let sealing = move || seal_chunk(cluster, patient, &key, &data).id;
+            let (cluster, owner, key) = (self.cluster, self.row.owner(), Arc::clone(&self.key));
+            let sealing = move || seal_chunk(cluster, owner, &key, &data).id;
             let id = work::blocking(sealing).await.map_err(|_| Error::Busy)?;
             let known = self.with_copies(|copies| copies.entry(sequence));
             return if known.is_some_and(|entry| entry.chunk == id) {
@@ -277,12 +283,12 @@ impl Session {
         is_to_seal: bool,
     ) -> Result<Option<SealedChunk>, Error> {
         let mut cutter = intake.cutter.take().ok_or(Error::OtherBytes { sequence })?;
-        let (cluster, patient, key) = (self.cluster, self.row.patient, Arc::clone(&self.key));
+        let (cluster, owner, key) = (self.cluster, self.row.owner(), Arc::clone(&self.key));
         let work = move || {
             let mut sealed = None;
             let cut = cutter.push(&data, |chunk| {
                 if is_to_seal {
-                    sealed = Some(seal_chunk(cluster, patient, &key, chunk));
+                    sealed = Some(seal_chunk(cluster, owner, &key, chunk));
                 }
                 Ok::<_, IngestError>(())
             });

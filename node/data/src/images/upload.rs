@@ -127,7 +127,7 @@ impl Taking {
                     images.keep_alive(&session).await;
                     images.derive_thumbnail(&session, &mut intake);
                 }
-                Err(Error::OtherType { .. } | Error::OtherDigest) => images.drop_session(&session),
+                Err(Error::OtherType { .. } | Error::Photograph | Error::OtherDigest) => images.drop_session(&session),
                 Ok(false) | Err(_) => {}
             }
             (intake, taken)
@@ -245,8 +245,8 @@ impl Images {
         let Begin { upload, mut image, content } = begin;
         let requests = self.requests();
         let actor = requests.caller(caller).await?;
-        let key = requests.key_of_patient(image.patient).await?;
-        image.content = requests.seal_image(&key, image.patient, image.image, &content);
+        let key = requests.key_of_owner(image.owner()).await?;
+        image.content = requests.seal_image(&key, image.owner(), image.image, &content);
         let placement = self.choose_nodes(image.image)?;
         let command = Command::OpenUpload { upload, image, placement, lease_ms: LEASE_MS };
         Ok(requests.request(actor, header, "BeginUpload", canonical, command)?)
@@ -390,7 +390,7 @@ impl Images {
             sha256: whole.sha256.to_vec(),
             export_sha256: whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default(),
         };
-        let found = self.requests().seal_found(&session.key, session.row.patient, session.row.image, &found);
+        let found = self.requests().seal_found(&session.key, session.row.owner(), session.row.image, &found);
         loop {
             if !self.wait_for_two_sites(&session, deadline).await {
                 return Ok(Finished::Waiting(view(&session, intake.next)));
@@ -445,7 +445,7 @@ impl Images {
     /// The row of an upload that the caller may do this to.
     async fn sendable(&self, actor: &Actor, upload: UploadId, action: Action) -> Result<UploadRow, Error> {
         let row = self.upload_row(upload).await?;
-        self.requests().may_with_image(actor, action, row.unit, row.image, row.patient).await?;
+        self.requests().may_with_upload(actor, action, &row).await?;
         Ok(row)
     }
 
@@ -477,7 +477,10 @@ impl Images {
     async fn committed(&self, id: ImageId, written: Written, sha256: Option<[u8; 32]>) -> Result<Finished, Error> {
         let requests = self.requests();
         let row = rows::image(&**requests.state(), id)?.ok_or(requests::Error::NotFound(What::Image))?;
-        let key = requests.key_of_patient(row.patient).await?;
+        if row.withdrawal.is_some() {
+            return Ok(Finished::Rejected(Rejection::FileWithdrawn));
+        }
+        let key = requests.key_of_owner(row.owner()).await?;
         let found = requests.open_image_found(&key, id, &row)?;
         if sha256.is_some_and(|said| said.as_slice() != found.sha256) {
             return Err(Error::OtherDigest);

@@ -161,9 +161,8 @@ impl Images {
     }
 
     async fn plaintext(&self, opened: &Opened, frame: Bytes) -> Option<Bytes> {
-        let (cluster, patient, key) =
-            (self.requests().keyring().cluster(), opened.row.patient, Arc::clone(&opened.key));
-        let opening = move || plantao_node_store::crypto::open_chunk(cluster, patient, &key, frame.into()).ok();
+        let (cluster, owner, key) = (self.requests().keyring().cluster(), opened.row.owner(), Arc::clone(&opened.key));
+        let opening = move || plantao_node_store::crypto::open_chunk(cluster, owner, &key, frame.into()).ok();
         plantao_node_base::work::blocking(opening).await.ok()?
     }
 }

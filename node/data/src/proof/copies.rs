@@ -106,7 +106,11 @@ fn find(view: &dyn View, of: CopiesOf) -> Result<Found, ViewFault> {
         CopiesOf::State => return Ok((Vec::new(), None)),
         CopiesOf::Image(id) => (rows::image(view, id)?.map(|row| (id, row)).into_iter().collect(), usize::MAX),
         CopiesOf::Patient(patient, after, limit) => {
-            (rows::images_of_patient(view, patient, None, Order::Ascending, after, limit)?, limit)
+            let mut files = rows::images_of_patient(view, patient, None, Order::Ascending, after, limit)?;
+            files.extend(rows::documents_of_patient(view, patient, Order::Ascending, after, limit)?);
+            files.sort_by_key(|(id, row)| (row.taken_at, *id));
+            files.truncate(limit);
+            (files, limit)
         }
         CopiesOf::Images(after, limit) => (rows::images(view, after, limit)?, limit),
     };

@@ -128,6 +128,8 @@ pub enum Draft {
         /// Why; may be empty.
         reason: String,
     },
+    /// The withdrawal of an image or a document, and its reason.
+    WithdrawFile(ImageId, String),
     /// A command without content to seal.
     Plain(Command),
     /// An invitation, whose id and sealed profile follow from the profile.

@@ -1,4 +1,4 @@
-//! Access checks, keys, sealing and audit entries for images. This module opens only an image's metadata;
+//! Access checks, keys, sealing and audit entries for images and documents. This module opens only an image's metadata;
 //! `crate::images` handles its bytes.
 
 use super::content::{self, ImageContent, ImageFound};
@@ -8,62 +8,60 @@ use super::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::{Command, Envelope, KeyOwner, Sealed};
+use plantao_domain::images::Shelf;
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, ImageCursor, ImageRow};
+use plantao_domain::rows::{self, ImageCursor, ImageRow, UploadRow};
 use plantao_domain::view::Order;
 use plantao_domain::*;
-use plantao_node_store::crypto::{DataKey, Kind, Owner};
+use plantao_node_store::crypto::{DataKey, Kind};
 use std::sync::Arc;
 
 /// Version of the frame that comes with the intent.
 pub(super) const CONTENT_VERSION: u32 = 1;
 /// Version of the frame that comes with the commit.
 pub(super) const FOUND_VERSION: u32 = 2;
+/// Version of the frame with the reason of a withdrawal.
+pub(super) const REASON_VERSION: u32 = 3;
 
-fn binding<'a>(patient: PatientId, image: &'a ImageId, version: u32) -> Binding<'a> {
-    Binding { owner: Owner::Patient(patient), object: image.as_bytes(), version, kind: Kind::Image }
+pub(super) fn binding(owner: KeyOwner, image: &ImageId, version: u32) -> Binding<'_> {
+    Binding { owner: owner.into(), object: image.as_bytes(), version, kind: Kind::Image }
 }
 
 impl Requests {
-    /// The key of a patient, who must be known here or at the read index.
-    pub(crate) async fn key_of_patient(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
+    /// The key of a patient or a unit, which must be known here or at the read index.
+    pub(crate) async fn key_of_owner(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
-        self.existing_key(KeyOwner::Patient(patient), What::Patient).await
+        let what = if matches!(owner, KeyOwner::Unit(_)) { What::Unit } else { What::Patient };
+        self.existing_key(owner, what).await
     }
 
     /// Seals what describes an image.
-    pub(crate) fn seal_image(
-        &self,
-        key: &DataKey,
-        patient: PatientId,
-        image: ImageId,
-        content: &ImageContent,
-    ) -> Sealed {
-        self.seal(key, binding(patient, &image, CONTENT_VERSION), &content::encode(content))
+    pub(crate) fn seal_image(&self, key: &DataKey, owner: KeyOwner, image: ImageId, content: &ImageContent) -> Sealed {
+        self.seal(key, binding(owner, &image, CONTENT_VERSION), &content::encode(content))
     }
 
     /// Seals what was found in the bytes of an image.
-    pub(crate) fn seal_found(&self, key: &DataKey, patient: PatientId, image: ImageId, found: &ImageFound) -> Sealed {
-        self.seal(key, binding(patient, &image, FOUND_VERSION), &content::encode(found))
+    pub(crate) fn seal_found(&self, key: &DataKey, owner: KeyOwner, image: ImageId, found: &ImageFound) -> Sealed {
+        self.seal(key, binding(owner, &image, FOUND_VERSION), &content::encode(found))
     }
 
     /// What describes an image.
     pub(crate) fn open_image(
         &self,
         key: &DataKey,
-        patient: PatientId,
+        owner: KeyOwner,
         image: ImageId,
         frame: &Sealed,
     ) -> Result<ImageContent, Error> {
-        content::decode(&self.open(key, binding(patient, &image, CONTENT_VERSION), frame)?).ok_or(Error::Damaged)
+        content::decode(&self.open(key, binding(owner, &image, CONTENT_VERSION), frame)?).ok_or(Error::Damaged)
     }
 
     /// What was found in its bytes; nothing for an image without it.
     pub(crate) fn open_image_found(&self, key: &DataKey, image: ImageId, row: &ImageRow) -> Result<ImageFound, Error> {
         let Some(frame) = &row.found else { return Ok(ImageFound::default()) };
-        content::decode(&self.open(key, binding(row.patient, &image, FOUND_VERSION), frame)?).ok_or(Error::Damaged)
+        content::decode(&self.open(key, binding(row.owner(), &image, FOUND_VERSION), frame)?).ok_or(Error::Damaged)
     }
 
     /// A command that is sealed already, as the request of its caller; see [`Requests::write`].
@@ -109,22 +107,16 @@ impl Requests {
         self.catch_up().await
     }
 
-    /// Refuses, and notes it, unless the caller may do this to images of the unit.
+    /// Refuses, and notes it, unless the caller may do this to an upload.
     ///
     /// # Errors
     /// `Denied`.
-    pub(crate) async fn may_with_image(
-        &self,
-        actor: &Actor,
-        action: Action,
-        unit: UnitId,
-        image: ImageId,
-        patient: PatientId,
-    ) -> Result<(), Error> {
-        match decide(actor, Module::Images, action, Some(unit)) {
+    pub(crate) async fn may_with_upload(&self, actor: &Actor, action: Action, row: &UploadRow) -> Result<(), Error> {
+        let actor = &self.in_role_for(actor, row.shelf().module(), action)?;
+        match decide(actor, row.shelf().module(), action, Some(row.unit)) {
             Decision::Allowed => Ok(()),
             Decision::Denied => {
-                self.note(actor, Object::Image(image), Some(patient), None).await?;
+                self.note(actor, row.shelf().object(row.image), row.patient, None).await?;
                 Err(Error::Denied)
             }
         }
@@ -141,12 +133,16 @@ impl Requests {
         id: ImageId,
     ) -> Result<(ImageRow, Option<Rejection>), Error> {
         let row = rows::image(&**self.state(), id)?;
-        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
-        self.may_read(actor, Module::Images, unit, Object::Image(id), patient).await?;
+        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().and_then(|row| row.patient));
+        let shelf = row.as_ref().map_or(Shelf::Images, ImageRow::shelf);
+        let at_the_desk = self.in_role(actor, images::is_limited_to_terms)?;
+        if !row.as_ref().is_some_and(|row| images::opens_term(&at_the_desk, row)) {
+            self.may_read(actor, shelf.module(), unit, shelf.object(id), patient).await?;
+        }
         let row = row.ok_or(Error::NotFound(What::Image))?;
         let blocked = images::read_block(&**self.state(), &row, self.consensus().progress().time)?;
         if blocked.is_some() {
-            self.note(actor, Object::Image(id), Some(row.patient), None).await?;
+            self.note(actor, shelf.object(id), row.patient, None).await?;
         }
         Ok((row, blocked))
     }
@@ -156,10 +152,10 @@ impl Requests {
     /// # Errors
     /// It cannot be written down.
     pub(crate) async fn note_image(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result<(), Error> {
-        self.note(actor, Object::Image(id), Some(row.patient), Some(1)).await
+        self.note(actor, row.shelf().object(id), row.patient, Some(1)).await
     }
 
-    /// A page of a patient's images, without what is sealed.
+    /// A page of a patient's images, withdrawn ones too, without what is sealed.
     ///
     /// # Errors
     /// See [`Error`].

@@ -16,6 +16,7 @@ pub mod days;
 mod directory;
 mod draft;
 mod error;
+pub mod files;
 pub mod former_names;
 mod images;
 mod keys;

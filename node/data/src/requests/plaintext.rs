@@ -2,7 +2,7 @@
 //! caller has the paper passphrase, and so do drills, which show the content to nobody.
 
 use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
-use super::images::{CONTENT_VERSION, FOUND_VERSION};
+use super::images::{CONTENT_VERSION, FOUND_VERSION, REASON_VERSION};
 use super::people::{self, PROFILE, Profile};
 use super::seal::{Binding, ENCAIXE_VERSION};
 use super::{Error, keys};
@@ -57,7 +57,7 @@ impl<'a> Plaintext<'a> {
 
     /// What describes an image, with the SHA-256 of its bytes.
     pub fn image(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
-        let open = |version, frame| self.of_patient(row.patient, id.as_bytes(), version, Kind::Image, frame);
+        let open = |version, frame| self.open(row.owner(), id.as_bytes(), version, Kind::Image, frame);
         let mut image: ImageContent = decoded(&open(CONTENT_VERSION, &row.content)?)?;
         if let Some(found) = &row.found {
             image.sha256 = decoded::<ImageFound>(&open(FOUND_VERSION, found)?)?.sha256;
@@ -65,10 +65,18 @@ impl<'a> Plaintext<'a> {
         Ok(image)
     }
 
-    /// A piece of an image.
-    pub fn chunk(&self, patient: PatientId, frame: Vec<u8>) -> Result<Bytes, Error> {
-        let key = self.key(KeyOwner::Patient(patient))?;
-        open_chunk(self.keyring.cluster(), patient, &key, frame).map_err(|_| Error::Damaged)
+    /// Why an image or a document was withdrawn; empty if it was not, or without a reason.
+    pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>, Error> {
+        match row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref()) {
+            Some(frame) => self.open(row.owner(), id.as_bytes(), REASON_VERSION, Kind::Image, frame),
+            None => Ok(Zeroizing::default()),
+        }
+    }
+
+    /// A piece of an image or a document.
+    pub fn chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
+        let key = self.key(owner)?;
+        open_chunk(self.keyring.cluster(), owner, &key, frame).map_err(|_| Error::Damaged)
     }
 
     /// A document or a reason; empty if the frame is.

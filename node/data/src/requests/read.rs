@@ -144,7 +144,7 @@ impl Requests {
     ) -> Result<(), Error> {
         let is_chart = actor.through.is_some()
             && actor.role == Role::Clinician
-            && matches!(module, Module::Records | Module::Images | Module::Consents);
+            && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
         let is_allowed = match patient.filter(|_| is_chart) {
             Some(patient) => {
                 let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);

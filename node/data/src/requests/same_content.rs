@@ -79,6 +79,7 @@ impl Requests {
             | Draft::Rename(..)
             | Draft::BreakGlass(..)
             | Draft::Block(..)
+            | Draft::WithdrawFile(..)
             | Draft::Move { .. }
             | Draft::State { .. }
             | Draft::AmendRecord { .. }

@@ -100,7 +100,7 @@ impl Requests {
     }
 
     /// The patient of an object that must exist.
-    async fn patient_of<T>(
+    pub(super) async fn patient_of<T>(
         &self,
         what: What,
         find: impl Fn(&dyn View) -> Result<Option<T>, ViewFault>,
@@ -297,6 +297,7 @@ impl Requests {
                 let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Consent), &document);
                 Command::GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, content }
             }
+            Draft::WithdrawFile(image, reason) => self.withdrawal(image, &reason).await?,
             Draft::RevokeConsent { id, seen_version, reason } => {
                 let row = self.patient_of(What::Consent, |view| rows::consent(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;

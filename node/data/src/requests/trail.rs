@@ -15,7 +15,7 @@ const SCAN_PAGE: usize = 1_000;
 const FOLLOW_PAGE: usize = 256;
 
 /// What changes. What is in [`Module::Audit`] was read, not changed.
-const CHANGING: [Module; 8] = [
+const CHANGING: [Module; 10] = [
     Module::Directory,
     Module::Patients,
     Module::Agenda,
@@ -24,6 +24,8 @@ const CHANGING: [Module; 8] = [
     Module::Cluster,
     Module::Keys,
     Module::Images,
+    Module::Documents,
+    Module::UnitDocuments,
 ];
 
 /// Selects audit entries. A field that is `None` matches every entry.

@@ -20,12 +20,13 @@ const ALL: &str = "";
 
 /// The public services, and whether each is reported as serving on a node without the root key. Such a node answers
 /// reads of the agenda but refuses every booking, so clients should use another node.
-const SERVICES: [(&str, bool); 8] = [
+const SERVICES: [(&str, bool); 9] = [
     (v1::agenda_service_server::SERVICE_NAME, false),
     (v1::audit_service_server::SERVICE_NAME, true),
     (v1::change_service_server::SERVICE_NAME, true),
     (v1::consent_service_server::SERVICE_NAME, false),
     (v1::directory_service_server::SERVICE_NAME, false),
+    (v1::file_service_server::SERVICE_NAME, false),
     (v1::image_service_server::SERVICE_NAME, false),
     (v1::patient_service_server::SERVICE_NAME, false),
     (v1::record_service_server::SERVICE_NAME, false),

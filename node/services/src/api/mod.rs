@@ -9,6 +9,7 @@ mod condition;
 mod consents;
 pub mod convert;
 mod directory;
+mod files;
 mod history;
 mod images;
 mod patients;

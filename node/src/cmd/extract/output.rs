@@ -15,6 +15,8 @@ use std::path::{Path, PathBuf};
 pub(super) const PATIENTS_TABLE: &str = "pacientes.csv";
 pub(super) const AGENDA_TABLE: &str = "agenda.csv";
 pub(super) const IMAGES_TABLE: &str = "images.csv";
+pub(super) const DOCUMENTS_TABLE: &str = "documents.csv";
+pub(super) const WITHDRAWN_TABLE: &str = "withdrawn.csv";
 
 pub(super) struct Output {
     directory: PathBuf,
@@ -24,7 +26,7 @@ pub(super) struct Output {
 
 impl Output {
     pub(super) fn create(directory: &Path, zone: TimeZone) -> anyhow::Result<Self> {
-        for folder in ["patients", "records", "consents", "appointments", "images"] {
+        for folder in ["patients", "records", "consents", "appointments", "images", "documents", "withdrawn"] {
             create_dir_durably(&directory.join(folder))?;
         }
         let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
@@ -38,6 +40,8 @@ impl Output {
         )?;
         output
             .line(IMAGES_TABLE, "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks")?;
+        output.line(DOCUMENTS_TABLE, "path,patient_id,unit,kind,bytes,sha256,date,id,consent_id,name,remarks")?;
+        output.line(WITHDRAWN_TABLE, "path,patient_id,unit,kind,sha256,id,name,withdrawn_at,reason")?;
         Ok(output)
     }
 
@@ -61,9 +65,9 @@ impl Output {
         self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(";"))
     }
 
-    /// A row for `plantao import`.
-    pub(super) fn image_row(&mut self, cells: &[&str]) -> io::Result<()> {
-        self.line(IMAGES_TABLE, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(","))
+    /// A row about an image or a document, for programs.
+    pub(super) fn file_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
+        self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(","))
     }
 
     /// The zone of a unit, by its name in the rows.

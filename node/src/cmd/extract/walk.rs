@@ -1,11 +1,11 @@
 //! Every item of a state, opened and written out: the directory first, because the others refer to it.
 
+mod files;
+
 use super::fhir;
 use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE, local_time};
-use crate::archive::chunks_of_image;
 use crate::cmd::archived::Progress;
 use crate::crypto::Kind;
-use crate::images::content_type;
 use crate::requests::{DemographicsContent, Error, Plaintext};
 use crate::storage::scan::{Counts, scan};
 use anyhow::{Context as _, Result};
@@ -15,13 +15,11 @@ use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::is_fhir_id;
 use plantao_domain::command::{AppointmentState, Sealed, Slot};
 use plantao_domain::rows::{
-    self, AppointmentRow, ConsentRow, ImageRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
+    self, AppointmentRow, ConsentRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
 };
 use plantao_domain::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::Write as _;
 
 /// Gives a verified chunk, if the source has it.
 pub(super) type Chunks<'a> = &'a dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>;
@@ -86,7 +84,7 @@ impl<'a> Walk<'a> {
         self.found.counts.bookings = self.each(prefix::APPOINTMENT, Self::booking)?;
         self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
-        self.found.counts.images = self.each(prefix::IMAGE, Self::image)? - self.found.incomplete_images.len() as u64;
+        self.found.counts.images = self.each(prefix::IMAGE, Self::file)? - self.found.incomplete_images.len() as u64;
         self.out.finish()?;
         Ok(self.found)
     }
@@ -262,38 +260,6 @@ impl<'a> Walk<'a> {
             self.version(&Document { version, ..document }, &change, &bytes)?;
         }
         Ok(())
-    }
-
-    fn image(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
-        let (image, media_type) = (ImageId::from_bytes(id), content_type(row.media_type).as_str());
-        let about = self.plain.image(image, row)?;
-        let path = format!(
-            "images/{image}.{}",
-            plantao_client::images::named(media_type).map_or("bin", plantao_client::images::ending)
-        );
-        let mut file = File::create_new(self.out.path(&path))?;
-        for (chunk, _) in chunks_of_image(self.plain.view(), row)?.into_iter().zip(0..images::chunk_count(row.bytes)) {
-            let Some(sealed) = (self.chunks)(chunk)? else {
-                self.found.incomplete_images.push(image);
-                return Ok(std::fs::remove_file(self.out.path(&path))?);
-            };
-            file.write_all(&self.plain.chunk(row.patient, sealed)?)?;
-        }
-        let (patient, consent, bytes) = (row.patient.to_string(), row.consent.to_string(), row.bytes.to_string());
-        let (sha256, taken_at) = (HEXLOWER.encode(&about.sha256), fhir::time(row.taken_at));
-        Ok(self.out.image_row(&[
-            &path,
-            &patient,
-            &row.kind,
-            media_type,
-            &bytes,
-            &sha256,
-            &taken_at,
-            &uuid(id),
-            &consent,
-            &about.name,
-            &about.remarks,
-        ])?)
     }
 
     /// All versions of an item that was changed, if they are wanted.

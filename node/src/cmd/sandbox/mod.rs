@@ -97,7 +97,11 @@ fn keep_restored(samples: &mut Samples, view: &dyn View) {
     let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
     samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
     samples.records.retain(|one| has(rows::record_version_key(RecordId::from_bytes(one.id), one.version)));
-    samples.images.retain(|one| has(rows::image_key(ImageId::from_bytes(one.id))));
+    // The archive may also end before a withdrawal was undone.
+    samples.images.retain(|one| match rows::image(view, ImageId::from_bytes(one.id)) {
+        Ok(row) => row.is_some_and(|row| row.withdrawal.is_none()),
+        Err(_) => true,
+    });
 }
 
 fn note_missing_chunks(sources: &Sources, view: &dyn View) -> Result<(), ReadError> {

@@ -15,7 +15,7 @@ pub const SNIFFED_BYTES: usize = 132;
 /// Bytes of the preamble of a DICOM file.
 pub const DICOM_PREAMBLE_BYTES: usize = 128;
 
-/// The types of images that are taken.
+/// The types of files that are taken.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ContentType {
     /// `image/jpeg`
@@ -28,10 +28,12 @@ pub enum ContentType {
     Heic,
     /// `application/dicom`
     Dicom,
+    /// Any bytes. A sender declares this type; no bytes are ever recognised as it.
+    Document,
 }
 
 impl ContentType {
-    /// All of them.
+    /// The types of images.
     pub const ALL: [Self; 5] = [Self::Jpeg, Self::Png, Self::Webp, Self::Heic, Self::Dicom];
 
     /// The media type.
@@ -42,6 +44,7 @@ impl ContentType {
             Self::Webp => "image/webp",
             Self::Heic => "image/heic",
             Self::Dicom => "application/dicom",
+            Self::Document => "application/octet-stream",
         }
     }
 

@@ -169,7 +169,7 @@ impl Cutter {
     }
 
     fn cut<E: From<IngestError>>(&mut self, chunk: &mut impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
-        if self.chunks == 0 {
+        if self.chunks == 0 && self.declared.content_type != ContentType::Document {
             let head = &self.held[..self.held.len().min(SNIFFED_BYTES)];
             let found = ContentType::sniff(head);
             if found != Some(self.declared.content_type) {

@@ -3,14 +3,16 @@
 //! here is harmless.
 //!
 //! ```text
-//! JPEG, PNG ─► size by the header, cost estimated ─► [one at a time] ─► rows ─► area average ─► turned upright ─► JPEG
+//! JPEG, PNG ─► size by the header, cost estimated ─► rows ─► area average ─► turned upright ─► JPEG
 //! ```
-//! The input may be hostile. This module bounds the cost before it decodes anything, the decoders are safe Rust, and a
-//! panic ends only the decoder's thread. The output holds only pixels: no place, time, device or name.
+//! The input may be hostile. This module bounds the cost before it decodes anything, and a node runs it only in a child
+//! process (`child`). The output holds only pixels: no place, time, device or name.
+
+mod child;
+
+pub use child::{Making, Thumbnailer, Turn, serve};
 
 use super::content_type::ContentType;
-use std::sync::Arc;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use zeroize::Zeroizing;
 use zune_jpeg::JpegDecoder;
 use zune_jpeg::zune_core::bytestream::ZCursor;
@@ -20,10 +22,11 @@ use zune_jpeg::zune_core::options::DecoderOptions;
 /// The longer side of a thumbnail; a smaller image keeps its size.
 pub const EDGE_PIXELS_MAX: u32 = 320;
 /// Largest file that gets one: far above a photograph.
-pub const SOURCE_BYTES_MAX: usize = 16 << 20;
-/// Memory for decoding one: a baseline JPEG of 33 megapixels, a progressive one of 16 at the usual sampling. With the
-/// file itself it stays well below what a node may have resident.
-const DECODED_BYTES_MAX: u64 = 96 << 20;
+pub const SOURCE_BYTES_MAX: usize = 32 << 20;
+/// Memory for decoding one: a baseline JPEG of 50 megapixels, as phones take them, or a progressive one of 26.
+const DECODED_BYTES_MAX: u64 = 150 << 20;
+/// A PNG is decoded row by row, so only time limits its size.
+const PIXELS_MAX: u64 = 100_000_000;
 /// Scans of a progressive JPEG: usual ones have about ten, and each costs a pass over the whole.
 const SCANS_MAX: usize = 40;
 const QUALITY: u8 = 80;
@@ -31,7 +34,7 @@ const QUALITY: u8 = 80;
 /// Why an image has no thumbnail. None of these is worth an alarm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ThumbnailError {
-    /// DICOM, WebP and HEIC are not decoded here.
+    /// Only JPEG and PNG are decoded here.
     #[error("no thumbnails are made of {0}")]
     ContentType(ContentType),
     /// The file, or what it would become in memory.
@@ -43,56 +46,9 @@ pub enum ThumbnailError {
     /// The small picture could not be written.
     #[error("the thumbnail does not encode")]
     Encode,
-    /// The thread ended without an answer.
+    /// The child process did not start, reached a limit, or ended without a picture.
     #[error("the worker that made the thumbnail was stopped")]
     Stopped,
-}
-
-/// The one worker of a node.
-#[derive(Clone)]
-pub struct Thumbnailer {
-    turn: Arc<Semaphore>,
-}
-
-/// The right to make one thumbnail. Ask for it before the image is read into memory: that is what bounds the memory.
-pub struct Turn(OwnedSemaphorePermit);
-
-impl Default for Thumbnailer {
-    fn default() -> Self {
-        Self { turn: Arc::new(Semaphore::new(1)) }
-    }
-}
-
-impl Thumbnailer {
-    /// Waits for its turn. Cancel safe.
-    pub async fn turn(&self) -> Result<Turn, ThumbnailError> {
-        Arc::clone(&self.turn).acquire_owned().await.map(Turn).map_err(|_| ThumbnailError::Stopped)
-    }
-
-    /// Takes the turn only if it is free. A caller that cannot wait does without a thumbnail.
-    pub fn try_turn(&self) -> Option<Turn> {
-        Arc::clone(&self.turn).try_acquire_owned().ok().map(Turn)
-    }
-}
-
-impl Turn {
-    /// Makes the thumbnail on a thread of its own. The turn ends with the work, not with the caller.
-    ///
-    /// # Errors
-    /// See [`ThumbnailError`].
-    pub async fn make(self, kind: ContentType, image: Zeroizing<Vec<u8>>) -> Result<Vec<u8>, ThumbnailError> {
-        let work = move || {
-            let made = thumbnail(kind, &image);
-            drop(self.0);
-            made
-        };
-        // A decoder that panics is an image that does not decode.
-        match plantao_node_base::work::blocking(work).await {
-            Ok(made) => made,
-            Err(error) if error.is_panic() => Err(ThumbnailError::Decode),
-            Err(_) => Err(ThumbnailError::Stopped),
-        }
-    }
 }
 
 /// A JPEG of at most [`EDGE_PIXELS_MAX`] a side. Takes up to a second and as much memory as the bounds above say.
@@ -106,7 +62,7 @@ pub fn thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, ThumbnailEr
     let small = match kind {
         ContentType::Jpeg => from_jpeg(image)?,
         ContentType::Png => from_png(image)?,
-        ContentType::Webp | ContentType::Heic | ContentType::Dicom => return Err(ThumbnailError::ContentType(kind)),
+        _ => return Err(ThumbnailError::ContentType(kind)),
     };
     let side = |pixels: u32| u16::try_from(pixels).map_err(|_| ThumbnailError::Encode);
     let mut out = Vec::new();
@@ -214,6 +170,9 @@ fn from_png(image: &[u8]) -> Result<Small, ThumbnailError> {
     decoder.set_ignore_iccp_chunk(true);
     let mut reader = decoder.read_info().map_err(|_| ThumbnailError::Decode)?;
     let (width, height, is_interlaced) = (reader.info().width, reader.info().height, reader.info().interlaced);
+    if u64::from(width) * u64::from(height) > PIXELS_MAX {
+        return Err(ThumbnailError::TooLarge);
+    }
     let samples = reader.output_color_type().0.samples();
     let mut shrink = Shrink::new(width, height).ok_or(ThumbnailError::TooLarge)?;
     let mut rgb = Zeroizing::new(Vec::new());

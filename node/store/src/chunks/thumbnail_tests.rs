@@ -157,7 +157,9 @@ fn what_would_be_large_in_memory_is_refused_before_it_is_decoded() {
         |is_progressive, samples_percent| JpegFrame { width: 4_000, height: 3_000, is_progressive, samples_percent };
     assert!(frame(false, 300).decoded_bytes() <= DECODED_BYTES_MAX, "twelve megapixels are usual");
     assert!(frame(true, 150).decoded_bytes() <= DECODED_BYTES_MAX);
-    let large = JpegFrame { width: 8_000, height: 6_000, ..frame(false, 300) };
+    let phone = JpegFrame { width: 8_160, height: 6_120, ..frame(false, 300) };
+    assert!(phone.decoded_bytes() <= DECODED_BYTES_MAX, "fifty are not rare");
+    let large = JpegFrame { width: 12_000, height: 9_000, ..frame(false, 300) };
     assert!(large.decoded_bytes() > DECODED_BYTES_MAX);
 
     let wide = png(1, 1, png::ColorType::Grayscale, &[0]);
@@ -216,12 +218,13 @@ proptest! {
 }
 
 /// One at a time: that is what bounds the memory.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn turns_come_one_after_the_other() {
+    use futures_util::FutureExt as _;
     let worker = Thumbnailer::default();
     let first = worker.turn().await.unwrap();
-    assert!(worker.try_turn().is_none());
-    let made = first.make(ContentType::Jpeg, Zeroizing::new(jpeg(400, 400, None, false))).await.unwrap();
-    assert_eq!(Seen::of(&made).0, 320);
-    assert!(worker.try_turn().is_some());
+    assert!(worker.turn().now_or_never().is_none());
+    drop(first);
+    assert!(worker.turn().now_or_never().is_some());
+    assert!(worker.decodes(ContentType::Jpeg) && !Thumbnailer::none().decodes(ContentType::Jpeg));
 }

@@ -1,8 +1,8 @@
-//! Seals chunks of images under their patient's data key. A chunk's id is the digest of its sealed bytes.
+//! Seals chunks under the data key of their owner, a patient or a unit. A chunk's id is the digest of its sealed bytes.
 //!
 //! ```text
 //! uniq     = BLAKE3 keyed by key.id over the plaintext
-//! context  = cluster, patient, object = nothing, version 0, kind 48, schema 1
+//! context  = cluster, owner, object = nothing, version 0, kind 48, schema 1
 //! chunk id = BLAKE3 of the frame
 //! ```
 //! The context names no image and no position, so equal bytes of one patient always give the same frame. A retried
@@ -12,7 +12,7 @@
 
 use super::seal::{Context, DataKey, Kind, OVERHEAD_BYTES, OpenError, Owner, open_in_place, seal};
 use bytes::Bytes;
-use plantao_domain::{ChunkId, ClusterId, PatientId};
+use plantao_domain::{ChunkId, ClusterId};
 
 /// Longest plaintext of a chunk: images are cut into pieces of this size, the last one shorter.
 pub const CHUNK_PLAINTEXT_BYTES_MAX: usize = 1 << 20;
@@ -34,24 +34,24 @@ pub fn chunk_id(frame: &[u8]) -> ChunkId {
 }
 
 /// Seals one piece of at most [`CHUNK_PLAINTEXT_BYTES_MAX`] bytes, which the caller sees to. The same piece of the same
-/// patient always gives the same chunk.
-pub fn seal_chunk(cluster: ClusterId, patient: PatientId, key: &DataKey, plaintext: &[u8]) -> SealedChunk {
-    let frame = seal(key, &context(cluster, patient), plaintext, &uniq(key, plaintext));
+/// owner always gives the same chunk.
+pub fn seal_chunk(cluster: ClusterId, owner: impl Into<Owner>, key: &DataKey, plaintext: &[u8]) -> SealedChunk {
+    let frame = seal(key, &context(cluster, owner.into()), plaintext, &uniq(key, plaintext));
     SealedChunk { id: chunk_id(&frame), frame }
 }
 
-/// Opens a chunk of `patient` in place. The code that read it from a disk or from another node has already compared it
-/// with its id. A chunk that opens was sealed with the patient's key.
+/// Opens a chunk of `owner` in place. The code that read it from a disk or from another node has already compared it
+/// with its id. A chunk that opens was sealed with the owner's key.
 ///
 /// # Errors
-/// It is not one of that patient under that key, or damaged.
+/// It is not one of that owner under that key, or damaged.
 pub fn open_chunk(
     cluster: ClusterId,
-    patient: PatientId,
+    owner: impl Into<Owner>,
     key: &DataKey,
     mut frame: Vec<u8>,
 ) -> Result<Bytes, OpenError> {
-    let plaintext = open_in_place(key, &context(cluster, patient), &mut frame)?;
+    let plaintext = open_in_place(key, &context(cluster, owner.into()), &mut frame)?;
     Ok(Bytes::from(frame).slice(plaintext))
 }
 
@@ -59,15 +59,8 @@ fn uniq(key: &DataKey, plaintext: &[u8]) -> [u8; 32] {
     *blake3::keyed_hash(key.identity(), plaintext).as_bytes()
 }
 
-fn context(cluster: ClusterId, patient: PatientId) -> Context<'static> {
-    Context {
-        cluster,
-        owner: Owner::Patient(patient),
-        object: &[],
-        object_version: 0,
-        kind: Kind::Chunk,
-        schema: SCHEMA,
-    }
+fn context(cluster: ClusterId, owner: Owner) -> Context<'static> {
+    Context { cluster, owner, object: &[], object_version: 0, kind: Kind::Chunk, schema: SCHEMA }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
+use plantao_domain::PatientId;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 

@@ -129,6 +129,12 @@ pub enum Owner {
     Node(NodeId),
 }
 
+impl From<PatientId> for Owner {
+    fn from(patient: PatientId) -> Self {
+        Self::Patient(patient)
+    }
+}
+
 impl From<KeyOwner> for Owner {
     fn from(owner: KeyOwner) -> Self {
         match owner {

@@ -49,10 +49,10 @@ pub(crate) fn chunk(n: u8) -> (ChunkId, Vec<u8>) {
 pub(crate) fn upload_row(id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) -> UploadRow {
     UploadRow {
         image: ImageId::from_bytes(*id.as_bytes()),
-        patient: of,
+        patient: Some(of),
         unit: UnitId::default(),
         visit: None,
-        consent: ConsentId::default(),
+        consent: Some(ConsentId::default()),
         kind: "before".to_owned(),
         media_type: MediaType::Jpeg,
         bytes: 1,

@@ -67,7 +67,7 @@ async fn step(keeper: &Keeper) -> Result<(), Error> {
 fn parts_to_drop(view: &dyn View) -> Result<Vec<(UploadId, u32)>, ViewFault> {
     let mut found = Vec::new();
     for (upload, row) in rows::closed_uploads(view, CLOSED_MAX)? {
-        if !rows::open_uploads_of_patient(view, row.patient, 1)?.is_empty() {
+        if rows::is_uploading(view, row.patient)? {
             continue;
         }
         for (part, _) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const MODULES: [(audit::Module, v1::Module); 10] = [
+const MODULES: [(audit::Module, v1::Module); 12] = [
     (audit::Module::Directory, v1::Module::Directory),
     (audit::Module::Patients, v1::Module::Patients),
     (audit::Module::Agenda, v1::Module::Agenda),
@@ -12,6 +12,8 @@ const MODULES: [(audit::Module, v1::Module); 10] = [
     (audit::Module::Cluster, v1::Module::Cluster),
     (audit::Module::Keys, v1::Module::Keys),
     (audit::Module::Images, v1::Module::Images),
+    (audit::Module::Documents, v1::Module::Documents),
+    (audit::Module::UnitDocuments, v1::Module::UnitDocuments),
     (audit::Module::People, v1::Module::People),
 ];
 
@@ -62,6 +64,7 @@ fn action(action: Action) -> &'static str {
         Action::Review => "review",
         Action::Emergency => "emergency",
         Action::Block => "block",
+        Action::Withdraw => "withdraw",
     }
 }
 
@@ -79,6 +82,7 @@ fn object(object: Object) -> (&'static str, Bytes) {
         Object::Person(id) => ("person", wire(id.as_bytes())),
         Object::Agenda { unit, .. } => ("agenda", wire(unit.as_bytes())),
         Object::Many => ("many", Bytes::new()),
+        Object::Document(id) => ("document", wire(id.as_bytes())),
         Object::Image(id) => ("image", wire(id.as_bytes())),
     }
 }

@@ -36,12 +36,13 @@ pub(super) fn status(error: &Error) -> Status {
     error_status(grpc, error.to_string(), error.code(), error.help(), true)
 }
 
-const MEDIA_TYPES: [(MediaType, v1::MediaType); 5] = [
+const MEDIA_TYPES: [(MediaType, v1::MediaType); 6] = [
     (MediaType::Jpeg, v1::MediaType::Jpeg),
     (MediaType::Png, v1::MediaType::Png),
     (MediaType::Dicom, v1::MediaType::Dicom),
     (MediaType::Webp, v1::MediaType::Webp),
     (MediaType::Heic, v1::MediaType::Heic),
+    (MediaType::Document, v1::MediaType::Document),
 ];
 
 fn media_type(value: i32) -> Checked<MediaType> {
@@ -63,6 +64,7 @@ fn wire_content_type(kind: ContentType) -> i32 {
         ContentType::Dicom => v1::MediaType::Dicom,
         ContentType::Webp => v1::MediaType::Webp,
         ContentType::Heic => v1::MediaType::Heic,
+        ContentType::Document => v1::MediaType::Document,
     }
     .into()
 }
@@ -88,12 +90,14 @@ pub(super) fn begin(request: &v1::BeginUploadRequest) -> Checked<Begin> {
     if content.name.len() + content.remarks.len() > CONTENT_BYTES_MAX {
         return invalid("remarks", "are too long together with the name");
     }
+    // An image needs both ids, and is refused by the name of the field if one is empty.
+    let is_given = |id: &Bytes| !id.is_empty() || request.media_type() != v1::MediaType::Document;
     let image = NewImage {
         image: image_id("image_id", &request.image_id)?,
-        patient: patient_id("patient_id", &request.patient_id)?,
+        patient: is_given(&request.patient_id).then(|| patient_id("patient_id", &request.patient_id)).transpose()?,
         unit: unit_id("unit_id", &request.unit_id)?,
         visit,
-        consent: consent_id("consent_id", &request.consent_id)?,
+        consent: is_given(&request.consent_id).then(|| consent_id("consent_id", &request.consent_id)).transpose()?,
         kind: request.kind.clone(),
         media_type: media_type(request.media_type)?,
         bytes: request.bytes,
@@ -123,7 +127,7 @@ pub(super) fn variant(value: i32) -> Checked<Variant> {
     }
 }
 
-pub(super) fn cursor(token: &[u8]) -> Checked<Option<ImageCursor>> {
+pub(in crate::api) fn cursor(token: &[u8]) -> Checked<Option<ImageCursor>> {
     Ok(place(token)?.map(|(at, id)| ImageCursor { at, image: ImageId::from_bytes(id) }))
 }
 
@@ -175,7 +179,7 @@ pub(super) fn unfinished(view: UploadView) -> v1::FinishUploadResponse {
     v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting(view))) }
 }
 
-pub(super) fn wire_image(
+pub(in crate::api) fn wire_image(
     id: ImageId,
     row: &ImageRow,
     content: Option<&ImageContent>,
@@ -193,10 +197,10 @@ pub(super) fn wire_image(
     Ok(v1::Image {
         id: wire(id.as_bytes()),
         upload_id: wire(row.upload.as_bytes()),
-        patient_id: wire(row.patient.as_bytes()),
+        patient_id: row.patient.map(|patient| wire(patient.as_bytes())).unwrap_or_default(),
         unit_id: wire(row.unit.as_bytes()),
         visit_id,
-        consent_id: wire(row.consent.as_bytes()),
+        consent_id: row.consent.map(|consent| wire(consent.as_bytes())).unwrap_or_default(),
         kind: row.kind.clone(),
         media_type: wire_media_type(row.media_type),
         bytes: row.bytes,

@@ -1,6 +1,6 @@
 //! Images.
 
-mod convert;
+pub(super) mod convert;
 
 use super::{PublicServices, caller};
 use crate::api::convert as common;
@@ -199,7 +199,8 @@ impl v1::image_service_server::ImageService for ImageServices {
         let found = requests.images(&actor, patient, order, after, size).await.map_err(refuse_request)?;
         let next_page_token = common::next(&found, size, convert::token);
         let state = &**requests.state();
-        let images = found.iter().map(|(id, row)| convert::wire_image(*id, row, None, state));
+        let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
+        let images = in_use.map(|(id, row)| convert::wire_image(*id, row, None, state));
         let images = images.collect::<Result<_, _>>().map_err(refuse_request)?;
         let as_of = common::as_of(&reading, self.node());
         Ok(Response::new(v1::ListImagesResponse { as_of, images, next_page_token }))

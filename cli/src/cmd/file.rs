@@ -1,0 +1,178 @@
+//! `plantao file put|get|list|withdraw|remove|restore`: documents of patients and of units.
+
+mod put;
+mod view;
+
+pub(super) use put::{Paper, store};
+#[cfg(test)]
+pub(crate) use view::samples;
+
+use super::image::{Bar, get_failure};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::options::Write;
+use crate::session::{Change, Session};
+use clap::{ArgGroup, Args, Subcommand};
+use plantao_client::Error;
+use plantao_client::id::{Id, LabelKind};
+use plantao_client::images::{ReadError, Replace};
+use plantao_proto::public::v1::{self, list_files_request::Of};
+use plantao_text::Word;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Documents.
+#[derive(Debug, Subcommand)]
+pub(crate) enum FileCommand {
+    /// Store a document of any kind, up to 2 GiB; ends when it is durable on two sites
+    Put(put::PutArgs),
+    /// Read a document into a file; audited
+    Get(GetArgs),
+    /// List the documents of a patient or of a unit; audited
+    List(ListArgs),
+    /// Take a patient's document or image out of the chart; it is kept
+    Withdraw(WithdrawArgs),
+    /// Remove a unit's document; it can be restored for 30 days
+    Remove(OneFile),
+    /// Bring back a document or image that was withdrawn or removed
+    Restore(OneFile),
+}
+
+/// Which, and where to.
+#[derive(Debug, Args)]
+pub(crate) struct GetArgs {
+    /// The document: id or label
+    #[arg(value_name = "ID")]
+    document: String,
+    /// File to write; - is the standard output
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+    /// Replace files that are there
+    #[arg(long)]
+    force: bool,
+}
+
+/// Whose.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("owner").required(true)))]
+pub(crate) struct ListArgs {
+    /// Patient
+    #[arg(long, value_name = "PATIENT", group = "owner")]
+    patient: Option<String>,
+    /// Unit
+    #[arg(long, value_name = "UNIT", group = "owner")]
+    unit: Option<String>,
+    /// Those that were withdrawn or removed; for a patient, images too
+    #[arg(long, visible_alias = "removed")]
+    withdrawn: bool,
+    /// Newest first
+    #[arg(long)]
+    newest_first: bool,
+}
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct OneFile {
+    /// The document or image: id or label
+    #[arg(value_name = "ID")]
+    file: String,
+    #[command(flatten)]
+    write: Write,
+}
+
+/// Which, and why.
+#[derive(Debug, Args)]
+pub(crate) struct WithdrawArgs {
+    #[command(flatten)]
+    one: OneFile,
+    /// Why
+    #[arg(long)]
+    reason: String,
+}
+
+/// Runs one of them.
+pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        FileCommand::Put(args) => Box::pin(put::run(args, session)).await,
+        FileCommand::Get(args) => Box::pin(get(args, session)).await,
+        FileCommand::List(args) => list(args, session).await,
+        FileCommand::Withdraw(args) => withdraw(args, session).await,
+        FileCommand::Remove(OneFile { file, write }) => {
+            let (object, header) = (file_id(&file)?, session.header(&write)?);
+            let request = v1::RemoveFileRequest { header: None, file_id: object.to_wire() };
+            let written = session.cluster()?.remove_file(&header, request).await;
+            session.written(Change { action: "file.remove", object }, &header, written)
+        }
+        FileCommand::Restore(OneFile { file, write }) => {
+            let (object, header) = (file_id(&file)?, session.header(&write)?);
+            let request = v1::RestoreFileRequest { header: None, file_id: object.to_wire() };
+            let written = session.cluster()?.restore_file(&header, request).await;
+            session.written(Change { action: "file.restore", object }, &header, written)
+        }
+    }
+}
+
+/// Images and documents share their ids and labels.
+fn file_id(text: &str) -> Result<Id, Failure> {
+    ids::direct(Word::Document, LabelKind::Image, text)
+}
+
+async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+    let (object, header) = (file_id(&args.one.file)?, session.header(&args.one.write)?);
+    let request = v1::WithdrawFileRequest { header: None, file_id: object.to_wire(), reason: args.reason };
+    let written = session.cluster()?.withdraw_file(&header, request).await;
+    session.written(Change { action: "file.withdraw", object }, &header, written)
+}
+
+async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+    let calls = session.cluster()?;
+    let (of, images) = match &args.patient {
+        Some(patient) => {
+            let patient = ids::patient(&calls, patient).await?.to_wire();
+            (Of::DocumentsOfPatientId(patient.clone()), args.withdrawn.then_some(Of::ImagesOfPatientId(patient)))
+        }
+        None => {
+            let unit = ids::unit(&calls, args.unit.as_deref().unwrap_or_default()).await?;
+            (Of::DocumentsOfUnitId(unit.to_wire()), None)
+        }
+    };
+    let (at, mut files) = calls.files(&of, args.withdrawn, args.newest_first).await?;
+    if let Some(images) = images {
+        files.extend(calls.files(&images, true, args.newest_first).await?.1);
+    }
+    session.list(&view::list(session.out.lang, &session.zone, at.as_ref(), &files))
+}
+
+async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+    let (id, out) = (file_id(&args.document)?, args.out.as_path());
+    let calls = session.cluster()?;
+    let request = v1::ReadImageRequest { read: Some(calls.read()), image_id: id.to_wire(), ..Default::default() };
+    let failure = |error| match error {
+        ReadError::Call(Error::NotFound(_)) => Failure::NotFound { what: Word::Document, text: args.document.clone() },
+        error => get_failure(out, error),
+    };
+    if out == Path::new("-") {
+        return match calls.client().read_image(request, |piece| session.out.bytes(&piece)).await {
+            // Flushes what is left.
+            Ok(_) => session.out.raw(b"").map(|()| Exit::Done),
+            Err(ReadError::Sink(error)) => Err(Failure::of_output(error)),
+            Err(error) => Err(failure(error)),
+        };
+    }
+
+    // Refused before a download of gigabytes, and again at its end.
+    let name = out.file_name().and_then(|name| name.to_str()).filter(|_| !out.is_dir());
+    let name = name.ok_or_else(|| Failure::BadValue { field: "--out", why: "it must name a file".to_owned() })?;
+    if out.exists() && !args.force {
+        return Err(Failure::WriteFile { path: out.to_owned(), source: io::ErrorKind::AlreadyExists.into() });
+    }
+    let directory = out.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let replace = if args.force { Replace::Always } else { Replace::Never };
+    let bar = Bar::new(session, 0);
+    let saving = calls.client().save_image(request, directory, |_| name.to_owned(), replace, |bytes| bar.set(0, bytes));
+    let saved = Box::pin(saving).await;
+    bar.clear();
+    let (_, header) = saved.map_err(failure)?;
+    session.list(&view::got(session.out.lang, out, &header.image.unwrap_or_default()))
+}

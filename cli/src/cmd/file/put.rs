@@ -1,0 +1,172 @@
+//! `plantao file put`. The same command again finds the same document, so it is safe to repeat after any failure.
+
+use super::super::image::{Bar, put_failure};
+use super::{file_id, view};
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::session::Session;
+use clap::{ArgGroup, Args};
+use plantao_client::id::{Id, LabelKind};
+use plantao_client::images::{
+    self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_OF_TERM, NewDocument, Progress, PutError, PutOptions,
+};
+use plantao_proto::public::v1;
+use plantao_text::Word;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+/// Different files of one owner that agree in kind, date and size.
+const LOOKALIKES_MAX: u32 = 1_000;
+/// The id belongs to something else: another description, a removed file, other bytes, another digest.
+const CODES_OF_TAKEN_ID: [u32; 4] = [1202, 1310, 1622, 1624];
+
+/// What, and of whom.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("owner").required(true).multiple(true)))]
+pub(crate) struct PutArgs {
+    /// The file; its name is kept, sealed
+    #[arg(value_name = "FILE")]
+    path: PathBuf,
+    /// Patient in whose chart it belongs
+    #[arg(long, value_name = "PATIENT", group = "owner")]
+    patient: Option<String>,
+    /// Unit that owns it; with --patient, the unit that keeps it (default: the patient's)
+    #[arg(long, value_name = "UNIT", group = "owner")]
+    unit: Option<String>,
+    /// Kind: term (reception may open it), report, contract, or another word (default: other)
+    #[arg(long)]
+    kind: Option<String>,
+    /// Consent whose signed term this is
+    #[arg(long, value_name = "CONSENT", requires = "patient", conflicts_with = "kind")]
+    consent: Option<String>,
+    /// Date of the document (default: when the file was last changed)
+    #[arg(long, value_name = "TIME")]
+    date: Option<String>,
+    /// Own id for the new object: UUID or label
+    #[arg(long, value_name = "ID")]
+    id: Option<String>,
+    /// Remarks to keep sealed with the document
+    #[arg(long, value_name = "TEXT")]
+    remarks: Option<String>,
+    /// Longest wait without progress, also for the second site, in seconds
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    wait: u64,
+}
+
+/// An open file that can become a document.
+pub(in crate::cmd) struct Paper {
+    path: PathBuf,
+    source: Arc<dyn ImageSource>,
+    changed_ms: i64,
+}
+
+impl Paper {
+    pub(in crate::cmd) fn open(path: &Path) -> Result<Self, Failure> {
+        let unreadable = |source| Failure::ReadFile { path: path.to_owned(), source };
+        let metadata = fs::metadata(path).map_err(unreadable)?;
+        if !metadata.is_file() {
+            // A pipe has no size, and cannot be read again after a cut.
+            return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, "not a plain file")));
+        }
+        if !(1..=IMAGE_BYTES_MAX).contains(&metadata.len()) {
+            return Err(Failure::BadValue { field: "FILE", why: "a document has from 1 byte to 2 GiB".to_owned() });
+        }
+        let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(unreadable)?);
+        let changed = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+        let changed_ms = changed.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
+        Ok(Self { path: path.to_owned(), source, changed_ms })
+    }
+
+    /// The document that it becomes. [`store`] gives it its id.
+    pub(in crate::cmd) fn document(&self, patient_id: Option<Id>, unit_id: Id, kind: &str) -> NewDocument {
+        NewDocument {
+            id: Id::from_bytes([0; 16]),
+            patient_id,
+            unit_id,
+            consent_id: None,
+            kind: kind.to_owned(),
+            date_ms: self.changed_ms,
+            name: self.path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+            remarks: String::new(),
+        }
+    }
+
+    fn id_of(&self, document: &NewDocument, nth: u32) -> Id {
+        let owner = document.patient_id.unwrap_or(document.unit_id);
+        images::image_id(owner, &format!("document {}", document.kind), document.date_ms, self.source.bytes(), nth)
+    }
+}
+
+pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
+    let kind = args.kind.as_deref().unwrap_or(if args.consent.is_some() { KIND_OF_TERM } else { "other" });
+    if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return Err(Failure::BadValue { field: "--kind", why: "it has 1 to 64 letters and digits".to_owned() });
+    }
+    let (date_ms, own_id) = (args.date.map(|date| session.zone.parse(&date)).transpose()?, args.id.as_deref());
+    let own_id = own_id.map(file_id).transpose()?;
+    let paper = Paper::open(&args.path)?;
+
+    let calls = session.cluster()?;
+    let patient = match &args.patient {
+        Some(patient) => Some(ids::patient(&calls, patient).await?),
+        None => None,
+    };
+    let unit = match (patient, &args.unit) {
+        (Some(patient), None) => unit_of(&calls, patient).await?,
+        (_, unit) => ids::unit(&calls, unit.as_deref().unwrap_or_default()).await?,
+    };
+    let mut document = paper.document(patient, unit, kind);
+    document.date_ms = date_ms.unwrap_or(document.date_ms);
+    document.remarks = args.remarks.unwrap_or_default();
+    if let Some((consent, patient)) = args.consent.as_deref().zip(patient) {
+        document.consent_id = Some(consent_of(&calls, patient, consent).await?);
+    }
+    let committed = store(session, &paper, document, own_id, Duration::from_secs(args.wait)).await?;
+    session.list(&view::put(session.out.lang, &args.path, &committed))
+}
+
+async fn unit_of(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {
+    let (_, found) = calls.patient(patient, 0).await?;
+    Id::from_wire(&found.unit_id).map_err(|_| Failure::BadAnswer { why: "the id is missing in the answer".to_owned() })
+}
+
+async fn consent_of(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id, Failure> {
+    if let Ok(id) = text.parse() {
+        return Ok(id);
+    }
+    let (_, consents) = calls.consents(patient).await?;
+    let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
+    ids::pick(Word::Consent, LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
+}
+
+/// Stores a document, with a progress bar. Without `own_id` it takes the first derived id that is free or holds this very file.
+pub(in crate::cmd) async fn store(
+    session: &Session,
+    paper: &Paper,
+    mut document: NewDocument,
+    own_id: Option<Id>,
+    patience: Duration,
+) -> Result<v1::ImageCommitted, Failure> {
+    let calls = session.cluster()?;
+    // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
+    let sha256 = images::digest(&paper.source).await.map_err(|error| put_failure(&paper.path, error.into()))?;
+    let options = PutOptions { patience, sha256: Some(sha256), is_there: false };
+    let bar = Bar::new(session, paper.source.bytes());
+    let is_taken = |error: &PutError| error.code().is_some_and(|code| CODES_OF_TAKEN_ID.contains(&code));
+    let mut nth = 0;
+    let stored = loop {
+        document.id = own_id.unwrap_or_else(|| paper.id_of(&document, nth));
+        let tell = |progress: Progress| bar.show(session, 0, &progress);
+        match calls.client().put_document(&document, Arc::clone(&paper.source), &options, tell).await {
+            Err(error) if is_taken(&error) && own_id.is_none() && nth < LOOKALIKES_MAX => nth += 1,
+            stored => break stored,
+        }
+    };
+    bar.clear();
+    stored.map_err(|error| put_failure(&paper.path, error))
+}

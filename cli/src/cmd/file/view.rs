@@ -1,0 +1,148 @@
+//! How documents look: pure functions of messages, held by golden files.
+
+use super::super::image::{status_name, text_or_null};
+use crate::ids;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::when::{self, Zone};
+use plantao_client::images::is_new;
+use plantao_proto::public::v1::{AsOf, File, Image, ImageCommitted, MediaType};
+use plantao_text::{Lang, Word, audit, size};
+use serde_json::{Map, Value, json};
+use std::path::Path;
+
+fn value(file: &File) -> Value {
+    let stored = file.stored.clone().unwrap_or_default();
+    let withdrawal = file.withdrawal.as_ref();
+    let restorable_until = withdrawal.map(|it| it.restorable_until_ms).filter(|until| *until != 0);
+    json!({
+        "id": ids::text(&stored.id),
+        "patient_id": text_or_null(&ids::text(&stored.patient_id)),
+        "unit_id": ids::text(&stored.unit_id),
+        "consent_id": text_or_null(&ids::text(&stored.consent_id)),
+        "file_kind": stored.kind,
+        "is_image": stored.media_type() != MediaType::Document,
+        "name": text_or_null(&stored.name),
+        "remarks": text_or_null(&stored.remarks),
+        "bytes": stored.bytes,
+        "sha256": text_or_null(&ids::hex(&stored.sha256)),
+        "date": when::rfc3339(stored.taken_ms),
+        "committed": when::rfc3339(stored.committed_ms),
+        "status": status_name(stored.status()),
+        "copies": stored.copies,
+        "sites": stored.sites,
+        "withdrawn": withdrawal.and_then(|it| when::rfc3339(it.at_ms)),
+        "reason": withdrawal.map(|it| it.reason.as_str()).filter(|reason| !reason.is_empty()),
+        "restorable_until": restorable_until.and_then(when::rfc3339),
+    })
+}
+
+pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -> Report {
+    let mut columns = vec![
+        Column::of(Word::At),
+        Column::of(Word::Kind),
+        Column::of(Word::Name),
+        Column::number(Word::Size),
+        Column::number(Word::Copies),
+        Column::of(Word::Consent).wide(),
+        Column::of(Word::Id),
+    ];
+    if files.iter().any(|file| file.withdrawal.is_some()) {
+        columns.extend([Word::Withdrawn, Word::Reason, Word::RestorableUntil].map(Column::of));
+    }
+    let row = |file: &File| {
+        let stored = file.stored.clone().unwrap_or_default();
+        let mut cells: Vec<Cell> = vec![
+            zone.minute(stored.taken_ms, lang).into(),
+            audit::told(lang, &stored.kind).into(),
+            stored.name.as_str().into(),
+            size(lang, stored.bytes).into(),
+            stored.copies.to_string().into(),
+            ids::text(&stored.consent_id).into(),
+            ids::text(&stored.id).into(),
+        ];
+        if let Some(withdrawal) = &file.withdrawal {
+            let until = withdrawal.restorable_until_ms;
+            let until = if until == 0 { "–".to_owned() } else { zone.minute(until, lang) };
+            cells.extend([zone.minute(withdrawal.at_ms, lang), withdrawal.reason.clone(), until].map(Cell::from));
+        }
+        cells
+    };
+    Report {
+        kind: "file_list",
+        head: list_head(at),
+        items: Items::Many("files", files.iter().map(value).collect()),
+        table: Table::new(columns, files.iter().map(row).collect()),
+    }
+}
+
+pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
+    let stored = committed.image.clone().unwrap_or_default();
+    let (outcome, word) = if is_new(committed) { ("stored", Word::Confirmed) } else { ("unchanged", Word::AlreadySo) };
+    let (mut item, mut fields) = transferred(lang, path, &stored);
+    item["outcome"] = outcome.into();
+    item["status"] = status_name(stored.status()).into();
+    item["copies"] = stored.copies.into();
+    item["sites"] = stored.sites.into();
+    fields.insert(0, (Word::Outcome, lang.word(word).into()));
+    fields.push((Word::Sites, stored.sites.to_string().into()));
+    Report { kind: "file_put", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
+}
+
+pub(super) fn got(lang: Lang, path: &Path, stored: &Image) -> Report {
+    let (item, fields) = transferred(lang, path, stored);
+    Report { kind: "file_get", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
+}
+
+fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Value, Vec<(Word, Cell)>) {
+    let (id, path, sha256) = (ids::text(&stored.id), path.display().to_string(), ids::hex(&stored.sha256));
+    let item = json!({ "id": id, "path": path, "bytes": stored.bytes, "sha256": sha256 });
+    let fields = vec![
+        (Word::Id, id.into()),
+        (Word::File, path.into()),
+        (Word::Size, size(lang, stored.bytes).into()),
+        (Word::Sha256, sha256.into()),
+    ];
+    (item, fields)
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{MOMENT, at, id, zone};
+    use plantao_proto::public::v1::{FileWithdrawal, ImageStatus};
+
+    fn contract() -> Image {
+        Image {
+            id: id(3),
+            unit_id: id(1),
+            kind: "contract".into(),
+            media_type: MediaType::Document.into(),
+            name: "aluguel\u{1b}[2J.pdf".into(),
+            bytes: 1_936_540,
+            sha256: vec![0xab; 32].into(),
+            taken_ms: MOMENT,
+            committed_ms: MOMENT,
+            status: ImageStatus::Protected.into(),
+            copies: 3,
+            sites: 3,
+            ..Default::default()
+        }
+    }
+
+    pub(crate) fn removed(lang: Lang) -> Report {
+        let removal =
+            FileWithdrawal { at_ms: MOMENT, restorable_until_ms: MOMENT + 30 * 86_400_000, ..Default::default() };
+        let file = File { stored: Some(contract()), withdrawal: Some(removal), ..Default::default() };
+        list(lang, &zone(), Some(&at()), &[file])
+    }
+
+    pub(crate) fn put(lang: Lang) -> Report {
+        super::put(lang, Path::new("aluguel.pdf"), &ImageCommitted { image: Some(contract()), ..Default::default() })
+    }
+
+    pub(crate) fn get(lang: Lang) -> Report {
+        got(lang, Path::new("aluguel.pdf"), &contract())
+    }
+}

@@ -1,0 +1,519 @@
+//! Uploads a file. After any interruption the client resumes the same upload, until a node acknowledges or refuses
+//! it.
+//!
+//! ```text
+//! begin ─► send from `next` ─► … ─► finish ─┬► committed: done
+//!   ▲           │ cut                 │     └► waiting: say so, ask again
+//!   └ closed ── status ◄──────────────┘
+//! ```
+//! The client never treats silence as an answer. An upload ends with the node's acknowledgement, a refusal, or an error
+//! that says whether the image may have been stored.
+
+use super::calls::client;
+use super::outcome::{Progress, PutError, PutOptions};
+use super::source::{Reading, SourceError};
+use super::{CHUNK_BYTES, next_upload};
+use crate::connect::Cluster;
+use crate::error::{Answer, Error};
+use crate::id::Id;
+use crate::retry;
+use crate::services::{LINEARIZABLE, written};
+use bytes::Bytes;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::finish_upload_response::Result as Finish;
+use plantao_proto::public::v1::put_image_request::Part;
+use std::future::Future;
+use std::pin::pin;
+use std::time::{Duration, Instant};
+use tokio::sync::mpsc;
+use tokio::time::timeout_at;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Code, Response, Status};
+
+/// Up to here all of it goes in one call: that is one round trip instead of three.
+const ONE_CALL_BYTES_MAX: u64 = 8 << 20;
+/// Chunks are handed over for so long in one call; the node ends calls a little later.
+const SENDING_MAX: Duration = Duration::from_secs(12);
+/// How long the answer may take after the last chunk: a node waits for other sites before it says that it waits.
+const ANSWER_MAX: Duration = Duration::from_secs(40);
+/// Chunks read ahead of the connection.
+const AHEAD: usize = 1;
+/// Tries of one image that ended without it, e.g. given up by somebody or expired; then there is another reason.
+const CLOSED_MAX: u32 = 64;
+/// How often an upload may lose ground: each time a node with chunks of its own was lost.
+const LOSSES_MAX: u32 = 64;
+/// Pauses between questions while it waits for another site.
+const WAIT_MIN: Duration = Duration::from_millis(50);
+const WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// The upload takes nothing any more.
+const CODE_UPLOAD_CLOSED: u32 = 1601;
+/// Its lease is over.
+const CODE_LEASE_OVER: u32 = 1602;
+/// The id is taken.
+const CODE_EXISTS: u32 = 1202;
+/// Codes that mean: ask where it stands and go on.
+const CODES_RESUME: [u32; 5] = [CODE_UPLOAD_CLOSED, CODE_LEASE_OVER, 1620, 1626, 1627];
+
+/// A file as its sender describes it.
+pub(super) struct Described {
+    pub(super) id: Id,
+    pub(super) first_upload: Id,
+    /// Without ids, size and digest, which the uploader fills in.
+    pub(super) description: v1::BeginUploadRequest,
+}
+
+/// What to do after a call that gave no answer to use.
+enum Step {
+    /// Ask where it stands.
+    Look,
+    /// Elsewhere, and then the same.
+    Leave,
+    /// Nothing.
+    End(Error),
+}
+
+pub(super) struct Uploader<'a, F> {
+    cluster: Cluster,
+    parent: &'a Cluster,
+    file: Described,
+    source: Reading,
+    upload: Id,
+    options: &'a PutOptions,
+    tell: F,
+    /// As the last answer said.
+    next: u32,
+    losses: u32,
+    /// Tries of this image that others or time ended.
+    closed: u32,
+    /// Calls in a row without a good answer.
+    failures: u32,
+    /// When it last got further.
+    moved: Instant,
+    /// The last answer that left open whether the image is committed.
+    doubtful: Option<Box<Answer>>,
+}
+
+impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
+    pub(super) fn new(parent: &'a Cluster, file: Described, source: Reading, options: &'a PutOptions, tell: F) -> Self {
+        let mut policy = parent.policy().clone();
+        policy.attempt_timeout = policy.attempt_timeout.max(ANSWER_MAX);
+        policy.read_deadline = policy.read_deadline.max(options.patience);
+        policy.write_lifetime = policy.write_lifetime.max(options.patience);
+        Self {
+            cluster: parent.with_policy(policy).apart(),
+            parent,
+            upload: file.first_upload,
+            file,
+            source,
+            options,
+            tell,
+            next: 0,
+            losses: 0,
+            closed: 0,
+            failures: 0,
+            moved: Instant::now(),
+            doubtful: None,
+        }
+    }
+
+    pub(super) async fn run(mut self) -> Result<v1::ImageCommitted, PutError> {
+        if self.options.is_there {
+            self.next = self.source.chunk_count();
+        } else {
+            if self.source.bytes() <= ONE_CALL_BYTES_MAX
+                && let Some(put) = self.in_one_call().await.map_err(|error| self.doubted(error))?
+            {
+                return Ok(put);
+            }
+            self.begin().await.map_err(|error| self.doubted(error))?;
+        }
+        loop {
+            let stands = if self.next < self.source.chunk_count() {
+                self.send().await.map_err(|error| self.doubted(error))?
+            } else {
+                match self.finish().await? {
+                    Finished::Done(put) => return Ok(*put),
+                    Finished::Look => None,
+                }
+            };
+            match stands {
+                Some(upload) => {
+                    if self.take(&upload).map_err(|error| self.doubted(error))? {
+                        self.failures = 0;
+                    } else {
+                        self.begin().await.map_err(|error| self.doubted(error))?;
+                    }
+                }
+                None => {
+                    self.look().await.map_err(|error| self.doubted(error))?;
+                    let bytes = self.bytes_of(self.next);
+                    (self.tell)(Progress::Resumed { bytes });
+                }
+            }
+        }
+    }
+
+    /// How many bytes so many chunks have.
+    fn bytes_of(&self, chunks: u32) -> u64 {
+        (u64::from(chunks) * CHUNK_BYTES).min(self.source.bytes())
+    }
+
+    /// Notes where the upload stands; `false` when it is closed, and another one is to begin.
+    fn take(&mut self, upload: &v1::Upload) -> Result<bool, PutError> {
+        match upload.state() {
+            v1::UploadState::Open => {}
+            v1::UploadState::Committed => {
+                self.next = self.source.chunk_count();
+                return Ok(true);
+            }
+            v1::UploadState::Closed => {
+                self.next_try()?;
+                return Ok(false);
+            }
+            v1::UploadState::Unspecified => return Err(Error::Protocol("an upload in an unknown state").into()),
+        }
+        let count = self.source.chunk_count();
+        if upload.next_sequence > count || u64::from(upload.chunk_bytes) != CHUNK_BYTES {
+            return Err(Error::Protocol("an upload that is cut differently").into());
+        }
+        if upload.next_sequence > self.next {
+            self.moved = Instant::now();
+        }
+        if upload.next_sequence < self.next {
+            self.losses += 1;
+            if self.losses > LOSSES_MAX {
+                return Err(Error::Protocol("an upload that loses what was sent again and again").into());
+            }
+        }
+        self.next = upload.next_sequence;
+        Ok(true)
+    }
+
+    fn next_try(&mut self) -> Result<(), PutError> {
+        self.closed += 1;
+        if self.closed > CLOSED_MAX {
+            return Err(Error::Protocol("an image each upload of which was closed").into());
+        }
+        self.upload = next_upload(self.file.first_upload, self.closed);
+        self.next = 0;
+        Ok(())
+    }
+
+    fn begin_request(&self) -> v1::BeginUploadRequest {
+        v1::BeginUploadRequest {
+            upload_id: self.upload.to_wire(),
+            image_id: self.file.id.to_wire(),
+            bytes: self.source.bytes(),
+            sha256: self.options.sha256.map(|digest| digest.to_vec().into()).unwrap_or_default(),
+            ..self.file.description.clone()
+        }
+    }
+
+    async fn begin(&mut self) -> Result<(), PutError> {
+        loop {
+            match self.cluster.begin_upload(self.begin_request()).await {
+                Ok(upload) => {
+                    if self.take(&upload)? {
+                        if self.next > 0 {
+                            let bytes = self.bytes_of(self.next);
+                            (self.tell)(Progress::Resumed { bytes });
+                        }
+                        return Ok(());
+                    }
+                }
+                Err(Error::Refused(refusal)) if refusal.code == CODE_UPLOAD_CLOSED => self.next_try()?,
+                // The image may be there, from an upload with another id.
+                Err(Error::Refused(refusal)) if refusal.code == CODE_EXISTS => {
+                    let request = v1::GetImageRequest { read: Some(LINEARIZABLE), image_id: self.file.id.to_wire() };
+                    let found = self.cluster.get_image(request).await.ok().and_then(|answer| answer.image);
+                    match found.and_then(|image| Id::from_wire(&image.upload_id).ok()) {
+                        Some(upload) if upload != self.upload => {
+                            self.upload = upload;
+                            self.next = self.source.chunk_count();
+                            return Ok(());
+                        }
+                        _ => return Err(Error::Refused(refusal).into()),
+                    }
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    /// Asks where the upload stands.
+    async fn look(&mut self) -> Result<(), PutError> {
+        if self.moved.elapsed() > self.options.patience {
+            return Err(Error::Protocol("an upload that gets no further").into());
+        }
+        match self.cluster.upload_status(self.upload).await {
+            Ok(upload) => {
+                if self.take(&upload)? {
+                    Ok(())
+                } else {
+                    self.begin().await
+                }
+            }
+            Err(Error::NotFound(_)) => self.begin().await,
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// An error that ends the put; *unknown* where an earlier finish may have been done, unless the error is a node's
+    /// answer about the image.
+    fn doubted(&mut self, error: PutError) -> PutError {
+        match (self.doubtful.take(), error) {
+            (
+                Some(last),
+                PutError::Source(_) | PutError::Call(Error::Unavailable(_) | Error::NotFound(_) | Error::Protocol(_)),
+            ) => Error::Unknown { request_id: self.upload, last }.into(),
+            (_, error) => error,
+        }
+    }
+
+    /// Remembers a finish that may have been done.
+    fn doubt(&mut self, status: &Status, at: usize) {
+        if !retry::certainly_not_done(status) {
+            self.doubtful = Some(Box::new(Answer::from_status(status, self.cluster.endpoint(at).address())));
+        }
+    }
+
+    /// What a status of one call means; leaves the node where that helps.
+    fn judge(&mut self, status: &Status, at: usize) -> Step {
+        let answer = Box::new(Answer::from_status(status, self.cluster.endpoint(at).address()));
+        if answer.code.is_some_and(|code| CODES_RESUME.contains(&code)) {
+            return Step::Look;
+        }
+        match status.code() {
+            Code::InvalidArgument | Code::Unimplemented => Step::End(Error::Invalid(answer)),
+            Code::Unauthenticated | Code::PermissionDenied => Step::End(Error::Denied(answer)),
+            Code::NotFound => Step::Look,
+            _ if self.moved.elapsed() > self.options.patience => Step::End(Error::Unavailable(answer)),
+            _ => {
+                self.failures = self.failures.saturating_add(1);
+                self.cluster.leave(at);
+                self.parent.leave(at);
+                Step::Leave
+            }
+        }
+    }
+
+    /// Sends chunks in one call, for as long as a call may take; gives where the upload stands, if that was said.
+    async fn send(&mut self) -> Result<Option<v1::Upload>, PutError> {
+        let (at, first, upload) = (self.cluster.current(), self.next, self.upload.to_wire());
+        let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
+        let (tx, rx) = mpsc::channel(AHEAD);
+        let chunks = self.cluster.request(ReceiverStream::new(rx));
+        let call = async move { client(channel).upload(chunks).await };
+        let wrap = move |sequence, data| {
+            // It need not be said again.
+            let upload_id = if sequence == first { upload.clone() } else { Default::default() };
+            v1::UploadRequest { upload_id, sequence, data }
+        };
+        match self.stream(call, tx, wrap, None::<fn([u8; 32]) -> v1::UploadRequest>).await? {
+            Ok(response) => {
+                let upload = response.into_inner().upload.ok_or(Error::Protocol("an upload is missing"))?;
+                // A node that takes nothing and says so with an upload would be asked for ever.
+                if upload.next_sequence <= first && self.moved.elapsed() > self.options.patience {
+                    return Err(Error::Protocol("an upload that takes nothing").into());
+                }
+                Ok(Some(upload))
+            }
+            Err(status) => match self.judge(&status, at) {
+                Step::End(error) => Err(error.into()),
+                Step::Leave | Step::Look => {
+                    self.pause().await;
+                    Ok(None)
+                }
+            },
+        }
+    }
+
+    /// The whole in one call; `None` when that did not end it, and the long way has to.
+    async fn in_one_call(&mut self) -> Result<Option<v1::ImageCommitted>, PutError> {
+        let at = self.cluster.current();
+        let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
+        let (tx, rx) = mpsc::channel(AHEAD);
+        let header = self.cluster.new_header()?;
+        let request_id = Id::from_wire(&header.request_id).unwrap_or(self.upload);
+        let part = |part| v1::PutImageRequest { part: Some(part) };
+        let begin = part(Part::Begin(v1::BeginUploadRequest { header: Some(header.clone()), ..self.begin_request() }));
+        // The channel is empty and open.
+        let _ = tx.try_send(begin);
+        let parts = self.cluster.request(ReceiverStream::new(rx));
+        let call = async move { client(channel).put_image(parts).await };
+        let upload = self.upload.to_wire();
+        let chunk_of = upload.clone();
+        let wrap =
+            move |sequence, data| part(Part::Chunk(v1::UploadRequest { upload_id: chunk_of.clone(), sequence, data }));
+        let (last_header, bytes) = (self.cluster.new_header()?, self.source.bytes());
+        let end = move |sha256: [u8; 32]| {
+            let sha256 = sha256.to_vec().into();
+            part(Part::Finish(v1::FinishUploadRequest { header: Some(last_header), upload_id: upload, sha256, bytes }))
+        };
+        let answer = match self.stream(call, tx, wrap, Some(end)).await? {
+            Ok(response) => response.into_inner(),
+            Err(status) => {
+                self.doubt(&status, at);
+                return match self.judge(&status, at) {
+                    Step::End(error) => Err(error.into()),
+                    Step::Leave | Step::Look => {
+                        self.pause().await;
+                        Ok(None)
+                    }
+                };
+            }
+        };
+        let begun = written(answer.begun, request_id, 1);
+        if self.cluster.redated_after(&header, &begun).is_some() {
+            // The long way dates its requests by the network's clock from now on.
+            return Ok(None);
+        }
+        match begun {
+            Ok(_) => {}
+            Err(Error::Refused(refusal)) if matches!(refusal.code, CODE_UPLOAD_CLOSED | CODE_EXISTS) => {
+                return Ok(None);
+            }
+            Err(error) => return Err(error.into()),
+        }
+        match answer.finished.and_then(|finished| finished.result) {
+            Some(Finish::Committed(committed)) => Ok(Some(self.done(committed)?)),
+            // Waiting, or refused for a reason that the long way finds again: it decides.
+            _ => Ok(None),
+        }
+    }
+
+    /// Feeds `call` with chunks from `self.next` on, and then `end`, until it answers.
+    async fn stream<M, T, C, E>(
+        &mut self,
+        call: C,
+        tx: mpsc::Sender<M>,
+        wrap: impl Fn(u32, Bytes) -> M,
+        end: Option<E>,
+    ) -> Result<Result<Response<T>, Status>, PutError>
+    where
+        C: Future<Output = Result<Response<T>, Status>>,
+        E: FnOnce([u8; 32]) -> M,
+    {
+        let begun = tokio::time::Instant::now();
+        let mut call = pin!(call);
+        let (first, count) = (self.next, self.source.chunk_count());
+        let given = self.options.sha256;
+        let (source, tell) = (&mut self.source, &mut self.tell);
+        let bytes = source.bytes();
+        let feeding = async move {
+            for sequence in first..count {
+                if end.is_none() && begun.elapsed() > SENDING_MAX {
+                    return Ok(());
+                }
+                let chunk = source.chunk(sequence).await?;
+                // A closed channel: the call ended, and says why.
+                if !matches!(timeout_at(begun + ANSWER_MAX, tx.send(wrap(sequence, chunk))).await, Ok(Ok(()))) {
+                    return Ok(());
+                }
+                let sent = (u64::from(sequence + 1) * CHUNK_BYTES).min(bytes);
+                tell(Progress::Sent { bytes: sent });
+            }
+            if let Some(end) = end {
+                let sha256 = source.digest().await?;
+                // Without the last word nothing is committed, and the long way gives the upload up.
+                if given.is_none_or(|given| given == sha256) {
+                    let _ = timeout_at(begun + ANSWER_MAX, tx.send(end(sha256))).await;
+                }
+            }
+            Ok::<(), SourceError>(())
+        };
+        let fed = {
+            let mut feeding = pin!(feeding);
+            tokio::select! {
+                answer = &mut call => return Ok(answer),
+                fed = &mut feeding => fed,
+            }
+        };
+        fed?;
+        match timeout_at(tokio::time::Instant::now() + ANSWER_MAX, call).await {
+            Ok(answer) => Ok(answer),
+            Err(_) => Ok(Err(Status::deadline_exceeded("no answer in time"))),
+        }
+    }
+
+    /// Longer after each failure: a node that is busy is not to be asked as fast as it refuses.
+    async fn pause(&self) {
+        let policy = self.cluster.policy();
+        let pause = policy.pause_min * 2_u32.saturating_pow(self.failures.min(16));
+        tokio::time::sleep(retry::jittered(pause.min(policy.pause_max))).await;
+    }
+
+    async fn finish(&mut self) -> Result<Finished, PutError> {
+        let sha256 = self.source.digest().await?;
+        if self.options.sha256.is_some_and(|given| given != sha256) {
+            // Whether that is heard or not: an upload that nobody ends expires.
+            let _ = self.cluster.abandon_upload(self.upload).await;
+            return Err(PutError::OtherDigest);
+        }
+        let request = v1::FinishUploadRequest {
+            header: Some(self.cluster.new_header()?),
+            upload_id: self.upload.to_wire(),
+            sha256: sha256.to_vec().into(),
+            bytes: self.source.bytes(),
+        };
+        loop {
+            let at = self.cluster.current();
+            let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
+            let message = self.cluster.timed(request.clone(), ANSWER_MAX);
+            let call = async move { client(channel).finish_upload(message).await };
+            let answered = tokio::time::timeout(ANSWER_MAX, call).await;
+            let status = match answered {
+                Ok(Ok(response)) => match response.into_inner().result {
+                    Some(Finish::Committed(committed)) => {
+                        return Ok(Finished::Done(Box::new(self.done(committed)?)));
+                    }
+                    Some(Finish::Waiting(waiting)) => {
+                        self.wait(waiting).await?;
+                        continue;
+                    }
+                    Some(Finish::Rejection(rejection)) if CODES_RESUME.contains(&rejection.code) => {
+                        return Ok(Finished::Look);
+                    }
+                    Some(Finish::Rejection(rejection)) => {
+                        let refusal = crate::error::Refusal::from_wire(rejection, 0, self.upload);
+                        return Err(Error::Refused(Box::new(refusal)).into());
+                    }
+                    None => return Err(Error::Protocol("an acknowledgement of an unknown kind").into()),
+                },
+                Ok(Err(status)) => status,
+                Err(_) => Status::deadline_exceeded("no answer in time"),
+            };
+            self.doubt(&status, at);
+            match self.judge(&status, at) {
+                Step::End(error) => return Err(self.doubted(error.into())),
+                Step::Look => return Ok(Finished::Look),
+                Step::Leave => self.pause().await,
+            }
+        }
+    }
+
+    async fn wait(&mut self, waiting: v1::ImageWaiting) -> Result<(), PutError> {
+        (self.tell)(Progress::Waiting { message: waiting.message.clone() });
+        if self.moved.elapsed() > self.options.patience {
+            return Err(PutError::Waiting { message: waiting.message });
+        }
+        let pause = Duration::from_millis(waiting.retry_after_ms.into()).clamp(WAIT_MIN, WAIT_MAX);
+        tokio::time::sleep(pause).await;
+        Ok(())
+    }
+
+    fn done(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
+        written(committed.outcome.clone(), self.upload, 1)?;
+        let image = committed.image.as_ref().ok_or(Error::Protocol("an image is missing"))?;
+        if image.id != self.file.id.as_bytes().as_slice() {
+            return Err(Error::Protocol("the acknowledgement of another image").into());
+        }
+        Ok(committed)
+    }
+}
+
+enum Finished {
+    Done(Box<v1::ImageCommitted>),
+    Look,
+}

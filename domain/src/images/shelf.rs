@@ -1,0 +1,77 @@
+//! The three kinds of stored files, and all that differs between them.
+//!
+//! | shelf | sealed with the key of | consent | taken out of use by |
+//! |---|---|---|---|
+//! | images | the patient | needed | withdrawal with a reason |
+//! | documents | the patient | a signed term may name one | withdrawal with a reason |
+//! | unit's documents | the unit | none | removal, which can be undone for 30 days |
+
+use super::manifest::MediaType;
+use super::rows::{ImageRow, UploadRow};
+use super::upload::NewImage;
+use crate::id::{ImageId, PatientId};
+use crate::keys::rows::KeyOwner;
+use crate::trail::{Module, Object};
+
+/// The kind of a document that is a signed term.
+pub const KIND_OF_TERM: &str = "term";
+
+/// Where a stored file is listed, and whose rights apply to it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Shelf {
+    /// Clinical images of a patient.
+    Images,
+    /// Documents in a patient's chart.
+    Documents,
+    /// Documents of a unit.
+    UnitDocuments,
+}
+
+impl Shelf {
+    const fn of(media_type: MediaType, patient: Option<PatientId>) -> Self {
+        match (media_type, patient) {
+            (MediaType::Document, Some(_)) => Self::Documents,
+            (MediaType::Document, None) => Self::UnitDocuments,
+            _ => Self::Images,
+        }
+    }
+
+    /// Its area in the table of rights and in the trail.
+    pub const fn module(self) -> Module {
+        match self {
+            Self::Images => Module::Images,
+            Self::Documents => Module::Documents,
+            Self::UnitDocuments => Module::UnitDocuments,
+        }
+    }
+
+    /// What the trail calls a file of this shelf.
+    pub const fn object(self, id: ImageId) -> Object {
+        match self {
+            Self::Images => Object::Image(id),
+            Self::Documents | Self::UnitDocuments => Object::Document(id),
+        }
+    }
+}
+
+macro_rules! shelved {
+    ($($file:ident),*) => {$(
+        impl $file {
+            /// Whether this is an image, a patient's document or a unit's.
+            pub const fn shelf(&self) -> Shelf {
+                Shelf::of(self.media_type, self.patient)
+            }
+
+            /// Whose key seals its bytes and its description.
+            pub fn owner(&self) -> KeyOwner {
+                self.patient.map_or(KeyOwner::Unit(self.unit), KeyOwner::Patient)
+            }
+
+            /// Whether this is a term that a patient has signed.
+            pub fn is_term(&self) -> bool {
+                self.shelf() == Shelf::Documents && self.kind == KIND_OF_TERM
+            }
+        }
+    )*};
+}
+shelved!(NewImage, UploadRow, ImageRow);

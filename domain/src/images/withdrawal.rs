@@ -1,0 +1,103 @@
+//! Takes an image or a document out of use, and brings it back. Its bytes and its copies stay as they are.
+
+use super::limits::check_content;
+use super::rights::upon_image;
+use super::rows::{self, ImageRow, Withdrawal};
+use super::shelf::Shelf;
+use crate::id::ImageId;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Rejection, What};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::{Role, Sealed};
+use crate::time::ClusterTime;
+use crate::trail::Action;
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// How long a unit's document can be restored after its removal: 30 days.
+pub const RESTORABLE_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
+
+impl ImageRow {
+    /// The first instant at which a unit's removed document can no longer be restored. A patient's files have none.
+    pub fn restorable_until(&self) -> Option<ClusterTime> {
+        let removal = self.withdrawal.as_ref().filter(|_| self.shelf() == Shelf::UnitDocuments)?;
+        Some(ClusterTime::saturating_from_millis(removal.at.millis().saturating_add(RESTORABLE_MS)))
+    }
+}
+
+/// Takes a file out of its list, and blocks reading it. Withdrawing it again changes nothing.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Withdraw {
+    /// The image or document.
+    #[n(0)]
+    pub image: ImageId,
+    /// Sealed with the key of the file's owner. Without a reason this is a removal, which only a unit's document allows.
+    #[n(1)]
+    pub reason: Option<Sealed>,
+}
+
+impl Rule for Withdraw {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon_image(view, self.image, Action::Withdraw)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        match &self.reason {
+            Some(reason) if reason.0.is_empty() => Err(Rejection::ReasonMissing),
+            Some(reason) => check_content(reason),
+            None => Ok(()),
+        }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = rows::image(case.view, self.image)?.ok_or(Rejection::Unknown { what: What::Image })?;
+        if case.actor.role == Role::Reception && row.sent_by != case.actor.id {
+            return Err(Rejection::Denied.into());
+        }
+        if self.reason.is_none() && row.shelf() != Shelf::UnitDocuments {
+            return Err(Rejection::PartOfChart.into());
+        }
+        if row.withdrawal.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        let withdrawal = Some(Withdrawal { at: case.at, by: case.actor.id, reason: self.reason.clone() });
+        Ok(Done::row(rows::image_key(self.image), &ImageRow { withdrawal, ..row }))
+    }
+}
+
+/// Undoes a withdrawal or a removal. The trail keeps both steps.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Reinstate {
+    /// The image or document.
+    #[n(0)]
+    pub image: ImageId,
+}
+
+impl Rule for Reinstate {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon_image(view, self.image, Action::Restore)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = rows::image(case.view, self.image)?.ok_or(Rejection::Unknown { what: What::Image })?;
+        if row.withdrawal.is_none() {
+            return Ok(Done::unchanged(1));
+        }
+        if row.restorable_until().is_some_and(|until| case.at >= until) {
+            return Err(Rejection::RemovedForGood.into());
+        }
+        Ok(Done::row(rows::image_key(self.image), &ImageRow { withdrawal: None, ..row }))
+    }
+}

@@ -1,0 +1,54 @@
+//! Converts lists and withdrawals of files between protobuf messages and domain types.
+
+use crate::api::check::{REASON_CHARS_MAX, line};
+use crate::api::convert::{self, Checked};
+use crate::api::images::convert::{cursor, wire_image};
+use plantao_domain::images::{Reinstate, Withdraw};
+use plantao_domain::{ClusterTime, Command, View};
+use plantao_node_data::requests::Draft;
+use plantao_node_data::requests::files::{FilesOf, FilesQuery, ListedFile};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::list_files_request::Of;
+
+pub(super) fn withdrawal_draft(request: &v1::WithdrawFileRequest) -> Checked<Draft> {
+    let reason = line("reason", &request.reason, 1, REASON_CHARS_MAX)?;
+    Ok(Draft::WithdrawFile(convert::image_id("file_id", &request.file_id)?, reason))
+}
+
+pub(super) fn removal_draft(request: &v1::RemoveFileRequest) -> Checked<Draft> {
+    let image = convert::image_id("file_id", &request.file_id)?;
+    Ok(Draft::Plain(Command::WithdrawFile(Withdraw { image, reason: None })))
+}
+
+pub(super) fn restoration_draft(request: &v1::RestoreFileRequest) -> Checked<Draft> {
+    let image = convert::image_id("file_id", &request.file_id)?;
+    Ok(Draft::Plain(Command::ReinstateFile(Reinstate { image })))
+}
+
+pub(super) fn query(request: &v1::ListFilesRequest) -> Checked<FilesQuery> {
+    let of = match &request.of {
+        Some(Of::ImagesOfPatientId(id)) => FilesOf::Images(convert::patient_id("images_of_patient_id", id)?),
+        Some(Of::DocumentsOfPatientId(id)) => FilesOf::Documents(convert::patient_id("documents_of_patient_id", id)?),
+        Some(Of::DocumentsOfUnitId(id)) => FilesOf::Unit(convert::unit_id("documents_of_unit_id", id)?),
+        None => return convert::invalid("of", "is missing"),
+    };
+    let (limit, token) = convert::page(request.page.as_ref())?;
+    let order = convert::order(request.newest_first);
+    Ok(FilesQuery { of, withdrawn: request.withdrawn, order, after: cursor(&token)?, limit })
+}
+
+pub(super) fn wire_file(file: ListedFile, view: &dyn View) -> Checked<v1::File> {
+    let ListedFile { id, row, content, closed, sender, withdrawer, reason } = file;
+    let withdrawal = row.withdrawal.as_ref().map(|withdrawal| v1::FileWithdrawal {
+        at_ms: withdrawal.at.millis(),
+        by_name: withdrawer,
+        reason,
+        restorable_until_ms: row.restorable_until().map_or(0, ClusterTime::millis),
+    });
+    Ok(v1::File {
+        stored: Some(wire_image(id, &row, content.as_ref(), view)?),
+        sender_name: sender,
+        closed_code: closed.map_or(0, |rejection| rejection.code().into()),
+        withdrawal,
+    })
+}

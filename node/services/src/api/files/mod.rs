@@ -1,0 +1,32 @@
+//! Lists, withdraws and restores images and documents.
+
+mod convert_files;
+
+use super::convert::{self, Checked};
+use super::{refuse, writes};
+use convert_files::{query, removal_draft, restoration_draft, wire_file, withdrawal_draft};
+use plantao_proto::public::v1;
+use tonic::{Request, Response, Status};
+
+writes! {
+    v1::file_service_server::FileService;
+    withdraw_file: WithdrawFileRequest -> WithdrawFileResponse, "WithdrawFile", withdrawal_draft;
+    remove_file: RemoveFileRequest -> RemoveFileResponse, "RemoveFile", removal_draft;
+    restore_file: RestoreFileRequest -> RestoreFileResponse, "RestoreFile", restoration_draft;
+    ;
+    async fn list_files(
+        &self,
+        request: Request<v1::ListFilesRequest>,
+    ) -> Result<Response<v1::ListFilesResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let query = query(request.get_ref()).map_err(refuse)?;
+        let page = self.0.files(&actor, query).await.map_err(refuse)?;
+        let files = page.files.into_iter().map(|file| wire_file(file, &**self.0.state()));
+        let next = page.next.map(|next| convert::place_token(next.at, next.image.as_bytes()));
+        Ok(Response::new(v1::ListFilesResponse {
+            as_of: convert::as_of(&reading, self.0.node()),
+            files: files.collect::<Checked<_>>().map_err(refuse)?,
+            next_page_token: next.unwrap_or_default(),
+        }))
+    }
+}

@@ -1,0 +1,72 @@
+//! Writes out images and documents. Withdrawn ones get a folder and a table of their own, so that an import of the output
+//! does not put them back into a chart.
+
+use super::super::fhir;
+use super::super::output::{DOCUMENTS_TABLE, IMAGES_TABLE, WITHDRAWN_TABLE};
+use super::Walk;
+use crate::archive::chunks_of_image;
+use crate::images::content_type;
+use anyhow::Result;
+use data_encoding::HEXLOWER;
+use plantao_domain::ImageId;
+use plantao_domain::images::{Shelf, chunk_count};
+use plantao_domain::rows::{ImageRow, prefix};
+use std::fs::File;
+use std::io::Write as _;
+
+impl Walk<'_> {
+    pub(super) fn file(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
+        let file = ImageId::from_bytes(id);
+        let about = self.plain.image(file, row)?;
+        let media_type = content_type(row.media_type).as_str();
+        let (folder, ending) = match plantao_client::images::named(media_type) {
+            Some(known) => ("images", plantao_client::images::ending(known)),
+            None => ("documents", plantao_client::images::document_ending(&about.name)),
+        };
+        let folder = if row.withdrawal.is_some() { "withdrawn" } else { folder };
+        let path = format!("{folder}/{file}.{ending}");
+        if !self.copy_bytes(row, &path)? {
+            self.found.incomplete_images.push(file);
+            return Ok(());
+        }
+
+        let patient = row.patient.map(|patient| patient.to_string()).unwrap_or_default();
+        let consent = row.consent.map(|consent| consent.to_string()).unwrap_or_default();
+        let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
+        let (id, bytes) = (super::uuid(id), row.bytes.to_string());
+        let (sha256, date) = (HEXLOWER.encode(&about.sha256), fhir::time(row.taken_at));
+        let (kind, name, remarks) = (&row.kind, &about.name, &about.remarks);
+        match (&row.withdrawal, row.shelf()) {
+            (Some(withdrawal), _) => {
+                let reason = self.plain.withdrawal_reason(file, row)?;
+                let (at, reason) = (fhir::time(withdrawal.at), String::from_utf8_lossy(&reason));
+                let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
+                self.out.file_row(WITHDRAWN_TABLE, &cells)?;
+            }
+            (None, Shelf::Images) => {
+                let cells =
+                    [path.as_str(), &patient, kind, media_type, &bytes, &sha256, &date, &id, &consent, name, remarks];
+                self.out.file_row(IMAGES_TABLE, &cells)?;
+            }
+            (None, Shelf::Documents | Shelf::UnitDocuments) => {
+                let cells =
+                    [path.as_str(), &patient, &unit, kind, &bytes, &sha256, &date, &id, &consent, name, remarks];
+                self.out.file_row(DOCUMENTS_TABLE, &cells)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Leaves no file and gives `false` if the source lacks a chunk.
+    fn copy_bytes(&self, row: &ImageRow, path: &str) -> Result<bool> {
+        let mut file = File::create_new(self.out.path(path))?;
+        for (chunk, _) in chunks_of_image(self.plain.view(), row)?.into_iter().zip(0..chunk_count(row.bytes)) {
+            let Some(sealed) = (self.chunks)(chunk)? else {
+                std::fs::remove_file(self.out.path(path))?;
+                return Ok(false);
+            };
+            file.write_all(&self.plain.chunk(row.owner(), sealed)?)?;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,153 @@
+//! Runs the decoders in a child process, one image at a time, so that no image can stop a node.
+//!
+//! ```text
+//! node ── the image on stdin ──► plantaod thumbnail ── a JPEG on stdout ──► node
+//!                                   └ HEIC ─► heif-thumbnailer, if it is installed ─► PNG ┘
+//! ```
+//! The child gets no key and no environment. It limits its own memory and CPU time before it reads a byte.
+
+use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail};
+use plantao_domain::images::THUMBNAIL_BYTES_MAX;
+use rustix::fs::{MemfdFlags, memfd_create};
+use rustix::process::{Resource, Rlimit, setrlimit};
+use std::fs::{self, File};
+use std::io::{self, Read as _, Write as _};
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::Arc;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::process::{Child, Command};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use zeroize::Zeroizing;
+
+/// What the child may take beyond what it has at its start: the file, the decoded pixels and the allocator's slack.
+const MEMORY_BYTES_MAX: u64 = 320 << 20;
+/// A photograph takes less than a second.
+const CPU_SECONDS_MAX: u64 = 20;
+/// The program of libheif, from the Debian package of the same name. It turns the picture upright.
+const HEIF_THUMBNAILER: &str = "/usr/bin/heif-thumbnailer";
+
+/// The one worker of a node.
+#[derive(Clone)]
+pub struct Thumbnailer {
+    /// `None` for a node that makes no thumbnails.
+    turn: Option<Arc<Semaphore>>,
+}
+
+/// The right to make one thumbnail.
+pub struct Turn(OwnedSemaphorePermit);
+
+/// A running child process. Dropping this kills it.
+pub struct Making {
+    child: Child,
+    _turn: OwnedSemaphorePermit,
+}
+
+impl Default for Thumbnailer {
+    fn default() -> Self {
+        Self { turn: Some(Arc::new(Semaphore::new(1))) }
+    }
+}
+
+impl Thumbnailer {
+    /// For a node that runs inside another program than `plantaod`, as in a simulation.
+    pub const fn none() -> Self {
+        Self { turn: None }
+    }
+
+    /// Whether an image of this type may get a thumbnail.
+    pub fn decodes(&self, kind: ContentType) -> bool {
+        let has_decoder = match kind {
+            ContentType::Jpeg | ContentType::Png => true,
+            ContentType::Heic => Path::new(HEIF_THUMBNAILER).exists(),
+            ContentType::Webp | ContentType::Dicom | ContentType::Document => false,
+        };
+        self.turn.is_some() && has_decoder
+    }
+
+    /// Waits for its turn. Cancel safe.
+    pub async fn turn(&self) -> Result<Turn, ThumbnailError> {
+        let turn = self.turn.clone().ok_or(ThumbnailError::Stopped)?;
+        turn.acquire_owned().await.map(Turn).map_err(stopped)
+    }
+}
+
+impl Turn {
+    /// Starts the child process.
+    pub fn start(self) -> Result<Making, ThumbnailError> {
+        // This very program, even if a package has replaced its file.
+        let mut command = Command::new("/proc/self/exe");
+        command.arg0("plantaod").arg("thumbnail").kill_on_drop(true);
+        // The allocator would map a gigabyte at the start, which no limit set afterwards takes back.
+        command.env_clear().env("MIMALLOC_ARENA_RESERVE", "32MiB");
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+        Ok(Making { child: command.spawn().map_err(stopped)?, _turn: self.0 })
+    }
+}
+
+impl Making {
+    /// Passes on the next bytes of the image.
+    pub async fn feed(&mut self, piece: &[u8]) -> Result<(), ThumbnailError> {
+        self.child.stdin.as_mut().ok_or(ThumbnailError::Stopped)?.write_all(piece).await.map_err(stopped)
+    }
+
+    /// Ends the image, and waits for its thumbnail.
+    pub async fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, ThumbnailError> {
+        drop(self.child.stdin.take());
+        let stdout = self.child.stdout.take().ok_or(ThumbnailError::Stopped)?;
+        let mut small = Zeroizing::new(Vec::new());
+        stdout.take(u64::from(THUMBNAIL_BYTES_MAX) + 1).read_to_end(&mut small).await.map_err(stopped)?;
+        if small.len() > THUMBNAIL_BYTES_MAX as usize {
+            return Err(ThumbnailError::Encode);
+        }
+        let is_made = self.child.wait().await.map_err(stopped)?.success() && !small.is_empty();
+        if is_made { Ok(small) } else { Err(ThumbnailError::Stopped) }
+    }
+}
+
+fn stopped<E>(_: E) -> ThumbnailError {
+    ThumbnailError::Stopped
+}
+
+/// The child's side: reads an image from the standard input, and writes its thumbnail to the standard output.
+pub fn serve() -> io::Result<()> {
+    limit_this_process()?;
+    // Reserved at once, because a vector that doubles needs its old and its new memory together.
+    let mut image = Vec::with_capacity(SOURCE_BYTES_MAX + 1);
+    io::stdin().take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut image)?;
+    let made = match ContentType::sniff(&image) {
+        Some(ContentType::Heic) => thumbnail(ContentType::Png, &small_png_of_heic(&image)?),
+        Some(kind) => thumbnail(kind, &image),
+        None => Err(ThumbnailError::Decode),
+    };
+    let mut stdout = io::stdout();
+    stdout.write_all(&made.map_err(io::Error::other)?)?;
+    stdout.flush()
+}
+
+fn limit_this_process() -> io::Result<()> {
+    // If memory runs out, the kernel is to end this process and not the node. A container may forbid the wish.
+    let _ = fs::write("/proc/self/oom_score_adj", "1000");
+    let limits = [(Resource::Data, mapped_bytes()? + MEMORY_BYTES_MAX), (Resource::Cpu, CPU_SECONDS_MAX)];
+    for (resource, most) in limits {
+        setrlimit(resource, Rlimit { current: Some(most), maximum: Some(most) })?;
+    }
+    crate::crypto::process::close_to_others().map_err(io::Error::other)
+}
+
+/// What counts against the limit of data already.
+fn mapped_bytes() -> io::Result<u64> {
+    let status = fs::read_to_string("/proc/self/status")?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmData:"));
+    let kib = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
+    kib.map(|kib| kib << 10).ok_or_else(|| io::ErrorKind::InvalidData.into())
+}
+
+/// The program inherits the limits. It needs a file, and gets one in memory: no photograph may lie on a disk in clear.
+fn small_png_of_heic(image: &[u8]) -> io::Result<Vec<u8>> {
+    let mut file = File::from(memfd_create("image", MemfdFlags::CLOEXEC)?);
+    file.write_all(image)?;
+    let mut command = std::process::Command::new(HEIF_THUMBNAILER);
+    command.args(["-s", &EDGE_PIXELS_MAX.to_string(), "/proc/self/fd/0", "/proc/self/fd/1"]);
+    Ok(command.stdin(file).stderr(Stdio::null()).output()?.stdout)
+}

@@ -1,0 +1,164 @@
+//! Documents from the command line: stored once, withdrawn or removed, and found again in an archive.
+
+use super::Clinic;
+use crate::gallery::{self, MIB};
+use crate::world::{SOFTWARE, code, id};
+use bytes::Bytes;
+use futures_util::TryStreamExt as _;
+use plantao_client::Id;
+use plantao_client::images::{NewDocument, Progress, PutOptions, is_new};
+use plantao_proto::public::v1::{self as wire, list_files_request::Of};
+use std::fs;
+use std::sync::Arc;
+use tokio::sync::Notify;
+
+fn pdf(seed: u8, bytes: usize) -> Bytes {
+    let mut content = gallery::dicom(seed, bytes).to_vec();
+    content[..132].fill(b' ');
+    content[..8].copy_from_slice(b"%PDF-1.7");
+    content.into()
+}
+
+impl Clinic {
+    /// A command line of the clinic's software. The desk's own certificate is an operator's, which opens no document.
+    fn as_software(&self, words: &str) -> String {
+        let ((certificate, key), node) = (self.world.network.credentials(SOFTWARE), self.world.network.node("centro"));
+        format!("plantao --cert {} --key {} --endpoint {} {words}", certificate.display(), key.display(), node.public())
+    }
+
+    /// Stores a file of the desk, and gives the document's id.
+    fn put(&self, name: &str, content: &[u8], flags: &str) -> Id {
+        fs::write(self.path(name), content).unwrap();
+        let stored = self.json(0, &self.as_software(&format!("file put {name} {flags}")));
+        assert_eq!(stored["file"]["outcome"], "stored", "{stored}");
+        stored["file"]["id"].as_str().unwrap().parse().unwrap()
+    }
+
+    /// One key of each file of a list.
+    fn listed(&self, flags: &str, key: &str) -> Vec<String> {
+        let list = self.json(0, &self.as_software(&format!("file list {flags}")));
+        list["files"].as_array().unwrap().iter().map(|file| file[key].as_str().unwrap().to_owned()).collect()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_keeps_documents() {
+    let mut clinic = Clinic::start(&["archive.interval=1s"]).await;
+    let report = a_patients_document_is_stored_once_and_is_no_image(&clinic).await;
+    let contract = only_a_units_document_is_removed(&clinic, report).await;
+    reception_opens_only_signed_terms(&clinic, report).await;
+    a_withdrawn_image_leaves_the_list_and_is_kept(&clinic);
+    documents_come_back_from_an_archive(&clinic, report, contract).await;
+    a_document_whose_node_is_killed_exists_once(&mut clinic).await;
+}
+
+async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &Clinic) -> Id {
+    let (of_patient, content) = (format!("--patient {}", clinic.world.patients[0]), pdf(1, 2 * MIB));
+    let report = clinic.put("laudo.pdf", &content, &of_patient);
+    let again = clinic.json(0, &clinic.as_software(&format!("file put laudo.pdf {of_patient}")));
+    assert_eq!([&again["file"]["outcome"], &again["file"]["id"]], ["unchanged", &report.to_string()]);
+    clinic.output(0, &clinic.as_software(&format!("file get {report} --out copia.pdf && cmp laudo.pdf copia.pdf")));
+    clinic.output(1, &clinic.as_software(&format!("file get {report} --out copia.pdf")));
+    gallery::reads_back(&clinic.world, report, &content, &["centro", "jardins"]).await;
+    gallery::protected(&clinic.world, report).await;
+    assert_eq!(clinic.listed(&of_patient, "name"), ["laudo.pdf"]);
+    assert_eq!(
+        clinic.json(0, &clinic.as_software(&format!("image list {of_patient}")))["images"].as_array().unwrap().len(),
+        1
+    );
+
+    fs::write(clinic.path("rosto.png"), gallery::png(8)).unwrap();
+    clinic.says(2, &clinic.as_software(&format!("file put rosto.png {of_patient}")), "PLT-1313");
+    report
+}
+
+async fn only_a_units_document_is_removed(clinic: &Clinic, report: Id) -> Id {
+    // Two files that agree in kind, date and size are two documents.
+    let flags = "--unit centro --kind contract --date '2026-01-05 09:00'";
+    let (contract, other) =
+        (clinic.put("aluguel.pdf", &pdf(2, 900), flags), clinic.put("luz.pdf", &pdf(3, 900), flags));
+    gallery::protected(&clinic.world, contract).await;
+    let refused = wire::RemoveFileRequest { header: None, file_id: report.to_wire() };
+    assert_eq!(code(clinic.world.through("centro").remove_file(refused).await), 1311);
+
+    clinic.output(0, &clinic.as_software(&format!("file remove {contract}")));
+    clinic.output(0, &clinic.as_software(&format!("file remove {other}")));
+    clinic.says(8, &clinic.as_software(&format!("file get {contract} --out -")), "PLT-1310");
+    clinic.output(0, &clinic.as_software(&format!("file restore {contract}")));
+    assert_eq!(clinic.listed("--unit centro", "name"), ["aluguel.pdf"]);
+    assert_eq!(clinic.listed("--unit centro --removed", "name"), ["luz.pdf"]);
+    contract
+}
+
+async fn reception_opens_only_signed_terms(clinic: &Clinic, report: Id) {
+    let patient = clinic.world.patients[0];
+    fs::write(clinic.path("termo.pdf"), pdf(4, 100_000)).unwrap();
+    let grant = clinic.as_software(&format!("consent grant --patient {patient} --unit centro --purpose treatment"));
+    let consent = clinic.json(0, &format!("{grant} --from '2026-01-05 09:00' --term termo.pdf"));
+
+    let reception = clinic.world.network.client("centro/reception/balcao", &["centro"]);
+    let request =
+        wire::ListFilesRequest { of: Some(Of::DocumentsOfPatientId(patient.to_wire())), ..Default::default() };
+    let files: Vec<wire::File> = reception.files(request).try_collect().await.unwrap();
+    let [wire::File { stored: Some(term), .. }] = files.as_slice() else { panic!("{files:?}") };
+    assert_eq!(Id::from_wire(&term.consent_id).unwrap().to_string(), consent["write"]["object_id"]);
+    let (_, bytes) = gallery::get(&reception, gallery::read_request(Id::from_wire(&term.id).unwrap())).await.unwrap();
+    assert!(bytes == pdf(4, 100_000));
+    assert!(gallery::get(&reception, gallery::read_request(report)).await.is_err());
+}
+
+fn a_withdrawn_image_leaves_the_list_and_is_kept(clinic: &Clinic) {
+    let (of_patient, image) = (format!("--patient {}", clinic.world.patients[0]), clinic.image.0);
+    clinic.output(0, &clinic.as_software(&format!("file withdraw {image} --reason 'paciente errado'")));
+    assert_eq!(
+        clinic.json(0, &clinic.as_software(&format!("image list {of_patient}")))["images"],
+        serde_json::json!([])
+    );
+    clinic.says(8, &clinic.as_software(&format!("image get {image}")), "PLT-1310");
+    assert_eq!(clinic.listed(&format!("{of_patient} --withdrawn"), "reason"), ["paciente errado"]);
+}
+
+async fn documents_come_back_from_an_archive(clinic: &Clinic, report: Id, contract: Id) {
+    clinic.flush().await;
+    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out tudo");
+    clinic.output(
+        0,
+        &format!("cmp laudo.pdf tudo/documents/{report}.pdf && cmp aluguel.pdf tudo/documents/{contract}.pdf"),
+    );
+    assert_eq!(fs::read(clinic.path(&format!("tudo/withdrawn/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
+    clinic.says(0, "cat tudo/withdrawn.csv", "paciente errado");
+    let drill = clinic.json(0, "plantao drill run ransomware --from disco");
+    assert!(drill.to_string().contains(r#""compared":3"#), "the report, the contract and the term: {drill}");
+}
+
+async fn a_document_whose_node_is_killed_exists_once(clinic: &mut Clinic) {
+    let (patient, content) = (clinic.world.patients[1], pdf(5, 25 * MIB));
+    let document = NewDocument {
+        id: id(),
+        patient_id: Some(patient),
+        unit_id: clinic.world.centro.unit,
+        consent_id: None,
+        kind: "report".to_owned(),
+        date_ms: 0,
+        name: "exame.pdf".to_owned(),
+        remarks: String::new(),
+    };
+    let (both, half_sent) = (clinic.world.network.client(SOFTWARE, &["centro", "jardins"]), Notify::new());
+    let tell = |progress| {
+        if matches!(progress, Progress::Sent { bytes } if bytes >= 10 * MIB as u64) {
+            half_sent.notify_one();
+        }
+    };
+    let options = PutOptions::default();
+    let killing = async {
+        half_sent.notified().await;
+        clinic.world.network.kill("centro").await;
+    };
+    let (stored, ()) = tokio::join!(both.put_document(&document, Arc::new(content.clone()), &options, tell), killing);
+    assert!(is_new(&stored.unwrap()));
+    gallery::reads_back(&clinic.world, document.id, &content, &["jardins"]).await;
+    let request =
+        wire::ListFilesRequest { of: Some(Of::DocumentsOfPatientId(patient.to_wire())), ..Default::default() };
+    assert_eq!(both.files(request).try_collect::<Vec<_>>().await.unwrap().len(), 1);
+}
