@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
 
-const FILES: [&str; 29] = [
+const FILES: &[&str] = &[
     "plantao/admin/v1/archive.proto",
     "plantao/admin/v1/certificates.proto",
     "plantao/admin/v1/cluster.proto",
@@ -25,6 +25,7 @@ const FILES: [&str; 29] = [
     "plantao/peer/v1/evidence.proto",
     "plantao/peer/v1/peer.proto",
     "plantao/peer/v1/succession.proto",
+    "plantao/peer/v1/tunnel.proto",
     "plantao/public/v1/agenda.proto",
     "plantao/public/v1/audit.proto",
     "plantao/public/v1/common.proto",

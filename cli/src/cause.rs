@@ -143,7 +143,7 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
         if !matches!(knock, Knock::Down(_)) {
             answers += 1;
             let is_minority = needs == Needs::AdminPorts && 2 * answers <= addresses.len();
-            let patience = hung_after(session.patience(), began.elapsed());
+            let patience = hung_after(cluster, session.patience(), began.elapsed());
             let end = began + if is_minority { patience.max(MAJORITY_WAIT) } else { patience };
             until = Some(end.min(until.unwrap_or(end)));
         }
@@ -156,8 +156,17 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
     knocks
 }
 
-pub(crate) fn hung_after(patience: Duration, quickest: Duration) -> Duration {
-    HUNG_AFTER.max(patience / 50).max(quickest * 4)
+/// Whether anybody accepts a connection at `address`, or why not.
+pub(crate) async fn try_port(address: &str, patience: Duration) -> Result<(), String> {
+    match tokio::time::timeout(patience, tokio::net::TcpStream::connect(address)).await {
+        Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
+        Err(_) => Err("no answer in time".to_owned()),
+    }
+}
+
+pub(crate) fn hung_after(cluster: &Cluster, patience: Duration, quickest: Duration) -> Duration {
+    let direct = HUNG_AFTER.max(patience / 50).max(quickest * 4);
+    if cluster.has_detours() { direct * 3 } else { direct }
 }
 
 async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> Knock {

@@ -1,22 +1,22 @@
 //! Which network is meant: flag, then environment, then context file. The file's form is the client library's.
 
+mod follow;
+mod known_nodes;
+
 use crate::failure::{Failure, chain};
 use crate::options::Global;
-use plantao_client::config::Ports;
 use plantao_client::config::{Context, Contexts, Error};
-use plantao_client::{Cluster, ConnectOptions};
-use plantao_proto::admin::v1::Member;
 use std::path::PathBuf;
-use std::time::Duration;
 
-/// A network that answers more slowly keeps the addresses that the file has.
-const LEARN_TIME_MAX: Duration = Duration::from_millis(700);
+pub(crate) use follow::follow_members;
 
 /// What the command line, the environment and the contexts file say together.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     /// Complete and checked for form.
     pub(crate) context: Context,
+    /// The context as the file has it, where flags have replaced its identity and relays need the operator's.
+    pub(crate) operator: Option<Context>,
 }
 
 /// Where the contexts file is.
@@ -51,7 +51,9 @@ pub(crate) fn resolve(global: &Global) -> Result<Settings, Failure> {
         },
     };
     // An identity of the flags holds on both planes: a leftover of the context on one of them would surprise.
+    let mut operator = None;
     if global.cert.is_some() || global.key.is_some() {
+        operator = Some(context.clone()).filter(|context| !context.nodes.is_empty());
         (context.admin_cert, context.admin_key) = (None, None);
     }
     over(&mut context.cluster, global.cluster.as_ref());
@@ -65,45 +67,7 @@ pub(crate) fn resolve(global: &Global) -> Result<Settings, Failure> {
         context.admin_endpoints.clone_from(&global.admin_endpoint);
     }
     context.check().map_err(|fault| Failure::ContextFile { why: fault.to_string() })?;
-    Ok(Settings { context })
-}
-
-/// Writes the members' addresses into a context that follows them. `None` if it stays as it is, for whatever reason.
-pub(crate) async fn follow_members(global: &Global) -> Option<()> {
-    let path = path(global).ok().filter(|_| global.admin_endpoint.is_empty())?;
-    let (name, context) = Contexts::load(&path).ok()?.get(global.context.as_deref(), &path).ok()?;
-    if !context.follow_members || context.admin_endpoints.is_empty() {
-        return None;
-    }
-    let cluster = Cluster::open(&context, &ConnectOptions::default()).ok()?;
-    let asked = cluster.admin_nodes().iter().map(|node| {
-        Box::pin(async move {
-            let status = node.get_status().await.map_err(drop)?;
-            // A node without a leader may be one that was replaced.
-            if status.leader_id == 0 || status.applied_index < status.committed_index { Err(()) } else { Ok(status) }
-        })
-    });
-    let (status, _) = tokio::time::timeout(LEARN_TIME_MAX, futures_util::future::select_ok(asked)).await.ok()?.ok()?;
-    let mut members: Vec<&Member> = status.members.iter().collect();
-    members.sort_by_key(|member| !member.keyed);
-    let mut ports: Vec<Ports> = Vec::new();
-    for found in members.iter().filter_map(|member| Ports::of_peer(&member.peer_address)) {
-        if !ports.contains(&found) {
-            ports.push(found);
-        }
-    }
-    let mut contexts = Contexts::load(&path).ok()?;
-    let kept = contexts.contexts.get_mut(&name)?;
-    kept.endpoints = ports.iter().map(Ports::public).collect();
-    kept.admin_endpoints = ports.iter().map(Ports::admin).collect();
-    if kept.admin_endpoints == context.admin_endpoints {
-        return None;
-    }
-    // Behind a router, this computer may reach none of the addresses that the nodes use among themselves.
-    let learnt = Cluster::open(&contexts.get(Some(&name), &path).ok()?.1, &ConnectOptions::default()).ok()?;
-    let asked = learnt.admin_nodes().iter().map(|node| Box::pin(node.get_status()));
-    tokio::time::timeout(LEARN_TIME_MAX, futures_util::future::select_ok(asked)).await.ok()?.ok()?;
-    contexts.save(&path).ok()
+    Ok(Settings { context, operator })
 }
 
 fn over<T: Clone>(setting: &mut T, flag: Option<&T>) {
@@ -116,7 +80,7 @@ fn from_file(global: &Global) -> Result<Option<Context>, Failure> {
     let path = path(global)?;
     let contexts = Contexts::load_or_empty(&path).map_err(|error| file_failure(&error))?;
     match contexts.get(global.context.as_deref(), &path) {
-        Ok((_, context)) => Ok(Some(context)),
+        Ok((name, context)) => Ok(Some(known_nodes::complete(context, &name, &path))),
         Err(Error::NoCurrent) => Ok(None),
         Err(error) => Err(file_failure(&error)),
     }

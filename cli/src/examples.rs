@@ -508,7 +508,7 @@ pub(crate) static EXAMPLES: &[Examples] = &[
     of(
         "member add",
         "plantao member add jardins",
-        "plantao member add cofre --off-site --dir /media/autoridade",
+        "plantao member add cofre --off-site --call cofre.clinica.example --dir /media/autoridade",
         MEMBERS_CHANGE,
     ),
     of("member stage", "plantao member stage promote moema", "plantao member stage remove jardins", MEMBERS_CHANGE),

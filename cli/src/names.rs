@@ -125,7 +125,7 @@ fn wanted(session: &Session) -> bool {
 /// Whether the role in the caller's certificate reads patients. The network decides; this only keeps pointless questions
 /// out of its audit trail.
 fn reads_patients(session: &Session) -> bool {
-    let Ok(context::Settings { context }) = context::resolve(&session.global) else { return false };
+    let Ok(context::Settings { context, .. }) = context::resolve(&session.global) else { return false };
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let Ok(credentials) = Credentials::load(&paths, SystemTime::now()) else { return false };
     match &credentials.leaf().identity {

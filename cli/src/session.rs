@@ -62,7 +62,7 @@ impl Session {
     /// The cluster that flags, environment and contexts name.
     pub(crate) fn cluster(&self) -> Result<ClusterCalls, Failure> {
         let settings = context::resolve(&self.global)?;
-        let cluster = open(&settings.context, &self.options())?;
+        let cluster = open(&settings, &self.options())?;
         let staleness_ms_max = self.global.staleness_max.map_or(0, |seconds| seconds.saturating_mul(1_000));
         let read = if self.global.stale {
             ReadOptions { consistency: Consistency::Local.into(), staleness_ms_max }
@@ -76,7 +76,7 @@ impl Session {
     pub(crate) fn cluster_with(&self, connections: impl FnOnce(usize) -> usize) -> Result<Cluster, Failure> {
         let settings = context::resolve(&self.global)?;
         let connections = connections(settings.context.endpoints.len());
-        open(&settings.context, &ConnectOptions { connections, ..self.options() })
+        open(&settings, &ConnectOptions { connections, ..self.options() })
     }
 
     /// The admin plane of every node of the context, and the context's label.
@@ -90,7 +90,7 @@ impl Session {
         } else {
             settings.context.label.clone()
         };
-        Ok((open(&settings.context, &self.options())?, label))
+        Ok((open(&settings, &self.options())?, label))
     }
 
     /// The nodes to ask, each for itself.
@@ -242,8 +242,8 @@ impl Session {
     }
 }
 
-fn open(context: &plantao_client::config::Context, options: &ConnectOptions) -> Result<Cluster, Failure> {
-    Cluster::open(context, options).map_err(|error| {
+fn open(settings: &context::Settings, options: &ConnectOptions) -> Result<Cluster, Failure> {
+    Cluster::open_beside(&settings.context, settings.operator.as_ref(), options).map_err(|error| {
         let (why, distrust) = (
             chain(&error),
             match &error {

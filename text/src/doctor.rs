@@ -195,6 +195,18 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
     ("D12", "ok", "líder: {0}; {1} de {2} votantes respondem", ""),
     (
         "D12",
+        "hub",
+        "as unidades só se alcançam por meio de {0}: se ele parar, elas não gravam",
+        "dê às unidades uma segunda via: encaminhe a porta 7402 para uma unidade, use IPv6 ou inclua um segundo computador público",
+    ),
+    (
+        "D12",
+        "hub-of-some",
+        "se {0} parar, nada é gravado em: {1}",
+        "crie uma segunda via: encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua um segundo computador público",
+    ),
+    (
+        "D12",
         "edge",
         "{1} de {2} votantes respondem: se mais um parar, nada é gravado",
         "ligue os votantes que faltam; plantao status mostra quais são",

@@ -34,6 +34,21 @@ crate::sentences::sentences! {
     invite(name, until) =
         "No computador {name}, execute como root até {until} e deixe este comando aberto:",
         "On the machine {name}, run this as root by {until}, and keep this command running:";
+    waiting_for_call(address) =
+        "Aguardando a chamada da rede em {address}…\nSe demorar mais que alguns segundos, confira esse endereço e o firewall deste \
+         computador.",
+        "Waiting for the network to call {address}…\nIf this takes more than a few seconds, check that address and this machine's \
+         firewall.";
+    calls_out_only(address) =
+        "A rede não consegue chamar este computador em {address}, como acontece atrás de CGNAT. Ele funciona assim mesmo, \
+         só com conexões de saída.\nSe ele deveria receber conexões, interrompa com Ctrl+C e corrija o endereço ou o firewall.",
+        "The network cannot call this machine at {address}, as is usual behind CGNAT. It works all the same, with outgoing \
+         connections only.\nIf it should accept connections, press Ctrl+C and correct the address or the firewall.";
+    maybe_behind_nat(name, address) =
+        "{name} vai chamar {address}, que é um endereço de rede local. Se {name} está em outra rede, sem VPN, interrompa com \
+         Ctrl+C e repita com o endereço público de {name}: --call ENDEREÇO",
+        "{name} will call {address}, which is an address of a local network. If {name} is in another network, without a VPN, \
+         press Ctrl+C and repeat with the public address of {name}: --call ADDRESS";
     show_code(code) = "Código {code}. Aguardando a confirmação do operador…", "Code {code}. Waiting for the operator to confirm…";
     applicant(name, address, code) =
         "{name} respondeu de {address} com o código {code}.", "{name} answered from {address} with the code {code}.";
@@ -49,6 +64,9 @@ crate::sentences::sentences! {
         "Com menos de três votantes, nenhum computador pode falhar → plantao member add NOME",
         "With fewer than three voters, no machine may fail → plantao member add NAME";
 
+    port_silent(address) =
+        "Ninguém atende em {address}: confira o endereço e libere as portas 7400 a 7402 no firewall daquele computador. Ainda tentando…",
+        "Nobody answers at {address}: check the address, and open the ports 7400 to 7402 in that machine's firewall. Still trying…";
     access_ready(network) = "Acesso à rede {network} pronto → plantao status", "Access to {network} is ready → plantao status";
     access_named(name) =
         "O certificado deste computador se chama operator/{name}. Se o computador se perder: plantao pki revoke operator/{name}",

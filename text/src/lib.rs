@@ -24,6 +24,7 @@ pub mod help;
 pub mod histories;
 pub mod install;
 mod lead;
+pub mod links;
 pub mod machines;
 pub mod members;
 pub mod notices;

@@ -38,6 +38,24 @@ impl Trouble {
         }
     }
 
+    /// Two running nodes have lost their link. `stranded` is the one that gets no changes, and `hubs` now connect the others.
+    #[must_use]
+    pub fn cut_link([one, other]: [&str; 2], stranded: Option<&str>, hubs: &[String]) -> Self {
+        let works = match stranded {
+            Some(name) => format!("Sim, menos em {name}: lá, use outra unidade ou anote em papel."),
+            None => "Sim, em todas as unidades.".to_owned(),
+        };
+        let risks = hubs.iter().map(|hub| format!(" Se {hub} também parar, unidades ficam só com a consulta."));
+        Self {
+            title: format!("a conexão entre {one} e {other} caiu"),
+            can_work: format!("{works} Nenhum dado se perdeu.{}", String::from_iter(risks)),
+            what_to_do: format!(
+                "Os dois computadores funcionam: não substitua nenhum. Peça à TI para conferir a internet, a VPN e o firewall \
+                 entre {one} e {other} (PLT-2305):\nplantao doctor"
+            ),
+        }
+    }
+
     /// A web page has stopped calling the node `name`.
     #[must_use]
     pub fn silent_page(name: &str, address: &str) -> Self {
@@ -66,6 +84,19 @@ impl Trouble {
             ),
             what_to_do: "Ligue para as unidades e confira a energia e a internet. A TI começa por: plantao status"
                 .to_owned(),
+        }
+    }
+
+    /// The sender has lost the node through which it reached the other units.
+    #[must_use]
+    pub fn lost_hub(sender: &str, hub: &str) -> Self {
+        Self {
+            title: format!("{sender} perdeu o contato com {hub}, por onde alcança as outras unidades"),
+            can_work: format!(
+                "Provavelmente só para consulta, em todas as unidades: anote em papel. Se a falha é só na conexão de {sender}, as \
+                 outras unidades trabalham. Nenhum dado se perdeu."
+            ),
+            what_to_do: format!("Peça à TI para pôr {hub} de volta no ar. Ela começa por: plantao status"),
         }
     }
 

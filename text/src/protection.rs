@@ -2,6 +2,7 @@
 
 #![expect(missing_docs, reason = "the names say it")]
 
+use crate::links::Hub;
 use crate::pt_br::count;
 
 const DAY_MS: i64 = 86_400_000;
@@ -12,6 +13,8 @@ const OVERDUE_MS: i64 = 35 * DAY_MS;
 pub struct Facts {
     /// `None`: the proof did not finish.
     pub copies: Option<Copies>,
+    /// The nodes through which alone some units reach the others.
+    pub hubs: Vec<Hub>,
     /// How far back the archive reaches without a gap; `None` if it does not run.
     pub archived_ms: Option<i64>,
     /// The age of the youngest offline copy.
@@ -112,6 +115,18 @@ fn line(
     Line { topic, answer: answer.into(), detail: detail.into(), advice }
 }
 
+fn depends_on(Hub { name, strands }: &Hub) -> Line {
+    let detail = match strands {
+        Some(names) => format!("Se {name} parar, só consulta em: {}.", names.join(", ")),
+        None => {
+            format!("As unidades só se alcançam por meio de {name}. Se {name} parar, elas ficam só com a consulta.")
+        }
+    };
+    let advice = "Peça à TI uma segunda via: uma porta encaminhada em uma unidade, IPv6 ou um segundo computador com \
+                  endereço público. Os detalhes aparecem em: plantao doctor";
+    line("Conexão entre as unidades", format!("Depende de {name}"), detail, Some(advice))
+}
+
 impl Facts {
     #[must_use]
     pub fn lines(&self) -> Vec<Line> {
@@ -171,7 +186,8 @@ impl Facts {
                 (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
             ),
         ];
-        lines.into_iter().chain(self.faulty_backups()).chain(self.people.into_iter().flat_map(People::lines)).collect()
+        let lines = lines.into_iter().chain(self.faulty_backups()).chain(self.hubs.iter().map(depends_on));
+        lines.chain(self.people.into_iter().flat_map(People::lines)).collect()
     }
 
     fn offline_backup(&self) -> Line {

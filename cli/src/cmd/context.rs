@@ -2,6 +2,7 @@
 
 use crate::access::computer_name;
 use crate::authority::AuthorityArgs;
+use crate::cause::try_port;
 use crate::context::follow_members;
 use crate::context::{file_failure, path};
 use crate::exit::Exit;
@@ -20,6 +21,9 @@ use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::path::PathBuf;
+
+/// An open port accepts a connection within this time, even if one packet is lost.
+const PORT_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(3);
 
 /// Networks that this tool knows.
 #[derive(Debug, Subcommand)]
@@ -132,6 +136,9 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
         Some(name) => name,
         None => computer_name(&authority, &contexts.with_file_name(authority.cluster().as_str()))?,
     };
+    if try_port(&node.admin(), PORT_TIME_MAX).await.is_err() {
+        session.out.remark(&install::port_silent(lang, node.admin()));
+    }
     match (OperatorAccess { name: name.clone(), node, contexts, options: session.options() }).grant(&authority).await {
         Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {

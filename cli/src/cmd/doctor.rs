@@ -12,6 +12,8 @@ mod own;
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 
+use crate::cause::try_port;
+use crate::cmd::status::{Asked, Pair, Status};
 use crate::context;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -20,7 +22,7 @@ use crate::session::Session;
 use crate::when;
 use clap::Args;
 use own::{Credential, Gathered, NodeAnswer};
-use plantao_client::config::Context;
+use plantao_client::config::{Context, KnownNode};
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{Check, CheckVerdict};
@@ -31,9 +33,10 @@ use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::SystemTime;
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+
+/// The pairs among five nodes.
+const PAIRS_SHOWN_MAX: usize = 10;
 
 /// How much.
 #[derive(Debug, Args)]
@@ -56,7 +59,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         return Err(Failure::Connect { why: why.unwrap_or_default() });
     }
     let findings = findings(&gathered);
-    session.out.report(&view(&findings, args.all, session.out.lang))?;
+    session.out.report(&report(&gathered, &findings, args.all, session.out.lang))?;
     Ok(exit(&findings))
 }
 
@@ -65,20 +68,27 @@ async fn gather(cluster: &Cluster, context: &Context) -> Gathered {
     for (position, node) in Session::nodes(cluster).into_iter().enumerate() {
         asking.spawn(async move { (position, ask(&node).await) });
     }
-    let patience = crate::cause::hung_after(cluster.policy().read_deadline, std::time::Duration::ZERO);
+    let patience = crate::cause::hung_after(cluster, cluster.policy().read_deadline, std::time::Duration::ZERO);
     let mut knocking = JoinSet::new();
     for (position, address) in context.endpoints.iter().cloned().enumerate() {
+        let known = context.nodes.iter().find(|node| node.endpoint == address);
+        if known.is_some_and(|node| node.behind_nat) {
+            continue;
+        }
+        let admin = known.and_then(KnownNode::ports).map(|ports| ports.admin());
         knocking.spawn(async move {
-            let answer = match timeout(patience, TcpStream::connect(&address)).await {
-                Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
-                Err(_) => Err("no answer in time".to_owned()),
+            let answer = try_port(&address, patience).await;
+            // A router that forwards only the port for nodes keeps both other ports to its unit.
+            let is_local = match (&answer, admin) {
+                (Err(_), Some(admin)) => try_port(&admin, patience).await.is_err(),
+                _ => false,
             };
-            (position, address, answer)
+            (!is_local).then_some((position, address, answer))
         });
     }
     let mut nodes = asking.join_all().await;
     nodes.sort_by_key(|(position, _)| *position);
-    let mut public = knocking.join_all().await;
+    let mut public: Vec<_> = knocking.join_all().await.into_iter().flatten().collect();
     public.sort_by_key(|(position, ..)| *position);
     let mut credentials = vec![credential(context, &context.cert, &context.key)];
     if let (Some(cert), Some(key)) = (&context.admin_cert, &context.admin_key) {
@@ -214,6 +224,32 @@ fn advice(findings: &[Finding], lang: Lang) -> Vec<See> {
     }
     let told = advice.into_iter().map(|(id, about, help)| See::Now { id: id.to_owned(), node: about.join(", "), help });
     told.collect()
+}
+
+fn report(gathered: &Gathered, findings: &[Finding], all: bool, lang: Lang) -> Report {
+    let mut report = view(findings, all, lang);
+    add_pairs(&mut report, &pairs(gathered), all, lang);
+    report
+}
+
+fn pairs(gathered: &Gathered) -> Vec<Pair> {
+    let asked = |node: &NodeAnswer| Asked {
+        address: node.address.clone(),
+        answer: node.status.clone().ok_or_else(String::new),
+    };
+    Status::merge(&gathered.nodes.iter().map(asked).collect::<Vec<_>>())
+        .map(|status| status.pairs())
+        .unwrap_or_default()
+}
+
+/// Says how each pair of nodes is connected. In a large network, only `all` lists the direct links too.
+fn add_pairs(report: &mut Report, pairs: &[Pair], all: bool, lang: Lang) {
+    report.head.insert("pairs".to_owned(), pairs.iter().map(Pair::json).collect());
+    let shown = pairs.iter().filter(|pair| all || pairs.len() <= PAIRS_SHOWN_MAX || !pair.is_direct());
+    let lines: Vec<(String, String)> = shown.map(|pair| (pair.ends.join(" ⇄ "), pair.told(lang))).collect();
+    let Some(width) = lines.iter().map(|(ends, _)| ends.chars().count()).max() else { return };
+    let lines = lines.iter().map(|(ends, way)| format!("  {ends:<width$}  {way}"));
+    report.table.footer.splice(0..0, std::iter::once(plantao_text::links::heading(lang)).chain(lines));
 }
 
 fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {

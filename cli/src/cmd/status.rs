@@ -8,12 +8,14 @@
 
 mod ask;
 mod lag;
+mod pairs;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 mod show;
 
 pub(crate) use ask::{Asked, ask};
+pub(crate) use pairs::Pair;
 pub(crate) use show::View;
 
 use crate::exit::Exit;
@@ -70,6 +72,7 @@ pub(crate) struct StatusArgs {
 /// Runs it.
 pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
+    let known = crate::context::resolve(&session.global)?.context.nodes;
     let pause = args.interval.or(args.watch.then_some(WATCH_SECONDS)).map(Duration::from_secs);
     loop {
         let asked = ask(&cluster).await;
@@ -88,7 +91,10 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         }
         status.stale = session.global.stale;
         let now_ms = when::now_ms();
-        let report = status.view(&View { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
+        let mut report = status.view(&View { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
+        if status.has_lost_all_relays(&known) {
+            report.table.footer.push(plantao_text::links::out_of_sight(session.out.lang));
+        }
         session.out.report(&report)?;
         match pause {
             Some(pause) => tokio::time::sleep(pause).await,
@@ -184,7 +190,8 @@ impl Status {
                 let heard =
                     member.last_contact_ms.is_some_and(|ms| ms <= if all_answer { SILENT_MS } else { FRESH_MS });
                 let greeted = source.links.iter().any(|link| {
-                    (link.from_node_id, link.to_node_id, link.reachable) == (source.node_id, member.node_id, true)
+                    (link.from_node_id, link.to_node_id) == (source.node_id, member.node_id)
+                        && (link.reachable || link.relay_node_id != 0)
                 });
                 let has = match &own {
                     Some(own) => Some(own.applied_index),
@@ -251,8 +258,13 @@ impl Status {
             && self.leaderless_ms <= ELECTION_MS_MAX
     }
 
-    /// How many voters more may be lost; `None`: there is no quorum.
+    /// How many nodes more may be lost, whichever they are; `None`: there is no quorum.
     pub(crate) fn spare(&self) -> Option<usize> {
+        self.topology().spare()
+    }
+
+    /// The same by the number of voters that answer, whatever their links.
+    pub(crate) fn spare_voters(&self) -> Option<usize> {
         self.alive.checked_sub(self.voters / 2 + 1)
     }
 
@@ -272,16 +284,6 @@ impl Status {
         self.nodes.iter().map(|node| (node.name(), node.lag)).collect()
     }
 
-    /// Each pair of nodes with a link between them that any of them told of, and whether it works in both directions.
-    pub(crate) fn pairs(&self) -> Vec<(String, String, bool)> {
-        let name = |id: u64| self.node(id).map_or_else(|| id.to_string(), Node::name);
-        let mut pairs: BTreeMap<(u64, u64), bool> = BTreeMap::new();
-        for (&(from, to), link) in &self.links {
-            *pairs.entry((from.min(to), from.max(to))).or_insert(true) &= link.reachable;
-        }
-        pairs.into_iter().map(|((from, to), works)| (name(from), name(to), works)).collect()
-    }
-
     /// Whose view this is, where that matters: nobody leads, or it was asked for.
     fn view_told(&self) -> Option<Say> {
         let told = self.leader.is_none() || self.stale;
@@ -294,7 +296,7 @@ impl Status {
         let some = self.copies.values().any(|copies| copies.expected_chunks > 0);
         self.copies.values().filter(move |_| some).map(|copies| {
             Say::Copies(CopiesOfNode {
-                node: self.node(copies.node_id).map_or_else(|| copies.node_id.to_string(), Node::name),
+                node: self.name(copies.node_id),
                 medium: copies.medium.clone(),
                 received: copies.received_chunks,
                 expected: copies.expected_chunks,
@@ -308,7 +310,7 @@ impl Status {
 
     /// What operators asked of the lead, as it is now.
     fn lead_told(&self, moment: &dyn Fn(i64) -> String) -> Vec<Say> {
-        let name = |id: u64| self.node(id).map_or_else(|| id.to_string(), Node::name);
+        let name = |id: u64| self.name(id);
         let mut told = Vec::new();
         told.extend(self.lead.pause.iter().map(|pause| LeadSay::Paused { until: moment(pause.until_ms) }));
         told.extend(self.lead.maintenance.iter().map(|pause| LeadSay::Maintained { until: moment(pause.until_ms) }));
@@ -414,7 +416,7 @@ impl Status {
     fn cut_links(&self, moment: &dyn Fn(i64) -> String) -> Vec<Say> {
         let is_cut = |from: u64, to: u64| self.links.get(&(from, to)).is_some_and(|link| link.cut);
         let name = |id: u64| {
-            let name = self.node(id).map_or_else(|| id.to_string(), Node::name);
+            let name = self.name(id);
             let leads = self.leader.as_ref().is_some_and(|leader| leader.id == id);
             (name, leads)
         };

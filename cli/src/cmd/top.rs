@@ -117,7 +117,8 @@ fn show(model: &mut Model, asked: &Asked, session: &Session, label: &str) {
     let report = status.view(&View { lang, zone: &session.zone, label, now_ms: when::now_ms() });
     let answers = asked.probes.iter().filter_map(health::Probe::answer);
     let requests = answers.map(|answer| (answer.node_name.clone(), answer.public_requests_total)).collect();
-    let told = Told { table: &report.table, lags: status.lags(), links: status.pairs(), requests };
+    let links = status.pairs().into_iter().map(|pair| (pair.ends[0].clone(), pair.ends[1].clone(), pair.works()));
+    let told = Told { table: &report.table, lags: status.lags(), links: links.collect(), requests };
     model.update(&told, asked.at);
 }
 

@@ -152,6 +152,42 @@ pub struct Context {
     /// The tool replaces both lists of endpoints with the [`Ports`] of the network's members.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follow_members: bool,
+    /// The member behind each endpoint. The tool writes this only where addresses alone do not reach all members.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<KnownNode>,
+}
+
+/// A member of the network, as far as an operator needs to know it for a tunnel.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KnownNode {
+    /// Its number.
+    pub id: u64,
+    /// Its entry in `endpoints`. Where two units have the same private address, one entry is a name that ends in `.relay`.
+    pub endpoint: String,
+    /// The address of its peer port, as the network has it.
+    pub peer_address: String,
+    /// Some nodes cannot call it, so it is also reached through the others.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub behind_nat: bool,
+}
+
+impl KnownNode {
+    /// The end of a host that only names a member. No resolver is asked for it.
+    pub const RELAY_SUFFIX: &str = ".relay";
+
+    /// The ports that its endpoints name.
+    #[must_use]
+    pub fn ports(&self) -> Option<Ports> {
+        Ports::of_public(&self.endpoint)
+    }
+
+    /// The ports at which a direct call tries it.
+    #[must_use]
+    pub fn dialled(&self) -> Option<Ports> {
+        let named = self.ports().filter(|ports| !ports.host.ends_with(Self::RELAY_SUFFIX));
+        named.or_else(|| Ports::of_peer(&self.peer_address))
+    }
 }
 
 impl Context {
@@ -175,6 +211,9 @@ impl Context {
                     return Err(ContextFault::EndpointTwice);
                 }
             }
+        }
+        if self.nodes.len() > ENDPOINTS_MAX {
+            return Err(ContextFault::TooManyEndpoints);
         }
         if self.admin_cert.is_some() != self.admin_key.is_some() {
             return Err(ContextFault::HalfAdminPair);

@@ -4,6 +4,7 @@
 //! call fails and does not move back by itself: going back would break the next call again while a node is half dead.
 
 use crate::config::{Context, ContextFault};
+use crate::detour::Detours;
 use crate::identity::Slug;
 use crate::network_clock::NetworkClock;
 use crate::retry::RetryPolicy;
@@ -93,18 +94,29 @@ pub(crate) struct Endpoint {
     channels: Vec<Channel>,
     /// `None` for a socket of this computer.
     tls: Option<ClientTls>,
+    has_detours: bool,
 }
 
 impl Endpoint {
-    fn open(address: &str, tls: &ClientTls, options: &ConnectOptions, connections: usize) -> Result<Self, OpenError> {
+    fn open(
+        address: &str,
+        tls: &ClientTls,
+        detours: &Detours<'_>,
+        options: &ConnectOptions,
+        connections: usize,
+    ) -> Result<Self, OpenError> {
         let shunned_until = options.shunned.iter().find(|(hung, _)| hung == address).map(|(_, until)| *until);
         let options = &ChannelOptions { shunned_until, ..options.channel.clone() };
         let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+        let dial = detours.dial(address, tls, options);
         let channels = (0..connections.clamp(1, CONNECTIONS_MAX))
-            .map(|_| transport::channel(tls, &target, options))
+            .map(|_| match &dial {
+                Some(dial) => transport::channel_by(Arc::clone(dial), address, options),
+                None => transport::channel(tls, &target, options),
+            })
             .collect::<Result<_, _>>()
             .map_err(|source| OpenError::Channel { address: address.to_owned(), source })?;
-        Ok(Self { address: address.to_owned(), channels, tls: Some(tls.clone()) })
+        Ok(Self { address: address.to_owned(), channels, tls: Some(tls.clone()), has_detours: dial.is_some() })
     }
 
     pub(crate) fn address(&self) -> &str {
@@ -133,7 +145,10 @@ impl AdminNode {
             async move { tokio::net::UnixStream::connect(path).await.map(hyper_util::rt::TokioIo::new) }
         });
         let channel = tonic::transport::Endpoint::from_static("http://localhost").connect_with_connector_lazy(connect);
-        Self { endpoint: Endpoint { address, channels: vec![channel], tls: None }, policy: RetryPolicy::default() }
+        Self {
+            endpoint: Endpoint { address, channels: vec![channel], tls: None, has_detours: false },
+            policy: RetryPolicy::default(),
+        }
     }
 
     /// `host:port`.
@@ -184,6 +199,16 @@ impl Cluster {
     /// Loads the context's credentials and makes channels. Needs a Tokio runtime, blocks for a few small reads, and
     /// connects nothing yet.
     pub fn open(context: &Context, options: &ConnectOptions) -> Result<Self, OpenError> {
+        Self::open_beside(context, None, options)
+    }
+
+    /// As [`Self::open`], for an operator who calls under another identity than that of the own context, `operator`. Relays serve
+    /// only operators, so the tunnels are opened with that context's certificate.
+    pub fn open_beside(
+        context: &Context,
+        operator: Option<&Context>,
+        options: &ConnectOptions,
+    ) -> Result<Self, OpenError> {
         context.check().map_err(OpenError::Context)?;
         let public = load(context, "public", &context.cert, &context.key)?;
         let tls = ClientTls::new(Arc::new(public), options.versions);
@@ -191,7 +216,11 @@ impl Cluster {
             (Some(cert), Some(key)) => ClientTls::new(Arc::new(load(context, "admin", cert, key)?), options.versions),
             _ => tls.clone(),
         };
-        Self::with_tls(&tls, &context.endpoints, &admin_tls, &context.admin_endpoints, options)
+        let operator = operator.and_then(|own| load(own, "admin", &own.cert, &own.key).ok());
+        let operator =
+            operator.map_or_else(|| admin_tls.clone(), |own| ClientTls::new(Arc::new(own), options.versions));
+        let detours = Detours { nodes: &context.nodes, operator: &operator };
+        Self::over(&detours, (&tls, &context.endpoints), (&admin_tls, &context.admin_endpoints), options)
     }
 
     /// From credentials that the caller holds (and may replace while channels are in use).
@@ -205,17 +234,31 @@ impl Cluster {
         admin_endpoints: &[String],
         options: &ConnectOptions,
     ) -> Result<Self, OpenError> {
+        Self::over(
+            &Detours { nodes: &[], operator: admin_tls },
+            (tls, endpoints),
+            (admin_tls, admin_endpoints),
+            options,
+        )
+    }
+
+    fn over(
+        detours: &Detours<'_>,
+        (tls, endpoints): (&ClientTls, &[String]),
+        (admin_tls, admin_endpoints): (&ClientTls, &[String]),
+        options: &ConnectOptions,
+    ) -> Result<Self, OpenError> {
         if endpoints.is_empty() {
             return Err(OpenError::Context(ContextFault::NoEndpoint));
         }
         let endpoints = endpoints
             .iter()
-            .map(|address| Endpoint::open(address, tls, options, options.connections))
+            .map(|address| Endpoint::open(address, tls, detours, options, options.connections))
             .collect::<Result<_, _>>()?;
         let admin = admin_endpoints
             .iter()
             .map(|address| {
-                let endpoint = Endpoint::open(address, admin_tls, options, 1)?;
+                let endpoint = Endpoint::open(address, admin_tls, detours, options, 1)?;
                 Ok(AdminNode { endpoint, policy: options.retry.clone() })
             })
             .collect::<Result<_, OpenError>>()?;
@@ -226,6 +269,11 @@ impl Cluster {
     /// The public endpoints, `host:port`, in order.
     pub fn addresses(&self) -> Vec<&str> {
         self.shared.endpoints.iter().map(Endpoint::address).collect()
+    }
+
+    /// Whether some node may be reached through a tunnel, where the first answer takes three times as long.
+    pub fn has_detours(&self) -> bool {
+        self.shared.endpoints.iter().any(|endpoint| endpoint.has_detours)
     }
 
     /// Whether certificates are why calls to this public or admin address fail.

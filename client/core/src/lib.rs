@@ -10,6 +10,7 @@
 pub mod archive;
 pub mod config;
 pub mod connect;
+mod detour;
 pub mod error;
 mod files;
 pub mod id;
@@ -21,6 +22,7 @@ pub mod retry;
 pub mod services;
 pub mod text_file;
 pub mod time;
+pub mod topology;
 pub mod transport;
 pub mod volume;
 pub mod words;

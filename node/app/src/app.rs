@@ -31,12 +31,13 @@ use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Part
 use plantao_node_data::proof::OwnEvidence;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
 use plantao_node_raft::consensus::{Consensus, Stopped, take_leave};
-use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Plane, PlaneLayer, TlsReloader};
+use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlets, Plane, PlaneLayer, TlsReloader, Tunnels};
 use plantao_node_services::api::Serving;
+use plantao_node_services::join::Invitations;
 use plantao_node_services::lead::ForcedElection;
 use plantao_node_services::members::Members;
 use plantao_node_services::survivor::{Order, Survivors};
-use plantao_node_services::tasks::{Supervisor, TaskReport};
+use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, metrics};
 use plantao_node_store::chunks::scrub::ScrubOptions;
 use plantao_node_store::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver};
@@ -124,10 +125,17 @@ impl App {
         let tls = certificates(config, &clock)?;
         let public = bind(network, Plane::Public, config.listen.public, &tls).await?;
         let admin = bind(network, Plane::Admin, config.listen.admin, &tls).await?;
-        let peer = bind(network, Plane::Peer, config.listen.peer, &tls).await?;
+        let mut peer = bind(network, Plane::Peer, config.listen.peer, &tls).await?;
         let addresses = Addresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
         let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
         let stopping = CancellationToken::new();
+        let mut tasks = Supervisor::new(report.clone(), stopping.clone());
+        let invitations = Invitations::new(Arc::clone(&tls)).calling(network.clone(), peer.inlet());
+        let tunnels =
+            Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
+        let (inlets, layer) =
+            (inlets(&public, &admin, &peer), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
+        tasks.once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_calls(), layer, inlets));
         let listener = |acceptor, plane, counts| {
             Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
         };
@@ -144,7 +152,7 @@ impl App {
             metrics::serve(address)?;
         }
         let health = HealthReporter::new();
-        let (core, early) = starting::open(config, &tls, platform, &mut listeners, &health).await?;
+        let (core, early) = starting::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
         let journal = open_journal(config, &core)?;
         let requests = Requests::new(RequestParts {
             node: core.identity.node,
@@ -224,7 +232,7 @@ impl App {
             drills,
             addresses,
             listeners,
-            tasks: Supervisor::new(report.clone(), stopping.clone()),
+            tasks,
             report,
             stopping,
             serving: Serving::new(health.clone()),
@@ -232,7 +240,7 @@ impl App {
             forced: ForcedElection::default(),
             orders,
         };
-        app.serve(config, health, survivors, started)?;
+        app.serve(config, health, survivors, invitations, started)?;
         drop(early);
         app.start_tasks(config, started)?;
         info!(
@@ -350,6 +358,13 @@ async fn bind(
     Acceptor::bind_on(network, AcceptorOptions::for_plane(plane, address), tls.server())
         .await
         .with_context(|| format!("the {plane} port cannot be opened; is another node running here?"))
+}
+
+/// A tunnel must not open a port that the operator has kept to this computer.
+fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor) -> Inlets {
+    let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
+    let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.inlet());
+    Inlets { public: inlet(public), admin: inlet(admin), peer: peer.inlet() }
 }
 
 /// Images never stop the agenda: a directory that cannot be used costs this node its copies, and nothing else.

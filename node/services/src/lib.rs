@@ -15,6 +15,7 @@ pub mod health;
 pub mod join;
 pub mod lead;
 pub mod leases;
+mod links;
 pub mod members;
 pub mod notices;
 pub mod outages;

@@ -2,6 +2,7 @@
 
 use crate::about::About;
 use crate::backups::Backup;
+use crate::links;
 use crate::plugged_disk::PluggedDisk;
 use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
@@ -62,7 +63,9 @@ impl Protection {
             emergencies: self.requests.unreviewed_emergencies()?.len(),
         };
         let backups = Backup::all(view, now)?;
+        let status = self.requests.consensus().status();
         Ok(Facts {
+            hubs: links::hubs(&status, &links::known(self.requests.consensus(), &status)),
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
             copies,
             archived_ms: archive

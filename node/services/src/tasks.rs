@@ -83,6 +83,7 @@ tasks! {
     PublicPort = "public_port", StopNode, "answers programs";
     AdminPort = "admin_port", StopNode, "answers operators";
     PeerPort = "peer_port", StopNode, "answers other nodes";
+    Tunnels = "tunnels", StopNode, "relays for other nodes, and calls those that cannot call this one";
     Leader = "leader", Restart, "carries out what operators want of the leadership";
     Health = "health", Restart, "tells health checks which services work";
     LeadHistory = "lead_history", Restart, "records changes of leader";

@@ -137,7 +137,8 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
     }
     bail!(
         "the member at {peer} does not reach this node at {at}: {why}. The token is not spent. Correct \
-         node.peer_address, or let its port through the firewall and to {}; `--call-later` joins all the same",
+         node.peer_address, or let its port through the firewall and to {}; `--call-later` joins all the same, \
+         as a machine behind CGNAT must",
         config.listen.peer
     )
 }

@@ -1,6 +1,9 @@
 //! A network that was installed as the manual says, and what happens to it afterwards.
 
 mod bad_days;
+mod half_cut;
+mod internet;
+mod nat;
 pub(crate) mod site;
 mod undo;
 

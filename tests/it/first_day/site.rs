@@ -1,5 +1,6 @@
-//! Machines that are directories with a loopback address each, and a reader that follows a page of the manual on them.
+//! Machines that are directories with a loopback address or a network namespace each, and a reader that follows a page of the manual on them.
 
+use super::internet::{IPV6, Internet};
 use crate::world::{PROGRAM, TOOL};
 use plantao_tests::wait::PATIENCE;
 use rustix::process::{Pid, Signal, kill_process};
@@ -20,6 +21,8 @@ pub(crate) struct Site {
     pub(crate) environment: Vec<(&'static str, String)>,
     /// Processes of `plantao-web`.
     pub(crate) pages: Vec<i32>,
+    /// Without it, all machines share this computer's network.
+    internet: Option<Internet>,
 }
 
 /// A command that may still run.
@@ -97,7 +100,18 @@ impl Site {
             nodes: BTreeMap::new(),
             pages: Vec::new(),
             environment: Vec::new(),
+            internet: None,
         }
+    }
+
+    pub(super) fn on(internet: Internet) -> Self {
+        let mut site = Self::new();
+        (site.internet, site.subnet) = (Some(internet), IPV6.to_owned());
+        site
+    }
+
+    pub(super) fn internet(&self) -> &Internet {
+        self.internet.as_ref().unwrap()
     }
 
     /// The network of the *Install* page.
@@ -112,6 +126,9 @@ impl Site {
     }
 
     pub(crate) fn address(&mut self, machine: &str) -> String {
+        if let Some(internet) = &self.internet {
+            return internet.address(machine).to_owned();
+        }
         if !self.machines.iter().any(|known| known == machine) {
             self.machines.push(machine.to_owned());
         }
@@ -130,7 +147,11 @@ impl Site {
         let (home, output) = (self.path(machine), tempfile::NamedTempFile::new().unwrap());
         fs::create_dir_all(&home).unwrap();
         let file = File::options().append(true).open(output.path()).unwrap();
-        let child = Command::new("bash")
+        let mut shell = Command::new(if self.internet.is_some() { "ip" } else { "bash" });
+        if let Some(internet) = &self.internet {
+            shell.args(["netns", "exec", &internet.namespace(machine), "bash"]);
+        }
+        let child = shell
             .args(["-c", &self.local(line)])
             .current_dir(&home)
             .env("PATH", format!("{}:{}", self.directory.path().display(), std::env::var("PATH").unwrap()))

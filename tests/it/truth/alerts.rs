@@ -6,7 +6,7 @@ use crate::first_day::site::{Running, Site, eventually};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Writes `RECIPIENT SUBJECT` to `mails`. While the file `full` exists, it defers `ti` at once and `rh` after the data.
-const SERVER: &str = r#"
+pub(crate) const SERVER: &str = r#"
 import email, email.policy, os, socketserver, sys
 class Session(socketserver.StreamRequestHandler):
     def handle(self):

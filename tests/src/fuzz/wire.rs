@@ -43,6 +43,34 @@ pub(super) mod peer_call {
     }
 }
 
+/// The first bytes of a caller that asks for a tunnel.
+pub(super) mod tunnel_message {
+    use futures_util::FutureExt as _;
+    use plantao_client::transport::tunnel::{receive, send};
+    use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
+    use plantao_proto::peer::v1::{Port, TunnelRequest};
+
+    fn framed(request: &TunnelRequest) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        send(&mut bytes, request).now_or_never().expect("memory never waits").expect("a request fits");
+        bytes
+    }
+
+    pub(crate) fn seeds() -> Vec<Vec<u8>> {
+        let open = Purpose::Open(Open { node_id: 2, port: Port::Admin.into() });
+        vec![[framed(&TunnelRequest { purpose: Some(open) }), b"\x16\x03\x01".to_vec()].concat()]
+    }
+
+    /// The bytes behind a message are the caller's TLS, so the reader must leave all of them.
+    pub(crate) fn run(data: &[u8]) {
+        let read = |bytes: &mut &[u8]| receive::<TunnelRequest>(bytes).now_or_never().expect("memory never waits").ok();
+        let mut rest = data;
+        let Some(request) = read(&mut rest) else { return };
+        assert_eq!(data.len() - rest.len(), 2 + usize::from(u16::from_be_bytes([data[0], data[1]])));
+        assert_eq!(read(&mut framed(&request).as_slice()), Some(request));
+    }
+}
+
 macro_rules! requests {
     ($($plane:ident: $($name:ident)*;)*) => {
         /// Reads the bytes as the request with this number; `None` where there is none.

@@ -148,7 +148,7 @@ fn voters(gathered: &Gathered) -> Vec<Finding> {
         .nodes
         .iter()
         .map(|node| Asked { address: node.address.clone(), answer: node.status.clone().ok_or_else(String::new) });
-    let spare = Status::merge(&asked.collect::<Vec<_>>()).and_then(|status| status.spare()).unwrap_or(0);
+    let spare = Status::merge(&asked.collect::<Vec<_>>()).and_then(|status| status.spare_voters()).unwrap_or(0);
     let (case, verdict, value) = match count {
         _ if spare < count.saturating_sub(1) / 2 => ("silent", Attention, spare),
         _ if source.lead.as_ref().is_some_and(|lead| lead.pause.is_some()) => ("paused", Attention, 0),

@@ -95,11 +95,11 @@ fn ill() -> Gathered {
 }
 
 pub(crate) fn good(lang: Lang) -> Report {
-    view(&findings(&healthy()), true, lang)
+    report(&healthy(), &findings(&healthy()), true, lang)
 }
 
 pub(crate) fn attention(lang: Lang) -> Report {
-    view(&findings(&ill()), false, lang)
+    report(&ill(), &findings(&ill()), false, lang)
 }
 
 fn wrong(gathered: &Gathered) -> Vec<String> {

@@ -1,6 +1,7 @@
 //! Changes of single nodes: tried first, shown, asked about, decided, and followed until they are so.
 
 use super::{find, leader, rank};
+use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
@@ -11,6 +12,7 @@ use plantao_client::Cluster;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, NodeStanding, Standing,
 };
+use plantao_text::links::Hub;
 use plantao_text::members::MembersSay;
 use plantao_text::{Named, Say, Word};
 use serde_json::{Map, json};
@@ -93,10 +95,25 @@ pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, 
 
 /// Finds and names the certificates that leave with these nodes.
 pub(super) async fn leaving(session: &Session, nodes: Vec<NodeStanding>) -> Result<MachineKeys, Failure> {
+    refuse_hubs(session, &nodes).await?;
     let keys = MachineKeys::find(session, nodes, None).await?;
     keys.announce(session);
     warn_of_own(session, &keys.certificates);
     Ok(keys)
+}
+
+/// No command would work any more once a hub has left.
+pub(super) async fn refuse_hubs(session: &Session, nodes: &[NodeStanding]) -> Result<(), Failure> {
+    let hubs = hubs(&session.admin()?.0, &[]).await;
+    if let Some(hub) = nodes.iter().find(|node| hubs.iter().any(|hub| hub.name == node.name)) {
+        let why = format!(
+            "the units reach each other only through {}; first add another machine with a public address: plantao member add \
+             NAME --off-site",
+            hub.name
+        );
+        return Err(Failure::BadValue { field: "NODE", why });
+    }
+    Ok(())
 }
 
 fn tell_plan(session: &Session, node: &NodeStanding, to: Standing) {
@@ -113,12 +130,21 @@ pub(super) async fn forecast(
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let trial = ChangeMembersRequest { dry_run: true, ..request.clone() };
     let would = leader.change_members(trial).await.map_err(Failure::of_order)?;
-    let (voters, answering, may_lose) = (would.voters, would.answering, would.may_lose);
+    let removed = request.changes.iter().filter(|change| change.to() == Standing::Removed);
+    let hubs = hubs(cluster, &removed.map(|change| change.node_id).collect::<Vec<_>>()).await;
+    let may_lose = if hubs.iter().any(|hub| hub.strands.is_none()) { 0 } else { would.may_lose };
+    let (voters, answering) = (would.voters, would.answering);
     session.out.note(&Say::Members(MembersSay::Forecast { voters, answering, may_lose }));
+    hubs.iter().for_each(|hub| session.out.remark(&hub.told(session.out.lang)));
     if voters % 2 == 0 && voters > 0 {
         session.out.note(&Say::Members(MembersSay::Even { voters: usize::try_from(voters).unwrap_or(usize::MAX) }));
     }
     Ok(would)
+}
+
+/// The nodes on which others depend, once the members `removed` have left.
+async fn hubs(cluster: &Cluster, removed: &[u64]) -> Vec<Hub> {
+    Status::merge(&status::ask(cluster).await).map(|status| status.hubs(removed)).unwrap_or_default()
 }
 
 /// Decides, and follows the steps until they are done or the patience is over.

@@ -12,14 +12,17 @@ use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::{context, input, when};
+use clap::Args;
+use plantao_client::config::Ports;
 use plantao_client::identity::{Identity, Slug};
-use plantao_client::pki::{Authority, Invitation, Request, Terms, confirmation_code};
+use plantao_client::pki::{Authority, Invitation, Request, SubjectName, Terms, confirmation_code};
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{
-    self, Applicant, GetMembersResponse, InviteRequest, InviteResponse, NodeStanding, Standing,
+    self, Applicant, GetMembersResponse, GetStatusResponse, InviteRequest, InviteResponse, NodeStanding, Standing,
 };
 use plantao_text::install as say;
 use serde_json::{Map, json};
+use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -31,6 +34,24 @@ const SILENCE_MAX: Duration = Duration::from_secs(120);
 /// A node has caught up if it lacks no more entries than this.
 const LAG_MAX: u64 = 100;
 
+/// For a network of which no machine can be called.
+#[derive(Debug, Args)]
+pub(super) struct CallArgs {
+    /// Public address of the new machine: the network calls it, because it cannot call the network, as behind CGNAT
+    #[arg(long, value_name = "HOST", requires = "invitation")]
+    call: Option<SubjectName>,
+    /// With --call: the --port that the new machine is installed with
+    #[arg(long, requires = "call", value_parser = clap::value_parser!(u16).range(1024..=65_455))]
+    port: Option<u16>,
+}
+
+impl CallArgs {
+    /// The peer address of the new machine, if the network is to call it.
+    pub(super) fn address(&self) -> Option<String> {
+        Some(Ports { host: self.call.as_ref()?.to_string(), first: self.port.unwrap_or(Ports::FIRST) }.peer())
+    }
+}
+
 /// What the machine joins as.
 pub(super) enum Place {
     New { keyed: bool },
@@ -40,6 +61,7 @@ pub(super) enum Place {
 struct Inviting<'a> {
     session: &'a Session,
     cluster: Cluster,
+    leader: AdminNode,
     /// The node that passes the messages.
     host: AdminNode,
     authority: &'a Authority,
@@ -53,28 +75,39 @@ struct Inviting<'a> {
 pub(super) async fn run(
     name: Slug,
     place: Place,
+    call: &CallArgs,
     authority: &Authority,
     hours: u64,
     session: &Session,
 ) -> Result<Exit, Failure> {
     let ((cluster, _), lang) = (session.admin()?, session.out.lang);
-    let (host, members) = leader(&cluster).await?;
+    let (leader, members) = leader(&cluster).await?;
+    let (host, host_id) = match call.address() {
+        Some(_) => (leader.clone(), members.node_id),
+        None => most_callable(&cluster, &leader).await?,
+    };
     let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
     if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
         return Err(Failure::BadValue { field: "--dir", why: "this authority belongs to another network".to_owned() });
     }
-    let address = machines(&members).find(|node| node.node_id == members.node_id).map(|node| node.peer_address.clone());
-    let mut invitation = Invitation::new(name.clone(), address.filter(|address| plain(address)).unwrap_or_default())?;
+    let address = machines(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
+    let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
+    let mut invitation = Invitation::new(name.clone(), address)?;
+    invitation.is_called = call.address().is_some();
     let (Place::New { keyed } | Place::Of { keyed, .. }) = place;
     let key = invitation.key()?.as_bytes().to_vec().into();
-    let request = InviteRequest { key, name: name.to_string(), keyed, ..InviteRequest::default() };
+    let call_address = call.address().unwrap_or_default();
+    let request = InviteRequest { key, name: name.to_string(), keyed, call_address, ..InviteRequest::default() };
     let answer = host.invite(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
     let lifetime = Duration::from_secs(hours * 3_600);
     show(&invitation, lifetime, session)?;
+    if !invitation.is_called && machines(&members).count() == 1 && is_local(&invitation.address) {
+        session.out.remark(&say::maybe_behind_nat(lang, &name, &invitation.address));
+    }
 
     let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
-    let inviting = Inviting { session, cluster, host, authority, name, place, request, answer };
+    let inviting = Inviting { session, cluster, leader, host, authority, name, place, request, answer };
     let node = tokio::select! {
         node = inviting.welcome(lifetime) => node?,
         failure = inviting.keep_open() => return Err(failure),
@@ -169,14 +202,14 @@ impl Inviting<'_> {
     async fn token(&self) -> Result<String, Failure> {
         let made = match &self.place {
             Place::New { keyed } => {
-                let members = self.host.get_members().await?;
+                let members = self.leader.get_members().await?;
                 let voter = decided_voters(&members) < voters_among(machines(&members).count() + 1);
                 let request = v1::CreateJoinTokenRequest { keyed: *keyed, voter, lifetime_ms: 0 };
-                self.host.create_join_token(request).await.map(|made| made.token)
+                self.leader.create_join_token(request).await.map(|made| made.token)
             }
             Place::Of { node_id, reason, .. } => {
                 let request = v1::PlanReplacementRequest { node_id: *node_id, reason: reason.clone(), lifetime_ms: 0 };
-                self.host.plan_replacement(request).await.map(|made| made.token)
+                self.leader.plan_replacement(request).await.map(|made| made.token)
             }
         };
         made.map_err(Failure::of_order)
@@ -232,6 +265,38 @@ impl Inviting<'_> {
     fn identity(&self, id: u64) -> Identity {
         Identity::Node { cluster: self.authority.cluster().clone(), id }
     }
+}
+
+/// The node that a new machine can most likely call, and its number: the leader, unless others reach it only by a detour.
+async fn most_callable(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64), Failure> {
+    let status = leader.get_status().await?;
+    let wanted = best_host(&status);
+    if wanted == status.node_id {
+        return Ok((leader.clone(), wanted));
+    }
+    let asked = cluster.admin_nodes().iter().map(|node| {
+        Box::pin(async move {
+            node.get_status().await.ok().filter(|status| status.node_id == wanted).map(|_| node).ok_or(())
+        })
+    });
+    let found = futures_util::future::select_ok(asked).await;
+    Ok(found.map_or_else(|()| (leader.clone(), status.node_id), |(node, _)| (node.clone(), wanted)))
+}
+
+fn best_host(leader: &GetStatusResponse) -> u64 {
+    let calls = |node: u64| leader.links.iter().filter(move |link| link.to_node_id == node && link.reachable);
+    let is_direct = |link: &v1::Link| !link.reverse && link.relay_node_id == 0;
+    let is_callable = |node: u64| calls(node).next().is_some() && calls(node).all(is_direct);
+    let callable = leader.members.iter().filter(|member| is_callable(member.node_id));
+    // A unit comes before the off-site machine, which is trusted with less.
+    let best = callable.max_by_key(|member| (member.node_id == leader.node_id, member.keyed));
+    best.map_or(leader.node_id, |member| member.node_id)
+}
+
+/// Whether only machines of the same local network or VPN can call this peer address.
+fn is_local(address: &str) -> bool {
+    let ip = Ports::of_peer(address).and_then(|ports| ports.host.parse::<Ipv4Addr>().ok());
+    ip.is_some_and(|ip| ip.is_private() || matches!(ip.octets(), [100, 64..=127, ..]))
 }
 
 fn show(invitation: &Invitation, lifetime: Duration, session: &Session) -> Result<(), Failure> {

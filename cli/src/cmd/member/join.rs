@@ -1,7 +1,7 @@
 //! Nodes that come: by themselves, or in the place of another. Each needs a token, which is shown once, on the standard
 //! output alone, and a command that somebody runs on the new computer.
 
-use super::invite::{self, Place};
+use super::invite::{self, CallArgs, Place};
 use super::{answers, change, find, leader};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
@@ -27,10 +27,12 @@ const HOUR_MS: u64 = 3_600_000;
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
     /// Invite a new machine with this name; without it: only a token, for joining by hand
-    #[arg(conflicts_with = "voter")]
+    #[arg(conflicts_with = "voter", group = "invitation")]
     name: Option<Slug>,
     #[command(flatten)]
     authority: AuthorityArgs,
+    #[command(flatten)]
+    call: CallArgs,
     /// For an off-site node: it never holds the root key
     #[arg(long)]
     off_site: bool,
@@ -51,6 +53,8 @@ pub(crate) struct ReplaceArgs {
     /// Node that goes: name, number, or the beginning of its name
     #[arg(value_name = "NODE")]
     old: String,
+    #[command(flatten)]
+    call: CallArgs,
     /// Learner that takes its place (default: a new node, by a token)
     #[arg(long, value_name = "NODE")]
     with: Option<String>,
@@ -64,7 +68,7 @@ pub(crate) struct ReplaceArgs {
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
     /// Invite a new machine with the same name, and revoke the old one's certificates
-    #[arg(long, conflicts_with = "with")]
+    #[arg(long, conflicts_with = "with", group = "invitation")]
     invite: bool,
     #[command(flatten)]
     authority: AuthorityArgs,
@@ -98,7 +102,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
             return Err(Failure::BadValue { field: "NAME", why });
         }
         let (place, authority) = (Place::New { keyed: !args.off_site }, args.authority.open(session)?);
-        return invite::run(name, place, &authority, args.hours, session).await;
+        return invite::run(name, place, &args.call, &authority, args.hours, session).await;
     }
     let (cluster, label) = session.admin()?;
     session.confirm(args.yes, &Say::Ask { label })?;
@@ -120,6 +124,10 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
     let (_, members) = leader(&cluster).await?;
     let Some(with) = &args.with else {
         let old = find(&members, &args.old)?;
+        // With --call, the new machine joins only if it can be called.
+        if args.call.address().is_none() {
+            change::refuse_hubs(session, std::slice::from_ref(old)).await?;
+        }
         return if args.invite {
             by_invitation(args, old, &label, session).await
         } else {
@@ -158,7 +166,7 @@ async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, sessi
     let authority = args.authority.open(session)?;
     let replaced = async {
         let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason };
-        invite::run(name, place, &authority, args.hours, session).await?;
+        invite::run(name, place, &args.call, &authority, args.hours, session).await?;
         if let Some(context) = &exchanged {
             let name = access::computer_name(&authority, access::directory(context))?;
             access::renew(session, &authority, context, &name).await?;

@@ -15,6 +15,7 @@ pub(crate) mod samples;
 mod stage;
 mod view;
 
+use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
 use crate::session::Session;
@@ -112,9 +113,10 @@ fn view<'a>(session: &'a Session, label: &'a str) -> View<'a> {
 async fn picture(cluster: &Cluster, session: &Session) -> Result<Picture, Failure> {
     let nodes = Session::nodes(cluster);
     let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_members)).await;
-    let statuses = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
-    let versions: BTreeMap<u64, String> =
-        statuses.into_iter().flatten().map(|status| (status.node_id, status.version)).collect();
+    let statuses = status::ask(cluster).await;
+    let spare_by_links = Status::merge(&statuses).and_then(|status| status.spare());
+    let statuses = statuses.into_iter().filter_map(|asked| asked.answer.ok());
+    let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
     let why = asked.iter().find_map(|answer| answer.as_ref().err().map(|error| chain(error)));
     let mut answers: Vec<GetMembersResponse> = asked.into_iter().flatten().collect();
     let Some(newest) = answers.iter().map(|one| (one.term, one.layout_version)).max() else {
@@ -129,7 +131,7 @@ async fn picture(cluster: &Cluster, session: &Session) -> Result<Picture, Failur
         }
         None => return Err(Failure::NoLeader),
     };
-    Ok(Picture { members: answers.swap_remove(at), versions })
+    Ok(Picture { members: answers.swap_remove(at), versions, spare_by_links })
 }
 
 /// The node that leads, and the members as it has them.

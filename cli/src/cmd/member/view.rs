@@ -32,6 +32,8 @@ pub(super) struct View<'a> {
 pub(super) struct Picture {
     pub(super) members: GetMembersResponse,
     pub(super) versions: BTreeMap<u64, String>,
+    /// How many nodes may fail by what the links allow, which may be fewer than the number of voters does.
+    pub(super) spare_by_links: Option<usize>,
 }
 
 fn say(lang: Lang, say: MembersSay) -> String {
@@ -247,7 +249,8 @@ impl Picture {
             node.voter && (node.node_id == leader || node.last_contact_ms.is_some_and(|silent| silent <= SILENT_MS))
         };
         let answering = self.members.nodes.iter().filter(answers).count();
-        (leader != 0 && leader == self.members.node_id).then(|| answering.saturating_sub(self.voters() / 2 + 1))
+        let spare = answering.saturating_sub(self.voters() / 2 + 1).min(self.spare_by_links.unwrap_or(usize::MAX));
+        (leader != 0 && leader == self.members.node_id).then_some(spare)
     }
 
     fn footer(&self, lang: Lang) -> Vec<String> {

@@ -52,7 +52,7 @@ async fn ask_once(cluster: &Cluster) -> Vec<Asked> {
     while let Ok(Some((at, answer))) = timeout_at(until, asking.next()).await {
         asked[at].answer = answer.map_err(|error| chain(&error));
         if asked[at].answer.is_ok() {
-            let patience = hung_after(policy.read_deadline, began.elapsed());
+            let patience = hung_after(cluster, policy.read_deadline, began.elapsed());
             until = until.min(began + if has_majority(&asked) { patience } else { patience.max(MAJORITY_WAIT) });
         }
     }

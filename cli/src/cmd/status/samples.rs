@@ -142,6 +142,7 @@ fn cut() -> Vec<Asked> {
             reachable: from + to != 3,
             since_ms: MOMENT - if from + to == 3 { 42_000 } else { 3_600_000 } - i64::from(own.node_id != from),
             cut: from + to == 3,
+            ..Link::default()
         };
         own.links = pairs.into_iter().map(link).collect();
         let message = "told in the reader's language instead".into();

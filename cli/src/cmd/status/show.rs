@@ -48,7 +48,7 @@ impl Status {
         let source = self.view_told();
         let lead = self.lead_told(&|at| view.zone.minute(at, view.lang));
         let said = std::iter::once(&situation).chain(&source).chain(&copies).chain(&lead).chain(&warnings);
-        let footer = said.map(|say| view.lang.say(say)).collect();
+        let footer = said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).collect();
         let table = Table {
             title: Some(title),
             footer,
@@ -103,6 +103,7 @@ impl Status {
             "voters": self.voters,
             "voters_alive": self.alive,
             "may_lose": self.spare(),
+            "hubs": self.hubs(&[]).into_iter().map(|hub| hub.name).collect::<Vec<_>>(),
             "images": self.images.as_ref().map(|images| json!({
                 "images": images.images,
                 "image_bytes": images.image_bytes,
@@ -154,6 +155,8 @@ impl Status {
             "reachable": link.reachable,
             "since": when::rfc3339(link.since_ms),
             "cut": link.cut,
+            "reverse": link.reverse,
+            "relay": name(link.relay_node_id),
         })
     }
 

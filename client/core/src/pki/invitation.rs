@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! jardins@centro.example:7402/<base 32 of: secret[16] | start of the node's fingerprint[16] | checksum[3]>
+//! cofre@wait=cofre.example:7402/<the same>       the node cannot be called, so the machine waits at its own address
 //! ```
 //! The secret yields an Ed25519 key. The node accepts that key while the operator's command runs, and only for asking to join.
 
@@ -18,13 +19,18 @@ use std::sync::Arc;
 /// PKCS #8 of an Ed25519 key, up to its 32 bytes (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
+/// Stands before the address of a machine that waits for the node's call.
+const WAIT: &str = "wait=";
+
 /// What `plantao member add` prints and `plantaod join` reads.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Invitation {
     /// The name of the new node.
     pub name: Slug,
-    /// The peer address of the node that expects it.
+    /// The peer address of the node that expects it, or the machine's own if it is called.
     pub address: String,
+    /// The node calls the machine.
+    pub is_called: bool,
     /// The start of the fingerprint of that node's certificate.
     pub pin: [u8; 16],
     secret: [u8; 16],
@@ -35,7 +41,7 @@ impl Invitation {
     pub fn new(name: Slug, address: String) -> Result<Self, Error> {
         let mut secret = [0; 16];
         getrandom::fill(&mut secret).map_err(|_| Error::Entropy)?;
-        Ok(Self { name, address, pin: [0; 16], secret })
+        Ok(Self { name, address, is_called: false, pin: [0; 16], secret })
     }
 
     /// The public key by which the node recognises the machine.
@@ -72,7 +78,8 @@ impl Invitation {
 
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}@{}/{}", self.name, self.address, BASE32_NOPAD.encode(&self.bytes()))
+        let wait = if self.is_called { WAIT } else { "" };
+        write!(f, "{}@{wait}{}/{}", self.name, self.address, BASE32_NOPAD.encode(&self.bytes()))
     }
 }
 
@@ -87,7 +94,8 @@ impl FromStr for Invitation {
             let (secret, rest) = bytes.split_first_chunk()?;
             let read = Self {
                 name: name.parse().ok()?,
-                address: address.to_owned(),
+                address: address.strip_prefix(WAIT).unwrap_or(address).to_owned(),
+                is_called: address.starts_with(WAIT),
                 pin: *rest.first_chunk()?,
                 secret: *secret,
             };
@@ -116,6 +124,8 @@ mod tests {
         let made = Invitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
         let text = made.to_string();
         assert_eq!(text.to_lowercase().parse::<Invitation>().unwrap().key().unwrap(), made.key().unwrap());
+        let called = Invitation { is_called: true, ..made.clone() };
+        assert!(called.to_string().parse::<Invitation>().unwrap() == called && called != text.parse().unwrap());
         for at in (0..7).chain(text.len() - 56..text.len()) {
             let mut typo = text.clone();
             typo.replace_range(at..=at, if &text[at..=at] == "2" { "3" } else { "2" });

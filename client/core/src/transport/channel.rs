@@ -7,7 +7,7 @@ use super::gather::Gathered;
 use super::guard::Guarded;
 use super::revocation::Revocations;
 use super::verify::{ExpectedServer, NodeVerifier};
-use super::wire::{Network, Stream};
+use super::wire::{Later, Network, Stream};
 use super::{ALPN_H2, FRAME_BYTES_MAX, HEADER_BYTES_MAX, TlsVersions, provider};
 use http::Uri;
 use http::uri::Authority;
@@ -17,9 +17,7 @@ use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
 use rustls::sign::SingleCertAndKey;
 use std::fmt;
-use std::future::Future;
 use std::io;
-use std::pin::Pin;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -93,8 +91,56 @@ impl ClientTls {
         matches!(dialled, Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused)
     }
 
+    /// Where its connections come from.
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
+    /// Secures `stream` for HTTP/2. `expected` has to be at its other end.
+    ///
+    /// # Errors
+    /// The handshake fails.
+    pub async fn secure(&self, stream: Stream, expected: ExpectedServer) -> Result<ClientConnection, ConnectError> {
+        self.handshake(stream, expected, ALPN_H2).await
+    }
+
+    pub(super) async fn handshake(
+        &self,
+        stream: Stream,
+        expected: ExpectedServer,
+        protocol: &[u8],
+    ) -> Result<ClientConnection, ConnectError> {
+        let configuration = self.configuration(expected, protocol).map_err(ConnectError::Configuration)?;
+        // Only a placeholder, never sent nor compared: the verifier goes by the identity.
+        let name = ServerName::from(stream.peer_addr().map_err(ConnectError::Tcp)?.ip());
+        let connecting = TlsConnector::from(Arc::new(configuration)).connect(name, stream);
+        let stream = connecting.await.map_err(|error| match ClockFault::of(&error) {
+            Some(fault) => ConnectError::Clock(fault),
+            None => ConnectError::Handshake(error),
+        })?;
+        let session = stream.get_ref().1;
+        if session.alpn_protocol() != Some(protocol) {
+            return Err(ConnectError::NotHttp2);
+        }
+        let leaf = session.peer_certificates().and_then(<[_]>::first).cloned();
+        Ok(Guarded::new(stream, leaf.as_ref(), &self.revocations))
+    }
+
+    /// Calls `target` at its address, within the time that `options` allow.
+    ///
+    /// # Errors
+    /// See [`ConnectError`].
+    pub async fn dial(&self, target: &Target, options: &ChannelOptions) -> Result<ClientConnection, ConnectError> {
+        let connecting = async {
+            let stream = self.network.connect(&target.address, options.send_buffer_bytes).await;
+            self.secure(stream.map_err(ConnectError::Tcp)?, target.expected).await
+        };
+        let time_max = options.connect_timeout;
+        tokio::time::timeout(time_max, connecting).await.map_err(|_| ConnectError::Timeout(time_max))?
+    }
+
     /// The configuration for one connection to `expected`.
-    fn configuration(&self, expected: ExpectedServer) -> Result<ClientConfig, rustls::Error> {
+    fn configuration(&self, expected: ExpectedServer, protocol: &[u8]) -> Result<ClientConfig, rustls::Error> {
         let credentials = self.credentials();
         let cluster = credentials.leaf().identity.cluster().clone();
         let verifier = NodeVerifier::new(credentials.roots(), self.revocations.clone(), cluster, expected);
@@ -103,7 +149,7 @@ impl ClientTls {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(credentials.certified_key())));
-        configuration.alpn_protocols = vec![ALPN_H2.to_vec()];
+        configuration.alpn_protocols = vec![protocol.to_vec()];
         // A resumed session would skip the look at both certificates (RFC 8446 section 2.2).
         configuration.resumption = Resumption::disabled();
         configuration.enable_sni = false;
@@ -195,7 +241,20 @@ pub enum ConnectError {
 /// Makes a channel to `target` without connecting yet. Clones share one connection, so a caller that must not wait
 /// behind other traffic needs its own channel. Needs a Tokio runtime.
 pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Result<Channel, ChannelError> {
-    let authority: Authority = target.address.parse().map_err(|_| ChannelError::Address)?;
+    let (tls, called, limits) = (tls.clone(), target.clone(), options.clone());
+    let dial = move || -> Later<'static, _> {
+        let (tls, called, limits) = (tls.clone(), called.clone(), limits.clone());
+        Box::pin(async move { tls.dial(&called, &limits).await })
+    };
+    channel_by(Arc::new(dial), &target.address, options)
+}
+
+/// Makes each connection of a channel.
+pub type Dial = Arc<dyn Fn() -> Later<'static, Result<ClientConnection, ConnectError>> + Send + Sync>;
+
+/// As [`channel`], for a caller that knows more than one way to the node at `address`. `dial` keeps its own time limits.
+pub fn channel_by(dial: Dial, address: &str, options: &ChannelOptions) -> Result<Channel, ChannelError> {
+    let authority: Authority = address.parse().map_err(|_| ChannelError::Address)?;
     if authority.port_u16().is_none() || authority.as_str().contains('@') || authority.host().is_empty() {
         return Err(ChannelError::Address);
     }
@@ -212,14 +271,7 @@ pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Re
     if let Some(timeout) = options.request_timeout {
         endpoint = endpoint.timeout(timeout);
     }
-    Ok(endpoint.connect_with_connector_lazy(Connector {
-        tls: tls.clone(),
-        address: authority.as_str().into(),
-        expected: target.expected,
-        timeout: options.connect_timeout,
-        send_buffer_bytes: options.send_buffer_bytes,
-        shunned_until: options.shunned_until,
-    }))
+    Ok(endpoint.connect_with_connector_lazy(Connector { dial, shunned_until: options.shunned_until }))
 }
 
 /// A connection after its handshake.
@@ -230,66 +282,29 @@ pub type ClientConnection = Guarded<TlsStream<Stream>>;
 /// # Errors
 /// See [`ConnectError`].
 pub async fn connect(tls: &ClientTls, target: &Target, timeout: Duration) -> Result<ClientConnection, ConnectError> {
-    let connector = Connector {
-        tls: tls.clone(),
-        address: target.address.as_str().into(),
-        expected: target.expected,
-        timeout,
-        send_buffer_bytes: None,
-        shunned_until: None,
-    };
-    connector.connect().await
+    tls.dial(target, &ChannelOptions { connect_timeout: timeout, ..ChannelOptions::default() }).await
 }
 
-#[derive(Clone)]
 struct Connector {
-    tls: ClientTls,
-    address: Arc<str>,
-    expected: ExpectedServer,
-    timeout: Duration,
-    send_buffer_bytes: Option<u32>,
+    dial: Dial,
     shunned_until: Option<Instant>,
-}
-
-impl Connector {
-    async fn connect(self) -> Result<ClientConnection, ConnectError> {
-        if self.shunned_until.is_some_and(|until| Instant::now() < until) {
-            return Err(ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, "no answer in time")));
-        }
-        let configuration = self.tls.configuration(self.expected).map_err(ConnectError::Configuration)?;
-        let connecting = async {
-            let connecting = self.tls.network.connect(&self.address, self.send_buffer_bytes);
-            let tcp = connecting.await.map_err(ConnectError::Tcp)?;
-            // Only a placeholder, never sent nor compared: the verifier goes by the identity.
-            let name = ServerName::from(tcp.peer_addr().map_err(ConnectError::Tcp)?.ip());
-            let connecting = TlsConnector::from(Arc::new(configuration)).connect(name, tcp);
-            connecting.await.map_err(|error| match ClockFault::of(&error) {
-                Some(fault) => ConnectError::Clock(fault),
-                None => ConnectError::Handshake(error),
-            })
-        };
-        let stream =
-            tokio::time::timeout(self.timeout, connecting).await.map_err(|_| ConnectError::Timeout(self.timeout))??;
-        let session = stream.get_ref().1;
-        if session.alpn_protocol() != Some(ALPN_H2) {
-            return Err(ConnectError::NotHttp2);
-        }
-        let leaf = session.peer_certificates().and_then(<[_]>::first).cloned();
-        Ok(Guarded::new(stream, leaf.as_ref(), &self.tls.revocations))
-    }
 }
 
 impl tower::Service<Uri> for Connector {
     type Response = TokioIo<Gathered<ClientConnection>>;
     type Error = ConnectError;
-    type Future = Pin<Box<dyn Future<Output = Result<Self::Response, ConnectError>> + Send>>;
+    type Future = Later<'static, Result<Self::Response, ConnectError>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), ConnectError>> {
         Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, _: Uri) -> Self::Future {
-        let connecting = self.clone().connect();
+        if self.shunned_until.is_some_and(|until| Instant::now() < until) {
+            let shunned = ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, "no answer in time"));
+            return Box::pin(std::future::ready(Err(shunned)));
+        }
+        let connecting = (self.dial)();
         Box::pin(async move { Ok(TokioIo::new(Gathered::new(connecting.await?))) })
     }
 }

@@ -2,10 +2,12 @@
 //! time and withdrawn roots.
 
 use super::revocation::{CertificateId, Revocations};
+use super::wire::Socket;
 use rustls::pki_types::CertificateDer;
 use std::fmt;
 use std::future::Future;
 use std::io::{self, IoSlice};
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -39,6 +41,12 @@ impl<S> Guarded<S> {
             ));
         }
         Ok(())
+    }
+}
+
+impl<S: Socket> Socket for Guarded<S> {
+    fn peer_addr(&self) -> io::Result<SocketAddr> {
+        self.stream.peer_addr()
     }
 }
 

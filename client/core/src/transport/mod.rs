@@ -16,7 +16,9 @@ mod distrust;
 mod gather;
 mod guard;
 pub(crate) mod marks;
+mod race;
 mod revocation;
+pub mod tunnel;
 mod verify;
 mod wire;
 
@@ -26,13 +28,16 @@ mod tests;
 
 pub(crate) use certificate::renewal_due;
 pub use certificate::{Fingerprint, Leaf, LeafError, ParseFingerprintError};
-pub use channel::{ChannelError, ChannelOptions, ClientConnection, ClientTls, ConnectError, Target, channel, connect};
+pub use channel::{
+    ChannelError, ChannelOptions, ClientConnection, ClientTls, ConnectError, Dial, Target, channel, channel_by, connect,
+};
 pub use clock::ClockFault;
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
 pub use distrust::Distrust;
 pub use gather::Gathered;
 pub use guard::Guarded;
 pub use marks::Marks;
+pub use race::race;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};
 pub use verify::{ExpectedServer, ServerRefused};
 pub use wire::{Later, Listener, Network, Port, Socket, Sockets, Stream};

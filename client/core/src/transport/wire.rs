@@ -1,6 +1,7 @@
 //! Sockets, from the operating system or from another provider such as a simulation. TLS and the layers above it work
 //! the same on both. No other file opens a socket.
 
+use super::race::race;
 use std::fmt;
 use std::future::Future;
 use std::io::{self, IoSlice};
@@ -8,13 +9,17 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
+/// How long one address of a name is tried alone: the value that RFC 8305 recommends.
+const ADDRESS_HEAD_START: Duration = Duration::from_millis(250);
 
 /// A future on the heap, for what is behind a trait object.
 pub type Later<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// A connection from another provider than the operating system.
+/// A connection that is not a socket of the operating system: a simulated one, or a tunnel.
 pub trait Socket: AsyncRead + AsyncWrite + Send + Unpin + 'static {
     /// Where its other end is.
     ///
@@ -75,31 +80,33 @@ impl Network {
         })
     }
 
-    /// Connects to `host:port`: to the first address of the name that answers, as [`TcpStream::connect`] does. Nothing that is
-    /// sent waits for more. `send_buffer_bytes` bounds what the system may hold to be sent.
-    pub(super) async fn connect(&self, address: &str, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
-        let tcp = match (self, send_buffer_bytes) {
-            (Self::Foreign(sockets), _) => return Ok(Stream::Foreign(sockets.connect(address).await?)),
-            (Self::System, None) => TcpStream::connect(address).await?,
-            (Self::System, Some(bytes)) => connect_with_buffer(address, bytes).await?,
-        };
-        tcp.set_nodelay(true)?;
-        Ok(Stream::Tcp(tcp))
+    /// Connects to `host:port`: to the first address of the name that answers. Nothing that is sent waits for more.
+    /// `send_buffer_bytes` bounds what the system may hold to be sent.
+    ///
+    /// # Errors
+    /// The name has no address, or none of its addresses accepts the connection.
+    pub async fn connect(&self, address: &str, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
+        if let Self::Foreign(sockets) = self {
+            return Ok(Stream::Foreign(sockets.connect(address).await?));
+        }
+        // A name often has an IPv4 and an IPv6 address, and a router silently drops calls to one of them.
+        let addresses = tokio::net::lookup_host(address).await?;
+        let attempts = addresses.map(|address| Box::pin(connect_tcp(address, send_buffer_bytes)) as Later<'_, _>);
+        let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name has no address");
+        let tcp = race(attempts.collect(), ADDRESS_HEAD_START).await;
+        tcp.map(Stream::Tcp).map_err(|error| error.unwrap_or_else(no_address))
     }
 }
 
-async fn connect_with_buffer(address: &str, bytes: u32) -> io::Result<TcpStream> {
-    let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
-    for address in tokio::net::lookup_host(address).await? {
-        let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+async fn connect_tcp(address: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<TcpStream> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    if let Some(bytes) = send_buffer_bytes {
         // Before connecting: the system makes its windows by it.
         socket.set_send_buffer_size(bytes)?;
-        match socket.connect(address).await {
-            Ok(tcp) => return Ok(tcp),
-            Err(error) => failure = error,
-        }
     }
-    Err(failure)
+    let tcp = socket.connect(address).await?;
+    tcp.set_nodelay(true)?;
+    Ok(tcp)
 }
 
 /// An open port.
@@ -171,6 +178,24 @@ impl Stream {
             Self::Tcp(tcp) => tcp.peer_addr(),
             Self::Foreign(socket) => socket.peer_addr(),
         }
+    }
+}
+
+impl Socket for Stream {
+    fn peer_addr(&self) -> io::Result<SocketAddr> {
+        Self::peer_addr(self)
+    }
+}
+
+impl Socket for tokio_rustls::client::TlsStream<Stream> {
+    fn peer_addr(&self) -> io::Result<SocketAddr> {
+        self.get_ref().0.peer_addr()
+    }
+}
+
+impl Socket for tokio_rustls::server::TlsStream<Stream> {
+    fn peer_addr(&self) -> io::Result<SocketAddr> {
+        self.get_ref().0.peer_addr()
     }
 }
 

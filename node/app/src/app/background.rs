@@ -25,7 +25,11 @@ use tracing::warn;
 /// What a node does from when it votes, whether its rows are verified or not: it stays in touch with the others, and watches what it
 /// needs for that.
 pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config) {
-    let about = PeerAddresses { address: config.node.peer_address.clone(), seeds: seeds::read(&core.data) };
+    let about = PeerAddresses {
+        address: config.node.peer_address.clone(),
+        seeds: seeds::read(&core.data),
+        hints: config.node.search_addresses.clone(),
+    };
     let parts = (core.consensus.clone(), core.affiliation(), core.channels.clone(), about);
     tasks.supervise(Task::Links, move || {
         let (consensus, us, channels, about) = parts.clone();

@@ -146,29 +146,32 @@ impl Core {
         tls: Arc<TlsReloader>,
         platform: &'a Platform,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
-        Self::open_rows(config, tls, platform, Rows::First, None)
+        let channels = PeerChannels::new(tls.client().with_network(platform.network.clone()));
+        Self::open_rows(config, tls, channels, platform, Rows::First, None)
     }
 
     /// The same; what becomes of the rows, and when, `rows` says. `begun` is this start, if it was counted already.
     pub(super) fn open_rows<'a>(
         config: &'a Config,
         tls: Arc<TlsReloader>,
+        channels: PeerChannels,
         platform: &'a Platform,
         rows: Rows,
         begun: Option<Begun>,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
         // In a box for the same reason as `App::start`.
-        Box::pin(Self::open_unboxed(config, tls, platform, rows, begun))
+        Box::pin(Self::open_unboxed(config, tls, channels, platform, rows, begun))
     }
 
     async fn open_unboxed(
         config: &Config,
         tls: Arc<TlsReloader>,
+        channels: PeerChannels,
         platform: &Platform,
         rows: Rows,
         begun: Option<Begun>,
     ) -> anyhow::Result<Self> {
-        let Platform { clock, entropy, network, storage: parts, .. } = platform.clone();
+        let Platform { clock, entropy, storage: parts, .. } = platform.clone();
         let data = DataDir::new(&config.node.data_dir);
         if !data.identity().exists() {
             // Before the lock: a directory that is not there cannot be locked, and that would be told instead.
@@ -198,7 +201,6 @@ impl Core {
         levels.reach(level).map_err(too_old)?;
         let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::default());
-        let channels = PeerChannels::new(tls.client().with_network(network));
         let recognition = match begun {
             Some(begun) => Recognition::go_on(begun, &log, state.meta().applied),
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,

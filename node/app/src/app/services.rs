@@ -72,6 +72,7 @@ impl App {
         config: &Config,
         health: HealthReporter,
         survivors: Survivors,
+        invitations: Invitations,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
         let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
@@ -82,7 +83,7 @@ impl App {
             self.requests.clone(),
             self.core.forwarder.clone(),
             Arc::clone(&self.core.identity),
-            Invitations::new(Arc::clone(&self.core.tls)),
+            invitations,
         );
         let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));

@@ -16,7 +16,7 @@ use super::storage::{Rows, reach_log};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
-use plantao_node_raft::transport::TlsReloader;
+use plantao_node_raft::transport::{PeerChannels, TlsReloader, Tunnels};
 use plantao_node_services::api::Serving;
 use plantao_node_services::tasks::Supervisor;
 use plantao_node_store::storage::rebuild::{Distrust, VerifyError};
@@ -45,13 +45,16 @@ const LET_GO_STEP: Duration = Duration::from_millis(20);
 pub(super) async fn open(
     config: &Config,
     tls: &Arc<TlsReloader>,
+    tunnels: &Tunnels,
     platform: &Platform,
     listeners: &mut Listeners,
     health: &HealthReporter,
 ) -> anyhow::Result<(Core, Option<Early>)> {
     let (mut rows, mut begun) = (Rows::Meanwhile, None);
     loop {
-        let mut core = Core::open_rows(config, Arc::clone(tls), platform, rows, begun).await?;
+        let mut core =
+            Core::open_rows(config, Arc::clone(tls), PeerChannels::over(tunnels.clone()), platform, rows, begun)
+                .await?;
         let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
         let (began, report) = (Instant::now(), listeners.report().clone());
         info!(rows = core.state.count(), "this node votes and passes requests on while its rows are verified");

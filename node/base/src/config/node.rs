@@ -21,6 +21,8 @@ settings! {
         medium: String = "medium", given("\"ssd\""), slug();
         /// host:port under which other nodes reach it.
         peer_address: String = "peer_address", given("\"centro.example:7402\""), peer_address();
+        /// Further host:port, separated by commas, at which this node looks for members that are silent.
+        search_addresses: Vec<String> = "search_addresses", default("\"\""), search_addresses();
     }
 }
 
@@ -64,5 +66,13 @@ fn peer_address() -> Form<String> {
             return Ok(text.to_owned());
         }
         Err(address::check(text).err().iter().map(ToString::to_string).collect())
+    })
+}
+
+fn search_addresses() -> Form<Vec<String>> {
+    explained_text("host:port, separated by commas, as \"centro.example:7402\"", |text| {
+        let listed = text.split(',').map(str::trim).filter(|one| !one.is_empty());
+        let checked = listed.map(|one| address::check(one).map(|()| one.to_owned()));
+        checked.collect::<Result<_, _>>().map_err(|fault| vec![fault.to_string()])
     })
 }

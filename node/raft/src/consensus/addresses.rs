@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! every Hello: "I am to be called at …" ─► others ask there ─► the certificate is that node's ─► their calls go there
-//! a member is silent ─► it is looked for where other members were, one address after the other
+//! a member is silent ─► it is looked for where the operator says and where other members were, one address after the other
 //! leader: nobody reaches the node where the membership says ─► the membership says what the node says (`members`)
 //! ```
 //! An address only says where to try. The certificate proves which node answers there.
@@ -51,14 +51,22 @@ impl Route {
 
 /// The routes to all peers. The task that sends Hello owns them.
 #[derive(Default, Debug)]
-pub(super) struct Routes(BTreeMap<u64, Route>);
+pub(super) struct Routes {
+    known: BTreeMap<u64, Route>,
+    /// Further addresses that the operator has named.
+    hints: Vec<String>,
+}
 
 impl Routes {
+    pub(super) fn with_hints(hints: Vec<String>) -> Self {
+        Self { hints, ..Self::default() }
+    }
+
     /// Takes the membership as it is now: an address that is new there is where its node is called.
     pub(super) fn follow(&mut self, members: &BTreeMap<u64, String>) {
-        self.0.retain(|node, _| members.contains_key(node));
+        self.known.retain(|node, _| members.contains_key(node));
         for (node, address) in members {
-            let route = self.0.entry(*node).or_insert_with(|| Route::new(address.clone()));
+            let route = self.known.entry(*node).or_insert_with(|| Route::new(address.clone()));
             if route.member != *address {
                 route.member.clone_from(address);
                 if route.at != *address {
@@ -70,19 +78,19 @@ impl Routes {
 
     /// Where a peer is called.
     pub(super) fn at(&self, peer: u64) -> Option<&str> {
-        self.0.get(&peer).map(|route| route.at.as_str())
+        self.known.get(&peer).map(|route| route.at.as_str())
     }
 
     /// The peers that answer at another address than the membership has.
     pub(super) fn elsewhere(&self) -> BTreeMap<u64, String> {
-        let elsewhere = self.0.iter().filter(|(_, route)| route.at != route.member && route.silent_since.is_none());
+        let elsewhere = self.known.iter().filter(|(_, route)| route.at != route.member && route.silent_since.is_none());
         elsewhere.map(|(peer, route)| (*peer, route.at.clone())).collect()
     }
 
     /// Another place to look for a peer now, if there is a reason to. `said` is what it says of itself.
     pub(super) fn other(&mut self, peer: u64, said: Option<String>, now: Instant) -> Option<String> {
-        let others: Vec<String> = self.0.values().map(|route| route.member.clone()).collect();
-        let route = self.0.get_mut(&peer)?;
+        let others: Vec<String> = self.known.values().map(|route| route.member.clone()).collect();
+        let route = self.known.get_mut(&peer)?;
         if said.is_some() && said != route.said {
             // News is worth a try at once.
             (route.tries, route.not_before) = (0, None);
@@ -93,6 +101,7 @@ impl Routes {
         }
         let mut places = Vec::from_iter(said);
         if route.silent_since.is_some_and(|since| now.saturating_duration_since(since) >= SILENT) {
+            places.extend(self.hints.iter().cloned());
             places.push(route.member.clone());
             places.extend(route.before.clone());
             places.extend(others);
@@ -109,14 +118,14 @@ impl Routes {
 
     /// Whether a peer answered where it is called.
     pub(super) fn note(&mut self, peer: u64, answered: bool, now: Instant) {
-        if let Some(route) = self.0.get_mut(&peer) {
+        if let Some(route) = self.known.get_mut(&peer) {
             route.silent_since = if answered { None } else { route.silent_since.or(Some(now)) };
         }
     }
 
     /// A peer was found at another place, and is called there from now on.
     pub(super) fn found(&mut self, peer: u64, address: String) {
-        if let Some(route) = self.0.get_mut(&peer).filter(|route| route.at != address) {
+        if let Some(route) = self.known.get_mut(&peer).filter(|route| route.at != address) {
             route.go_to(address);
         }
     }

@@ -10,17 +10,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use plantao_proto::peer::v1::HelloResponse;
+use plantao_proto::peer::v1::{HelloResponse, LinkReport};
 use tokio::time::{Instant, sleep};
 
-use super::convert::Affiliation;
+use super::convert::{self, Affiliation};
+use super::detours::Surveyor;
 use super::greetings::callees;
 use super::handle::Consensus;
 use super::hello::{self, HelloPayload};
 use super::incarnations::incarnation_in;
+use super::reachability::Reachability;
 use super::recognition::{Greeting, Recognition};
 use super::suspension::Suspension;
-use crate::transport::PeerChannels;
+use crate::transport::{Lane, Map, PeerChannels};
 
 /// How long one round waits for members that are slow or gone. Those that start at the same moment do not answer yet.
 const ROUND_TIME_MAX: Duration = Duration::from_secs(1);
@@ -54,6 +56,8 @@ struct Round {
     owes: BTreeMap<u64, bool>,
     /// The nodes that a member with a leader reaches. The network works without this node, so it can afford to wait for them.
     reached: BTreeSet<u64>,
+    /// What the members that answered know about links.
+    reports: Vec<LinkReport>,
 }
 
 impl Announcement<'_> {
@@ -68,6 +72,7 @@ impl Announcement<'_> {
                 return round.newer_incarnation;
             }
             let awaited = round.awaited(voters, &mut settled);
+            self.find_relays(round);
             match self.recognition.suspension() {
                 None if awaited.is_empty() => break,
                 Some(Suspension::OldCopy(_) | Suspension::Outvoted) => break,
@@ -82,6 +87,19 @@ impl Announcement<'_> {
         }
         self.recognition.save_peers().await;
         None
+    }
+
+    /// Lets the next round reach the members that cannot be called, through those that answered this one.
+    fn find_relays(&self, round: Round) {
+        let (links, now) = (Reachability::new(self.us.node), std::time::Instant::now());
+        links.learn(convert::links(round.reports), now);
+        for member in round.owes.into_keys() {
+            links.note_way(member, Some(self.channels.way(member, Lane::Forward)), now);
+        }
+        let members = self.members.iter().cloned().collect();
+        let map = Surveyor::new(self.us.node).map(&members, &links.links(&[], now), Instant::now());
+        // The node accepts no calls yet, so a control connection would only keep its callers waiting.
+        self.channels.tunnels().follow(Map { listens_at: BTreeSet::new(), ..map });
     }
 
     /// `is_led`: this node hears a leader.
@@ -114,6 +132,7 @@ impl Announcement<'_> {
 impl Round {
     /// Member `by` answered. `was_suspended`: this node said so in its question, and a peer learns nothing from such a one.
     fn note(&mut self, by: u64, was_suspended: bool, answer: &HelloResponse) {
+        self.reports.extend(answer.links.iter().filter(|report| report.node_id == by).cloned());
         // A member that takes no part, or whose program tells no starts, remembers none.
         let witness = answer.standing.as_ref().filter(|theirs| !theirs.suspended);
         self.owes

@@ -20,6 +20,7 @@ use super::profile::PAYLOAD_ENTRIES;
 use super::reachability::Told;
 use super::read_index::ReadError;
 use super::types::{Applied, Entry, LeaderId, LogId, TypeConfig, Vote};
+use crate::transport::Way;
 use plantao_node_store::storage::starts::{Lacks, START_IDS_MAX};
 use plantao_node_store::storage::wal::{Ballot, EntryId};
 
@@ -432,28 +433,35 @@ fn millis(duration: Duration) -> u64 {
 }
 
 pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
-    let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| wire::link_report::Peer {
-        node_id,
-        reachable,
-        lasting_ms: millis(lasting),
-    };
     let place = |(node_id, address)| wire::link_report::Place { node_id, address };
-    let report = |Told { node, age, address, peers, elsewhere }: Told| wire::LinkReport {
-        node_id: node,
-        age_ms: millis(age),
-        peers: peers.into_iter().map(peer).collect(),
-        address: address.unwrap_or_default(),
-        elsewhere: elsewhere.into_iter().map(place).collect(),
+    let report = |Told { node, age, address, peers, detours, elsewhere }: Told| {
+        let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| {
+            let way = detours.get(&node_id).copied().unwrap_or_default();
+            let (reverse, relay_node_id) = (way == Way::Reverse, way.relay().unwrap_or(0));
+            wire::link_report::Peer { node_id, reachable, lasting_ms: millis(lasting), reverse, relay_node_id }
+        };
+        wire::LinkReport {
+            node_id: node,
+            age_ms: millis(age),
+            peers: peers.into_iter().map(peer).collect(),
+            address: address.unwrap_or_default(),
+            elsewhere: elsewhere.into_iter().map(place).collect(),
+        }
     };
     told.into_iter().map(report).collect()
 }
 
 pub(crate) fn links(reports: Vec<wire::LinkReport>) -> Vec<Told> {
     let peer = |peer: wire::link_report::Peer| (peer.node_id, peer.reachable, Duration::from_millis(peer.lasting_ms));
+    let detour = |peer: &wire::link_report::Peer| {
+        let way = number(peer.relay_node_id).map(Way::Relayed).or(peer.reverse.then_some(Way::Reverse));
+        Some((peer.node_id, way?))
+    };
     let report = |report: wire::LinkReport| Told {
         node: report.node_id,
         age: Duration::from_millis(report.age_ms),
         address: Some(report.address).filter(|address| !address.is_empty()),
+        detours: report.peers.iter().filter_map(detour).collect(),
         peers: report.peers.into_iter().map(peer).collect(),
         elsewhere: report.elsewhere.into_iter().map(|place| (place.node_id, place.address)).collect(),
     };

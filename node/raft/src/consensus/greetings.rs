@@ -1,5 +1,6 @@
 //! Sends Hello to the other nodes every second, to learn which links work. Request and response both carry link
-//! reports, which `reachability` stores. `addresses` decides where to look for a silent node.
+//! reports, which `reachability` stores. `addresses` decides where to look for a silent node, and `detours` how to reach
+//! one that cannot be called.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -11,11 +12,12 @@ use tonic::Code;
 
 use super::addresses::Routes;
 use super::convert::{self, Affiliation};
+use super::detours::{Surveyor, leave_detours};
 use super::handle::Consensus;
 use super::hello::{self, HelloPayload};
 use super::reachability::CALL_TIME_MAX;
 use super::status::{MemberStatus, Status};
-use crate::transport::PeerChannels;
+use crate::transport::{Lane, Map, PeerChannels, Way};
 
 /// Between two calls to one peer.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -38,13 +40,20 @@ pub struct PeerAddresses {
     pub address: String,
     /// Whom a new node calls that no member has called yet.
     pub seeds: BTreeMap<u64, String>,
+    /// Where else a silent member is looked for.
+    pub hints: Vec<String>,
 }
 
 /// Calls the other nodes for as long as this one runs, and looks for those that are silent. Dropping it is fine at any time.
 pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
+    tokio::join!(greet_all(consensus, us, channels.clone(), about), leave_detours(&channels));
+}
+
+async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
+    let mut surveyor = Surveyor::new(us.node);
     let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
     let mut under_way = BTreeSet::new();
-    let mut routes = Routes::default();
+    let mut routes = Routes::with_hints(about.hints.clone());
     loop {
         while let Some(ended) = calls.try_join_next() {
             match ended {
@@ -68,12 +77,18 @@ pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerCh
         let links = consensus.reachability();
         links.retain(&members.keys().copied().chain([status.node]).collect());
         links.note_addresses(&about.address, routes.elsewhere(), now);
-        for peer in members.keys().filter(|peer| **peer != status.node) {
-            if let Some(at) = routes.at(*peer) {
-                channels.send_to(*peer, at);
-            }
+        let called_at: BTreeMap<u64, String> =
+            members.keys().filter_map(|peer| Some((*peer, routes.at(*peer)?.to_owned()))).collect();
+        for (peer, at) in called_at.iter().filter(|(peer, _)| **peer != status.node) {
+            channels.send_to(*peer, at);
         }
-        for peer in if is_new { members.into_keys().collect() } else { callees(&status) } {
+        let map = surveyor.map(&called_at, &links.links(&[], now), tokio::time::Instant::now());
+        // A node serves as a relay only over links that are reported, so both ends of a control connection greet each other.
+        let mut greeted = &channels.tunnels().listeners() | &map.listens_at;
+        channels.tunnels().follow(Map { is_suspended: consensus.recognition().suspension().is_some(), ..map });
+        greeted.extend(if is_new { members.into_keys().collect() } else { callees(&status) });
+        links.retain_own(&greeted);
+        for peer in greeted {
             let Some(at) = routes.at(peer).map(str::to_owned) else { continue };
             // One that answers late holds up nobody but itself.
             if under_way.insert(peer) {
@@ -131,7 +146,8 @@ async fn greet(
     }
     let now = Instant::now();
     let answered = answer.is_some();
-    links.note(peer, answered, now);
+    let way = if found.is_some() { Way::Direct } else { channels.way(peer, Lane::Forward) };
+    links.note_way(peer, answered.then_some(way), now);
     if let Some(answer) = answer {
         if learns {
             links.learn(convert::links(answer.links), now);

@@ -6,10 +6,12 @@
 //!                               paused or in maintenance: nothing more                    │
 //!                               clock off from a majority that agrees ────────────────────┤ for 2 s
 //!                               low on room, and another voter is not ────────────────────┤ for 2 s
+//!                               another voter reaches more members ───────────────────────┤ for 2 s
 //!                               the preferred voter lacks nothing ────────────────────────┤ for 10 s
 //!                               keyless, and a keyed voter could lead ────────────────────┴ for 2 s ─► transfer
 //!                               clock off, and no majority agrees on another ─► warn
 //! ```
+//! The last two reasons never move the lead to a voter with worse links (`leader_reach`).
 
 use std::future::Future;
 use std::time::Duration;
@@ -20,6 +22,7 @@ use tokio::time::{Instant, sleep};
 
 use super::agreement::Verdict;
 use super::handle::Consensus;
+use super::leader_reach::{Comparison, LinkHistory};
 use super::membership::{LeaderPreference, TransferError};
 use super::status::Status;
 
@@ -84,18 +87,19 @@ impl HandoverDriver for Consensus {
     }
 }
 
-/// The voters that could take over, best first, and the nodes that are low on disk space.
+/// The voters that could take over, best first, the nodes that are low on disk space, and how the voters' links compare.
 #[derive(Clone, Copy, Debug)]
 struct SuccessorOptions<'a> {
     able: &'a [u64],
     low: &'a [u64],
+    links: &'a Comparison,
 }
 
 /// To whom a leader should hand over and why; `None` when it should stay. What an operator asked for comes first.
 fn successor(
     status: &Status,
     verdict: &Verdict,
-    SuccessorOptions { able, low }: SuccessorOptions<'_>,
+    SuccessorOptions { able, low, links }: SuccessorOptions<'_>,
     wishes: &LeaderPreference,
     orders: &HandoverPlan,
 ) -> Option<(u64, LeadCause)> {
@@ -122,7 +126,11 @@ fn successor(
         // One without keys leads a network as well; what it cannot do is done by the units' nodes.
         return roomy().next().map(|to| (to, LeadCause::HandedOver));
     }
-    let free = roomy;
+    if let Some(to) = roomy().find(|id| links.better.contains(id)) {
+        // Released nodes know no cause of its own for this.
+        return Some((to, LeadCause::HandedOver));
+    }
+    let free = || roomy().filter(|id| !links.worse.contains(id));
     match wishes.preferred {
         Some(home) if home == status.node => None,
         // Where it belongs, once that node lacks nothing.
@@ -160,10 +168,15 @@ impl<S: HandoverDriver> LeaderTasks<S> {
     pub async fn run(mut self) {
         let mut due: Option<(u64, LeadCause, Instant)> = None;
         let mut not_before = Instant::now();
+        let mut history = LinkHistory::default();
         loop {
             sleep(TICK).await;
             let orders = self.steering.orders();
             let status = self.consensus.status();
+            let voters: Vec<u64> =
+                status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+            let links = self.consensus.reachability().links(&voters, std::time::Instant::now());
+            history.note(&links, Instant::now());
             if !status.leads() {
                 due = None;
                 self.warn(None);
@@ -175,9 +188,8 @@ impl<S: HandoverDriver> LeaderTasks<S> {
                 Verdict::Off { offset_ms, .. } | Verdict::Disputed { offset_ms } => Some(ClockWarning { offset_ms }),
             });
             let (able, wishes): (Vec<u64>, _) = (self.consensus.candidates(&status).collect(), self.consensus.wishes());
-            let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-            let low = self.consensus.disk_space().low(status.node, voters, std::time::Instant::now());
-            let field = SuccessorOptions { able: &able, low: &low };
+            let low = self.consensus.disk_space().low(status.node, voters.into_iter(), std::time::Instant::now());
+            let field = SuccessorOptions { able: &able, low: &low, links: &history.compare(&status, &links) };
             let Some((to, cause)) = successor(&status, &verdict, field, &wishes, &orders) else {
                 due = None;
                 continue;
@@ -225,9 +237,13 @@ impl<S: HandoverDriver> LeaderTasks<S> {
 mod tests {
     use super::super::status::{MemberStatus, Role};
     use super::super::types::Member;
+    use super::super::{Link, reachability::CUT_AFTER};
     use super::*;
+    use crate::transport::Way;
+    use std::collections::BTreeSet;
 
-    const ALL: SuccessorOptions<'_> = SuccessorOptions { able: &[2, 3], low: &[] };
+    static ALIKE: Comparison = Comparison { better: BTreeSet::new(), worse: BTreeSet::new() };
+    const ALL: SuccessorOptions<'_> = SuccessorOptions { able: &[2, 3], low: &[], links: &ALIKE };
 
     fn status(keyed: [bool; 3]) -> Status {
         let members = (1..).zip(keyed).map(|(id, keyed)| MemberStatus {
@@ -259,7 +275,7 @@ mod tests {
         successor(
             status,
             verdict,
-            SuccessorOptions { able, low: &[] },
+            SuccessorOptions { able, ..ALL },
             &LeaderPreference::default(),
             &HandoverPlan::default(),
         )
@@ -280,6 +296,45 @@ mod tests {
 
     fn wishes(preferred: Option<u64>, drained: &[u64]) -> LeaderPreference {
         LeaderPreference { preferred, drained: drained.iter().copied().collect() }
+    }
+
+    /// All links among three nodes; those between `ends` have been `way` for five seconds, and `None` is a cut.
+    fn links_with(ends: [u64; 2], way: Option<Way>) -> Vec<Link> {
+        let pairs = (1..=3).flat_map(|from| (1..=3).filter(move |to| *to != from).map(move |to| (from, to)));
+        let link = |(from, to)| {
+            let way = if ends.contains(&from) && ends.contains(&to) { way } else { Some(Way::Direct) };
+            Link {
+                from,
+                to,
+                reachable: way.is_some(),
+                way: way.unwrap_or_default(),
+                lasting: CUT_AFTER,
+                cut: way.is_none(),
+            }
+        };
+        pairs.map(link).collect()
+    }
+
+    #[test]
+    fn the_lead_goes_to_the_voter_that_reaches_all_and_returns_after_a_minute_of_whole_links() {
+        let (start, mut history) = (Instant::now(), LinkHistory::default());
+        let mut next = |status: &Status, links: &[Link], seconds| {
+            history.note(links, start + Duration::from_secs(seconds));
+            let options = SuccessorOptions { links: &history.compare(status, links), ..ALL };
+            successor(status, &Verdict::Agrees, options, &wishes(None, &[]), &HandoverPlan::default()).map(|(to, _)| to)
+        };
+        let (mut unit, off_site) = (status([true, true, false]), status([false, true, true]));
+        let relayed = links_with([1, 2], Some(Way::Relayed(3)));
+        assert_eq!(next(&unit, &links_with([1, 2], None), 0), Some(3));
+        assert_eq!(next(&unit, &relayed, 1), None, "the relay bridges the cut");
+        unit.members[1].silent_for = Some(CUT_AFTER);
+        assert_eq!(next(&unit, &relayed, 2), Some(3), "the relay is too slow for heartbeats");
+
+        let whole = links_with([2, 3], Some(Way::Direct));
+        assert_eq!(next(&off_site, &links_with([2, 3], None), 100), None);
+        assert_eq!(next(&off_site, &links_with([2, 3], Some(Way::Relayed(1))), 200), None);
+        assert_eq!(next(&off_site, &whole, 259), None);
+        assert_eq!(next(&off_site, &whole, 260), Some(2));
     }
 
     #[test]

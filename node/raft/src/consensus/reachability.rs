@@ -6,15 +6,17 @@
 //!     question and answer carry all that either side knows: its own report, and those of others with their age
 //! cut:          one end has not reached the other for 5 s, the other has told something since, and the reports at hand
 //!               are those of a majority of the voters
+//! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
 //! ```
-//! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. The reports
-//! also carry the nodes' addresses, which `addresses` uses.
+//! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
+//! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::addresses::{RouteReport, has_moved};
+use crate::transport::Way;
 use plantao_node_base::config::address;
 
 /// How long a link must have been down to be called cut.
@@ -26,10 +28,11 @@ const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
 /// How long one call may take. Also by how much an age may be too young, because the way here is not counted in it.
 pub(super) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// Whether one node reaches another, and since when.
+/// Whether and how one node reaches another, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Reach {
-    reachable: bool,
+    /// `None`: its calls fail.
+    way: Option<Way>,
     since: Instant,
 }
 
@@ -42,11 +45,13 @@ struct Report {
     peers: BTreeMap<u64, Reach>,
     /// Peers that it reaches at another address than the membership has.
     elsewhere: BTreeMap<u64, String>,
+    /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
+    last_relays: BTreeMap<u64, u64>,
 }
 
 impl Report {
     fn new(made: Instant) -> Self {
-        Self { made, address: None, peers: BTreeMap::new(), elsewhere: BTreeMap::new() }
+        Self { made, address: None, peers: BTreeMap::new(), elsewhere: BTreeMap::new(), last_relays: BTreeMap::new() }
     }
 }
 
@@ -61,6 +66,8 @@ pub struct Told {
     pub address: Option<String>,
     /// To whom, whether they succeed, and for how long that had been so.
     pub peers: Vec<(u64, bool, Duration)>,
+    /// The way of those that succeed, where it is not the direct one.
+    pub detours: BTreeMap<u64, Way>,
     /// Whom it reaches at another address than the membership has, and where.
     pub elsewhere: Vec<(u64, String)>,
 }
@@ -72,12 +79,21 @@ pub struct Link {
     pub from: u64,
     /// Who is called.
     pub to: u64,
-    /// Whether it answers.
+    /// Whether it answers, by any way.
     pub reachable: bool,
+    /// By which way it answers.
+    pub way: Way,
     /// For how long this has been so.
     pub lasting: Duration,
-    /// Not reachable, though neither end is down: see the module.
+    /// The two have lost their own link, though neither is down: see the module.
     pub cut: bool,
+}
+
+impl Link {
+    /// Whether the second node answers calls to its address.
+    pub fn is_direct(&self) -> bool {
+        self.reachable && self.way == Way::Direct
+    }
 }
 
 /// All that one node knows about links. Cheap to clone.
@@ -93,13 +109,23 @@ impl Reachability {
         Self { node, reports: Arc::default() }
     }
 
-    /// A call of this node to `peer` was answered, or was not.
+    /// A direct call of this node to `peer` was answered, or was not.
     pub fn note(&self, peer: u64, reachable: bool, now: Instant) {
+        self.note_way(peer, reachable.then_some(Way::Direct), now);
+    }
+
+    /// A call of this node to `peer` was answered by this way, or by none.
+    pub(super) fn note_way(&self, peer: u64, way: Option<Way>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
         let known = own.peers.get(&peer);
-        if known.is_none_or(|known| known.reachable != reachable) && (known.is_some() || own.peers.len() < NODES_MAX) {
-            own.peers.insert(peer, Reach { reachable, since: now });
+        if known.is_none_or(|known| known.way != way) && (known.is_some() || own.peers.len() < NODES_MAX) {
+            own.peers.insert(peer, Reach { way, since: now });
+            match way.map(Way::relay) {
+                Some(Some(relay)) => drop(own.last_relays.insert(peer, relay)),
+                Some(None) => drop(own.last_relays.remove(&peer)),
+                None => {}
+            }
         }
     }
 
@@ -129,7 +155,8 @@ impl Reachability {
                 let reach = report.peers.get(&node)?;
                 let lasting = now.saturating_duration_since(reach.since);
                 let elsewhere = report.elsewhere.get(&node).map(String::as_str).filter(|at| *at != known);
-                Some(RouteReport { reachable: reach.reachable, lasting, elsewhere })
+                // A detour says nothing about an address.
+                Some(RouteReport { reachable: reach.way == Some(Way::Direct), lasting, elsewhere })
             });
             let is_us = node == self.node;
             let moved = (is_us && is_alone) || has_moved(said, is_us, &sights.collect::<Vec<_>>());
@@ -141,7 +168,7 @@ impl Reachability {
     /// What another node told. Of each report the youngest stands; nobody tells this node about itself.
     pub fn learn(&self, told: Vec<Told>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        for Told { node, age, address, peers, elsewhere } in told.into_iter().take(NODES_MAX) {
+        for Told { node, age, address, peers, detours, elsewhere } in told.into_iter().take(NODES_MAX) {
             let Some(made) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
                 continue;
             };
@@ -151,12 +178,13 @@ impl Reachability {
             };
             if news {
                 let peers = peers.into_iter().take(NODES_MAX).filter_map(|(peer, reachable, lasting)| {
-                    Some((peer, Reach { reachable, since: made.checked_sub(lasting)? }))
+                    let way = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
+                    Some((peer, Reach { way, since: made.checked_sub(lasting)? }))
                 });
                 let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
                 let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
                 let address = address.filter(|at| address::check(at).is_ok());
-                reports.insert(node, Report { made, address, peers, elsewhere });
+                reports.insert(node, Report { address, peers, elsewhere, ..Report::new(made) });
             }
         }
     }
@@ -169,10 +197,15 @@ impl Reachability {
                 node,
                 age: now.saturating_duration_since(report.made),
                 address: report.address,
+                detours: (report.peers.iter())
+                    .filter_map(|(peer, reach)| Some((*peer, reach.way.filter(|way| *way != Way::Direct)?)))
+                    .collect(),
                 peers: report
                     .peers
                     .into_iter()
-                    .map(|(peer, reach)| (peer, reach.reachable, report.made.saturating_duration_since(reach.since)))
+                    .map(|(peer, reach)| {
+                        (peer, reach.way.is_some(), report.made.saturating_duration_since(reach.since))
+                    })
                     .collect(),
                 elsewhere: report.elsewhere.into_iter().collect(),
             })
@@ -186,6 +219,14 @@ impl Reachability {
         for report in reports.values_mut() {
             report.peers.retain(|peer, _| members.contains(peer));
             report.elsewhere.retain(|peer, _| members.contains(peer));
+            report.last_relays.retain(|peer, _| members.contains(peer));
+        }
+    }
+
+    /// Forgets this node's own calls to all but these peers, because it makes no others any more.
+    pub(super) fn retain_own(&self, greeted: &BTreeSet<u64>) {
+        if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
+            own.peers.retain(|peer, _| greeted.contains(peer));
         }
     }
 
@@ -193,21 +234,38 @@ impl Reachability {
     #[must_use]
     pub fn silent_for(&self, peer: u64) -> Option<Duration> {
         let young = self.fresh_reports(Instant::now());
-        young.get(&self.node)?.peers.get(&peer).filter(|reach| !reach.reachable).map(|reach| reach.since.elapsed())
+        young.get(&self.node)?.peers.get(&peer).filter(|reach| reach.way.is_none()).map(|reach| reach.since.elapsed())
+    }
+
+    /// A silent node through which this one last reached a peer that is silent too.
+    #[must_use]
+    pub fn lost_relay(&self) -> Option<u64> {
+        let own = self.fresh_reports(Instant::now()).remove(&self.node)?;
+        let is_silent = |node: &u64| own.peers.get(node).is_some_and(|reach| reach.way.is_none());
+        own.last_relays.iter().find(|(peer, relay)| is_silent(peer) && is_silent(relay)).map(|(_, relay)| *relay)
     }
 
     /// Every link that is told about, with which are cut, by number; `voters` are all voters.
     pub fn links(&self, voters: &[u64], now: Instant) -> Vec<Link> {
         let young = self.fresh_reports(now);
         let majority = voters.iter().filter(|voter| young.contains_key(voter)).count() * 2 > voters.len();
+        let way = |from: u64, to: u64| young.get(&from)?.peers.get(&to)?.way;
         let mut links = Vec::new();
         for (from, report) in &young {
             for (to, reach) in &report.peers {
                 let lasting = now.saturating_duration_since(reach.since);
                 // An age may be too young by the time of a call: what it told must be later than that.
                 let lives = || young.get(to).is_some_and(|theirs| theirs.made >= reach.since + CALL_TIME_MAX);
-                let cut = !reach.reachable && lasting >= CUT_AFTER && majority && lives();
-                links.push(Link { from: *from, to: *to, reachable: reach.reachable, lasting, cut });
+                let is_lost = match reach.way {
+                    None => majority && lives(),
+                    Some(Way::Direct | Way::Reverse) => false,
+                    Some(Way::Relayed(relay)) => {
+                        way(*to, *from).is_none_or(|back| back.relay().is_some())
+                            && [*from, *to].into_iter().any(|end| way(relay, end) == Some(Way::Direct))
+                    }
+                };
+                let (reachable, cut) = (reach.way.is_some(), is_lost && lasting >= CUT_AFTER);
+                links.push(Link { from: *from, to: *to, reachable, way: reach.way.unwrap_or_default(), lasting, cut });
             }
         }
         links
@@ -240,7 +298,7 @@ mod tests {
     }
 
     fn said(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> Told {
-        Told { node, age, address: None, peers, elsewhere: Vec::new() }
+        Told { node, age, address: None, peers, detours: BTreeMap::new(), elsewhere: Vec::new() }
     }
 
     /// Three nodes that call each other every second, from `from` to `to`, except over the links that are down.
@@ -307,6 +365,21 @@ mod tests {
     }
 
     #[test]
+    fn a_relayed_link_is_cut_only_if_one_of_its_ends_can_be_called() {
+        for (from_relay, expected) in [(Way::Reverse, vec![]), (Way::Direct, vec![(1, 2), (2, 1)])] {
+            let (nodes, start) = (three(), start());
+            nodes[0].note_way(2, Some(Way::Relayed(3)), start);
+            nodes[1].note_way(1, Some(Way::Relayed(3)), start);
+            nodes[2].note_way(1, Some(Way::Reverse), start);
+            nodes[2].note_way(2, Some(from_relay), start);
+            let now = start + CUT_AFTER;
+            nodes[..2].iter().for_each(|unit| nodes[2].learn(unit.tell(now), now));
+            assert_eq!(cut(&nodes[2], now), expected);
+            assert!(nodes[2].links(&VOTERS, now).iter().all(|link| link.reachable));
+        }
+    }
+
+    #[test]
     fn a_node_that_is_down_is_no_cut_link_at_any_moment() {
         let (nodes, start) = (three(), start());
         talk(&nodes, start, 0, 10, &|_, _| false);
@@ -352,7 +425,7 @@ mod tests {
         let told = |age: u64, reachable| said(2, seconds(age), vec![(3, reachable, seconds(9))]);
         links.learn(vec![told(2, false)], now);
         links.learn(vec![told(5, true), said(1, seconds(0), vec![(2, false, seconds(9))])], now);
-        let expected = Link { from: 2, to: 3, reachable: false, lasting: seconds(11), cut: false };
+        let expected = Link { from: 2, to: 3, reachable: false, way: Way::Direct, lasting: seconds(11), cut: false };
         assert_eq!(links.links(&VOTERS, now), [expected]);
         links.learn(vec![told(1, true)], now);
         assert!(links.links(&VOTERS, now)[0].reachable);

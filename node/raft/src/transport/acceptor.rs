@@ -3,21 +3,25 @@
 //! once.
 //!
 //! ```text
-//! accept ─► room for a connection? share of its address? ─► handshake ≤ 5 s ─► share of its identity? ─► tonic
+//! accept ─┬► room for a connection? share of its address? ─► handshake ≤ 5 s ─┬► share of its identity? ─► tonic
+//! Inlet ──┘                                                                   └► asks for a tunnel ─► `tunnels`
 //! ```
 
 use super::plane::Plane;
+use super::shares::{Share, Shares};
 use super::tls::ServerTls;
 use plantao_client_core::identity::Identity;
-use plantao_client_core::transport::{ALPN_H2, Fingerprint, Gathered, Guarded, Leaf, Listener, Network, Stream};
+use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
+use plantao_client_core::transport::{
+    ALPN_H2, Fingerprint, Gathered, Guarded, Leaf, Listener, Network, Socket, Stream,
+};
 use rustls::pki_types::CertificateDer;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, IoSlice};
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -131,6 +135,27 @@ pub struct Acceptor {
     options: AcceptorOptions,
     tls: ServerTls,
     meter: AcceptorMeter,
+    inlet: Inlet,
+    from_inlet: mpsc::Receiver<Stream>,
+    tunnels: Option<mpsc::Sender<TunnelCall>>,
+}
+
+/// Gives an acceptor connections that this node opened itself, for callers that cannot call it. They pass the same handshake
+/// and limits as those of its port.
+#[derive(Clone, Debug)]
+pub struct Inlet(mpsc::Sender<Stream>);
+
+impl Inlet {
+    /// Waits for room in the acceptor's queue. The stream is closed if the acceptor has ended.
+    pub async fn accept(&self, stream: Stream) {
+        let _ = self.0.send(stream).await;
+    }
+}
+
+/// A connection whose caller has passed the handshake and asks for a tunnel.
+pub struct TunnelCall {
+    pub(super) connection: Box<dyn Socket>,
+    pub(super) caller: PeerIdentity,
 }
 
 impl Acceptor {
@@ -144,7 +169,20 @@ impl Acceptor {
         let failed = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(failed)?;
         let local_addr = listener.local_addr().map_err(failed)?;
-        Ok(Self { listener, local_addr, options, tls, meter: AcceptorMeter(Arc::default()) })
+        let (meter, (inlet, from_inlet)) = (AcceptorMeter(Arc::default()), mpsc::channel(READY_MAX));
+        Ok(Self { listener, local_addr, options, tls, meter, inlet: Inlet(inlet), from_inlet, tunnels: None })
+    }
+
+    /// The way in for connections that do not come through the port.
+    pub fn inlet(&self) -> Inlet {
+        self.inlet.clone()
+    }
+
+    /// The callers that ask for a tunnel. Without a call of this, the acceptor closes their connections.
+    pub fn tunnel_calls(&mut self) -> mpsc::Receiver<TunnelCall> {
+        let (sender, calls) = mpsc::channel(READY_MAX);
+        self.tunnels = Some(sender);
+        calls
     }
 
     /// Where it really listens.
@@ -285,10 +323,11 @@ struct HandshakeContext {
     addresses: Arc<Shares<IpAddr>>,
     identities: Arc<Shares<[u8; 16]>>,
     ready: mpsc::Sender<TlsConnection>,
+    tunnels: Option<mpsc::Sender<TunnelCall>>,
 }
 
 async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
-    let Acceptor { listener, options, tls, meter, .. } = acceptor;
+    let Acceptor { listener, options, tls, meter, mut from_inlet, tunnels, .. } = acceptor;
     let places = Arc::new(Semaphore::new(options.connections_max.min(Semaphore::MAX_PERMITS)));
     let door = Arc::new(HandshakeContext {
         tls,
@@ -297,11 +336,12 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
         addresses: Shares::new(options.handshakes_per_address_max),
         identities: Shares::new(options.connections_per_identity_max),
         ready,
+        tunnels,
     });
     let mut handshakes = JoinSet::new();
     loop {
         tokio::select! {
-            accepted = listener.accept(), if handshakes.len() < options.handshakes_max.max(1) => match accepted {
+            accepted = next(&listener, &mut from_inlet), if handshakes.len() < options.handshakes_max.max(1) => match accepted {
                 Ok((tcp, remote_addr)) => {
                     let place = Arc::clone(&places).try_acquire_owned().ok();
                     let share = Shares::take(&door.addresses, remote_addr.ip());
@@ -319,6 +359,15 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
             Some(_) = handshakes.join_next() => {}
             () = door.ready.closed() => return,
         }
+    }
+}
+
+/// The next connection from the port or from the inlet. Cancel safe.
+async fn next(listener: &Listener, from_inlet: &mut mpsc::Receiver<Stream>) -> io::Result<(Stream, SocketAddr)> {
+    tokio::select! {
+        biased;
+        Some(stream) = from_inlet.recv() => stream.peer_addr().map(|from| (stream, from)),
+        accepted = listener.accept() => accepted,
     }
 }
 
@@ -344,6 +393,15 @@ impl HandshakeContext {
             Ok(Ok(connection)) => connection,
         };
         let (stream, mut peer) = connection;
+        let wants_tunnel = stream.get_ref().1.alpn_protocol() == Some(ALPN_TUNNEL);
+        let guarded = Guarded::new(stream, peer.proof.chain.first(), self.tls.revocations());
+        if wants_tunnel {
+            // Tunnels have limits of their own, so that they leave room for this node's own callers.
+            if let Some(tunnels) = &self.tunnels {
+                let _ = tunnels.send(TunnelCall { connection: Box::new(guarded), caller: peer }).await;
+            }
+            return;
+        }
         let Some(of_identity) = Shares::take(&self.identities, peer.identity.actor_id()) else {
             self.counters.crowded.fetch_add(1, Ordering::Relaxed);
             debug!(identity = %peer.identity, "too many connections of one identity");
@@ -352,7 +410,6 @@ impl HandshakeContext {
         drop(share);
         self.counters.accepted.fetch_add(1, Ordering::Relaxed);
         self.tls.opened(&peer.proof);
-        let guarded = Guarded::new(stream, peer.proof.chain.first(), self.tls.revocations());
         let stream = Gathered::new(guarded);
         let open = Arc::new(());
         peer.open = Arc::downgrade(&open);
@@ -365,7 +422,7 @@ impl HandshakeContext {
         let stream = TlsAcceptor::from(configuration).accept(tcp).await?;
         let session = stream.get_ref().1;
         let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
-        if session.alpn_protocol() != Some(ALPN_H2) {
+        if !matches!(session.alpn_protocol(), Some(ALPN_H2 | ALPN_TUNNEL)) {
             return Err(invalid("the caller does not speak HTTP/2".into()));
         }
         let chain: Vec<_> = session.peer_certificates().unwrap_or_default().to_vec();
@@ -382,45 +439,5 @@ impl HandshakeContext {
             open: Weak::new(),
         };
         Ok((stream, peer))
-    }
-}
-
-/// Counts the connections or handshakes of each key, up to `max`.
-struct Shares<K: Ord> {
-    counts: Mutex<BTreeMap<K, usize>>,
-    max: usize,
-}
-
-/// One unit of a key's quota. Dropping it releases the unit.
-struct Share<K: Ord> {
-    shares: Arc<Shares<K>>,
-    key: K,
-}
-
-impl<K: Ord + Copy> Shares<K> {
-    fn new(max: usize) -> Arc<Self> {
-        Arc::new(Self { counts: Mutex::new(BTreeMap::new()), max })
-    }
-
-    fn take(shares: &Arc<Self>, key: K) -> Option<Share<K>> {
-        let mut counts = shares.counts.lock().unwrap_or_else(PoisonError::into_inner);
-        let count = counts.get(&key).copied().unwrap_or(0);
-        if count >= shares.max {
-            return None;
-        }
-        counts.insert(key, count + 1);
-        Some(Share { shares: Arc::clone(shares), key })
-    }
-}
-
-impl<K: Ord> Drop for Share<K> {
-    fn drop(&mut self) {
-        let mut counts = self.shares.counts.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(count) = counts.get_mut(&self.key) {
-            *count -= 1;
-            if *count == 0 {
-                counts.remove(&self.key);
-            }
-        }
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! files ─► TlsReloader ─┬► ServerTls ─► Acceptor ─► TlsConnection ─► tonic server(plane) ─► PlaneLayer ─► services
-//!                       └► ClientTls ─► PeerChannels: one connection per (node, lane)
+//!                       └► ClientTls ─► PeerChannels: one connection per (node, lane) ─► Tunnels: which way
 //! ```
 //! Every listener uses TLS. A caller's identity comes only from its certificate, is parsed once per connection, and
 //! travels with each request as [`PeerIdentity`]. `domain::access` decides what the caller may do inside its plane.
@@ -17,14 +17,17 @@ mod plane;
 mod relayed_identity;
 mod reload;
 mod settings;
+mod shares;
 mod tls;
+mod tunnels;
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 
 pub use acceptor::{
-    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, Incoming, PeerIdentity, TlsConnection,
+    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, Incoming, Inlet, PeerIdentity, TlsConnection,
+    TunnelCall,
 };
 pub use admissions::Admissions;
 pub use install::InstallError;
@@ -35,6 +38,7 @@ pub use reload::chain as error_chain;
 pub use reload::{REVOKED_FILE, ReloadError, ReloadStatus, Reloaded, TlsReloader};
 pub use settings::TlsSettings;
 pub use tls::{ServerTls, ServerTlsError};
+pub use tunnels::{Inlets, Map, Tunnels, Way};
 
 use plantao_domain::ClusterTime;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

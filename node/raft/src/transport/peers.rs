@@ -3,7 +3,10 @@
 //! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::send_to`] records where it was
 //! found.
 
-use plantao_client_core::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
+use super::tunnels::{Tunnels, Way};
+use plantao_client_core::transport::{
+    ChannelError, ChannelOptions, ClientTls, ExpectedServer, Later, Target, channel_by, connect,
+};
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -63,8 +66,16 @@ struct Cached {
     address: String,
     generation: u64,
     channel: Channel,
+    /// The way of its latest connection.
+    way: Arc<Mutex<Way>>,
     /// What its callers keep open on it.
     kept: Option<Arc<dyn Any + Send + Sync>>,
+}
+
+impl Cached {
+    fn way(&self) -> Way {
+        *self.way.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 /// What is open, and to where calls go.
@@ -79,7 +90,7 @@ struct Open {
 /// The channels of this node to others: at most one per node and lane, so bounded by the membership.
 #[derive(Clone)]
 pub struct PeerChannels {
-    tls: ClientTls,
+    tunnels: Tunnels,
     routes: Arc<BTreeMap<u64, String>>,
     open: Arc<Mutex<Open>>,
 }
@@ -91,9 +102,19 @@ impl fmt::Debug for PeerChannels {
 }
 
 impl PeerChannels {
-    /// With no channel yet.
+    /// With no channel yet, and only the direct way to each node.
     pub fn new(tls: ClientTls) -> Self {
-        Self { tls, routes: Arc::default(), open: Arc::default() }
+        Self::over(Tunnels::new(tls, 0))
+    }
+
+    /// With no channel yet, and all the ways that `tunnels` knows.
+    pub fn over(tunnels: Tunnels) -> Self {
+        Self { tunnels, routes: Arc::default(), open: Arc::default() }
+    }
+
+    /// The ways of its connections.
+    pub fn tunnels(&self) -> &Tunnels {
+        &self.tunnels
     }
 
     /// Reaches these nodes at these addresses, whatever a caller names: where this node sees a peer at another address than
@@ -104,10 +125,10 @@ impl PeerChannels {
         self
     }
 
-    /// The same identity and routes with connections of its own: to try an address while calls go on elsewhere.
+    /// The same identity and routes with direct connections of its own: to try an address while calls go on elsewhere.
     #[must_use]
     pub fn apart(&self) -> Self {
-        Self { tls: self.tls.clone(), routes: Arc::clone(&self.routes), open: Arc::default() }
+        Self { routes: Arc::clone(&self.routes), ..Self::new(self.tunnels.tls().clone()) }
     }
 
     /// From now on calls to `node` go to `address`, whatever a caller names.
@@ -142,11 +163,40 @@ impl PeerChannels {
     }
 
     /// Whether the computer of `node` refuses a new connection, as it does when the process has ended; see
-    /// [`ClientTls::is_refused_at`].
+    /// [`ClientTls::is_refused_at`]. Never for a node that cannot be called, because a router would be the one that refuses.
     pub async fn refuses(&self, node: u64, address: &str, time_max: Duration) -> bool {
+        if self.tunnels.way(node) != Way::Direct {
+            return false;
+        }
         let found = self.open.lock().unwrap_or_else(PoisonError::into_inner).found.get(&node).cloned();
         let address = self.routes.get(&node).or(found.as_ref()).map_or(address, String::as_str);
-        self.tls.is_refused_at(address, time_max).await
+        self.tunnels.tls().is_refused_at(address, time_max).await
+    }
+
+    /// The way of the latest connection on this lane to `node`.
+    pub fn way(&self, node: u64, lane: Lane) -> Way {
+        let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        open.channels.get(&(node, lane)).map_or_else(|| self.tunnels.way(node), Cached::way)
+    }
+
+    /// The nodes to which some lane takes a detour, each with its address.
+    pub fn detoured(&self) -> BTreeMap<u64, String> {
+        let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let detoured = open.channels.iter().filter(|(_, cached)| cached.way() != Way::Direct);
+        detoured.map(|((node, _), cached)| (*node, cached.address.clone())).collect()
+    }
+
+    /// Whether `node` answers a direct call in time for a heartbeat.
+    pub async fn answers_directly(&self, node: u64, address: &str) -> bool {
+        let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
+        connect(self.tunnels.tls(), &target, Lane::Heartbeat.options().connect_timeout).await.is_ok()
+    }
+
+    /// Closes the channels to `node` that take a worse way than `way`, once the calls on them have ended.
+    pub fn switch_to(&self, node: u64, way: Way) {
+        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        open.channels.retain(|(id, _), cached| *id != node || cached.way() <= way);
+        self.tunnels.note(node, way);
     }
 
     fn cached<T>(
@@ -156,7 +206,7 @@ impl PeerChannels {
         lane: Lane,
         give: impl FnOnce(&mut Cached) -> T,
     ) -> Result<T, ChannelError> {
-        let generation = self.tls.generation();
+        let generation = self.tunnels.tls().generation();
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let Open { channels: cached, found: places } = &mut *open;
         let address = self.routes.get(&node).or_else(|| places.get(&node)).map_or(address, String::as_str);
@@ -168,12 +218,32 @@ impl PeerChannels {
         }
         // Those of other lanes too: one that is seldom used would go on showing the old certificate for as long.
         cached.retain(|_, cached| cached.generation == generation);
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
-        let channel = channel(&self.tls, &target, &lane.options())?;
-        let mut entry = Cached { address: address.to_owned(), generation, channel, kept: None };
+        let way = Arc::new(Mutex::new(self.tunnels.way(node)));
+        let channel = self.open_channel(node, address, lane, Arc::clone(&way))?;
+        let mut entry = Cached { address: address.to_owned(), generation, channel, way, kept: None };
         let given = give(&mut entry);
         cached.insert((node, lane), entry);
         Ok(given)
+    }
+
+    /// Each connection of the channel writes its way into `taken`.
+    fn open_channel(
+        &self,
+        node: u64,
+        address: &str,
+        lane: Lane,
+        taken: Arc<Mutex<Way>>,
+    ) -> Result<Channel, ChannelError> {
+        let (tunnels, called) = (self.tunnels.clone(), address.to_owned());
+        let dial = move || -> Later<'static, _> {
+            let (tunnels, called, taken) = (tunnels.clone(), called.clone(), Arc::clone(&taken));
+            Box::pin(async move {
+                let (connection, way) = tunnels.dial(node, &called, &lane.options()).await?;
+                *taken.lock().unwrap_or_else(PoisonError::into_inner) = way;
+                Ok(connection)
+            })
+        };
+        channel_by(Arc::new(dial), address, &lane.options())
     }
 
     /// Closes the channels to a node that was removed, once the calls on them have ended.

@@ -121,9 +121,9 @@ impl PlaneLayer {
         self.plane
     }
 
+    /// Whether the certificate of an open connection is still good.
     #[allow(clippy::result_large_err)]
-    fn check(&self, peer: Option<&PeerIdentity>, path: &str) -> Result<(), Status> {
-        let peer = peer.ok_or_else(no_identity)?;
+    pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
         let now = system_time(self.clock.now());
         if unix_seconds(now) > peer.not_after {
             return Err(Status::unauthenticated("the certificate expired while connected; renew it and connect again"));
@@ -134,9 +134,13 @@ impl PlaneLayer {
                  connect again",
             )
         })?;
-        if !self.tls.admissions().admit(&peer.leaf) {
-            return Err(without_lease(peer));
-        }
+        if self.tls.admissions().admit(&peer.leaf) { Ok(()) } else { Err(without_lease(peer)) }
+    }
+
+    #[allow(clippy::result_large_err)]
+    fn check(&self, peer: Option<&PeerIdentity>, path: &str) -> Result<(), Status> {
+        let peer = peer.ok_or_else(no_identity)?;
+        self.check_certificate(peer)?;
         if !self.plane.admits(&peer.identity) {
             return Err(error_status(
                 Code::PermissionDenied,

@@ -5,6 +5,7 @@
 use super::Admissions;
 use super::acceptor::{PeerIdentity, PresentedChain};
 use plantao_client_core::identity::Slug;
+use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
 use plantao_client_core::transport::{ALPN_H2, Credentials, Leaf, LeafError, Revocations, TlsVersions, provider};
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
@@ -183,7 +184,7 @@ pub(super) fn prepare(
         .map_err(ServerTlsError::Configuration)?
         .with_client_cert_verifier(Arc::clone(&verifier))
         .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified)));
-    configuration.alpn_protocols = vec![ALPN_H2.to_vec()];
+    configuration.alpn_protocols = vec![ALPN_H2.to_vec(), ALPN_TUNNEL.to_vec()];
     // A resumed session would skip the look at the caller's certificate (RFC 8446 section 2.2).
     configuration.send_tls13_tickets = 0;
     configuration.session_storage = Arc::new(NoServerSessionStorage {});

@@ -6,6 +6,7 @@ use crate::about::About;
 use crate::api::convert::status as status_of;
 use crate::health::{self, Timeline};
 use crate::lead::hand_over;
+use crate::links;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
@@ -52,8 +53,7 @@ impl AdminServices {
     }
 
     fn links(&self, status: &consensus::Status) -> Vec<Link> {
-        let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
-        self.requests.consensus().reachability().links(&voters, Instant::now())
+        links::known(self.requests.consensus(), status)
     }
 
     fn warnings(&self, status: &consensus::Status, links: &[Link], images: &ImagesReport) -> Vec<v1::Warning> {
@@ -130,13 +130,8 @@ impl AdminServices {
             );
         }
         let cut = |a: u64, b: u64| links.iter().any(|link| link.cut && (link.from, link.to) == (a, b));
-        let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
-        for link in links.iter().filter(|link| link.cut) {
-            let both = cut(link.to, link.from);
-            if both && link.from > link.to {
-                // Told with the other direction.
-                continue;
-            }
+        let name = |id: u64| links::name(status, id);
+        for (link, both) in links::cut_pairs(links) {
             let (from, to, seconds) = (name(link.from), name(link.to), link.lasting.as_secs());
             let message = if both {
                 format!("{from} and {to} have not reached each other for {seconds} s, though both are up")
@@ -225,7 +220,7 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
             leader_contact_ms: contact.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
             journal_backlog: self.requests.journal().backlog().borrow().waiting(),
             warnings: self.warnings(&status, &links, &images),
-            links: links.iter().map(|link| convert::link(link, now_ms)).collect(),
+            links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
             images: Some(convert::images(&images)),
             lead: Some(lead),
             format_level: self.requests.level().map_err(|error| status_of(&error))?,

@@ -9,7 +9,7 @@ use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_data::images::keeping::ImagesReport;
 use plantao_node_data::requests::Written;
 use plantao_node_data::requests::{Error, Requests};
-use plantao_node_raft::consensus::{Link, MemberStatus};
+use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1 as admin;
@@ -136,17 +136,5 @@ pub(crate) fn images(report: &ImagesReport) -> admin::ImageCopies {
         open_uploads: report.head.open_uploads.into(),
         tombstones: report.head.tombstones,
         nodes: nodes.collect(),
-    }
-}
-
-/// A link, on this node's clock.
-pub(crate) fn link(link: &Link, now_ms: i64) -> admin::Link {
-    let lasting_ms = i64::try_from(link.lasting.as_millis()).unwrap_or(i64::MAX);
-    admin::Link {
-        from_node_id: link.from,
-        to_node_id: link.to,
-        reachable: link.reachable,
-        since_ms: now_ms.saturating_sub(lasting_ms),
-        cut: link.cut,
     }
 }

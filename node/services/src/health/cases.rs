@@ -114,6 +114,10 @@ cases! {
     QUORUM_OK = "D12", "ok", Ok, "leader {0}; {1} of {2} voters reachable", "";
     QUORUM_EDGE = "D12", "edge", Attention, "{1} of {2} voters reachable: one more lost and nothing can be written",
         "bring the missing voters back: plantao status names them";
+    QUORUM_HUB = "D12", "hub", Attention, "units reach each other only through {0}: if it stops, they cannot write",
+        "give the units a second way: forward port 7402 to one unit, use IPv6, or add a second public machine";
+    QUORUM_HUB_OF_SOME = "D12", "hub-of-some", Attention, "if {0} stops, these cannot write: {1}",
+        "give them a second way: forward port 7402 to a voting unit, use IPv6 in all units, or add a second public machine";
     QUORUM_LOST = "D12", "lost", Bad, "no leader is known; {1} of {2} voters reachable",
         "bring stopped voters back, mend their links; never wipe one";
     LINKS_OK = "D13", "ok", Ok, "no link between nodes is cut", "";

@@ -5,6 +5,7 @@ use super::cases::{self, Case};
 use super::encryption::Encryption;
 use super::facts::{Facts, Volume, VolumeKind};
 use plantao_node_raft::consensus::Suspension;
+use plantao_text::links::Hub;
 use std::time::Duration;
 
 /// Below these shares of a disk somebody should look, and act.
@@ -251,7 +252,13 @@ fn quorum(facts: &Facts) -> Finding {
         Some(_) if facts.voters > 1 && facts.voters_reached <= needed && facts.voters_reached < facts.voters => {
             &cases::QUORUM_EDGE
         }
-        Some(_) => &cases::QUORUM_OK,
+        Some(_) => match facts.hubs.first() {
+            Some(Hub { name, strands: None }) => return found(&cases::QUORUM_HUB, [name.clone()]),
+            Some(Hub { name, strands: Some(names) }) => {
+                return found(&cases::QUORUM_HUB_OF_SOME, [name.clone(), names.join(", ")]);
+            }
+            None => &cases::QUORUM_OK,
+        },
     };
     found(case, [leader, facts.voters_reached.to_string(), facts.voters.to_string()])
 }

@@ -40,6 +40,10 @@ fn key(slot: &'static str, mode: u32, with_data: bool) -> KeySource {
     KeySource { slot, file: Some(KeyFile { mode, with_data }) }
 }
 
+fn hub(strands: Option<Vec<String>>) -> plantao_text::links::Hub {
+    plantao_text::links::Hub { name: "cofre".to_owned(), strands }
+}
+
 fn good() -> Facts {
     Facts {
         now_seconds: NOW,
@@ -56,6 +60,7 @@ fn good() -> Facts {
         roots: Ok(Roots { count: 1, last_not_after: NOW + 3_000 * DAY_SECONDS }),
         peer_listen: "0.0.0.0:7402".parse().unwrap(),
         peer_address: "centro.example:7402".to_owned(),
+        hubs: Vec::new(),
         links: vec![
             link("centro", "jardins"),
             link("jardins", "centro"),
@@ -148,6 +153,8 @@ fn every_fault_is_found_and_nothing_else_is() {
         ("D11 unknown", Box::new(|facts| facts.links.retain(|link| !link.to_us))),
         ("D12 edge", Box::new(|facts| facts.voters_reached = 2)),
         ("D12 lost", Box::new(|facts| facts.leader = None)),
+        ("D12 hub", Box::new(|facts| facts.hubs = vec![hub(None)])),
+        ("D12 hub-of-some", Box::new(|facts| facts.hubs = vec![hub(Some(vec!["moema".to_owned()]))])),
         ("D13 cut", Box::new(|facts| (facts.links[4].reachable, facts.links[4].cut) = (false, true))),
         ("D14 closed", Box::new(|facts| facts.sealed = true)),
         ("D15 missing", Box::new(|facts| facts.keys[0].file = None)),

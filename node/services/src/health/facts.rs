@@ -137,6 +137,8 @@ pub(super) struct Facts {
     pub(super) peer_listen: SocketAddr,
     pub(super) peer_address: String,
     pub(super) links: Vec<LinkSeen>,
+    /// The nodes whose failure would cut others off.
+    pub(super) hubs: Vec<plantao_text::links::Hub>,
     pub(super) leader: Option<String>,
     /// Voters, and those of them that this node reaches, itself included.
     pub(super) voters: usize,

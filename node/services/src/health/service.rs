@@ -131,6 +131,7 @@ impl HealthServices {
             peer_listen: setup.peer_listen,
             peer_address: setup.peer_address.clone(),
             links: links.iter().map(link).collect(),
+            hubs: crate::links::hubs(&status, &links),
             leader: status.leader.map(name),
             voters: voters.len(),
             voters_reached: voters.iter().filter(|id| **id == status.node || reached.contains(id)).count(),

@@ -6,21 +6,27 @@
 //! tool: Invite(key, certificate) ─►│─► machine: number, certificate, roots
 //! ```
 //! The first machine that applies keeps the invitation. Nothing is stored, and nothing changes before the operator accepts.
+//!
+//! A machine cannot call a node behind NAT. The operator then names the machine's address, and this node calls it. The
+//! machine is still the TLS client on that connection, so all checks stay the same.
 
 use plantao_client_core::identity::Identity;
-use plantao_client_core::transport::Fingerprint;
-use plantao_node_raft::transport::TlsReloader;
+use plantao_client_core::transport::{Fingerprint, Network};
+use plantao_node_base::config::address;
+use plantao_node_raft::transport::{Inlet, TlsReloader};
 use plantao_proto::admin::v1::{Applicant, InviteRequest, InviteResponse};
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinRequest, JoinResponse};
 use prost::Message;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tonic::Status;
 
 /// An invitation closes this long after the operator's command has ended.
 const OPEN_FOR: Duration = Duration::from_secs(10);
+/// The time of one call to a machine, and the pause between two. The machine listens only while it needs a connection.
+const CALL_EVERY: Duration = Duration::from_secs(1);
 const OPEN_MAX: usize = 64;
 const APPLICATION_BYTES_MAX: usize = 16 << 10;
 
@@ -28,11 +34,14 @@ const APPLICATION_BYTES_MAX: usize = 16 << 10;
 #[derive(Clone)]
 pub struct Invitations {
     tls: Arc<TlsReloader>,
+    /// Where calls to machines begin, and the peer port that serves them.
+    calls: Option<(Network, Inlet)>,
     open: Arc<Mutex<BTreeMap<Vec<u8>, Open>>>,
 }
 
 struct Open {
     until: Instant,
+    next_call: Instant,
     invite: InviteRequest,
     application: Option<ApplyRequest>,
     joined: Option<JoinResponse>,
@@ -50,7 +59,13 @@ impl Invitations {
     /// None are open.
     #[must_use]
     pub fn new(tls: Arc<TlsReloader>) -> Self {
-        Self { tls, open: Arc::default() }
+        Self { tls, calls: None, open: Arc::default() }
+    }
+
+    /// Also calls the machines that cannot call this node, and lets `peer_port` serve them.
+    #[must_use]
+    pub fn calling(self, network: Network, peer_port: Inlet) -> Self {
+        Self { calls: Some((network, peer_port)), ..self }
     }
 
     pub(super) fn host(&self) -> Identity {
@@ -59,17 +74,34 @@ impl Invitations {
 
     pub(super) fn invite(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
         let key = Fingerprint::from_bytes(&invite.key).ok_or_else(|| Status::invalid_argument("key: 32 bytes"))?;
-        let (mut all, until) = (self.open(), Instant::now() + OPEN_FOR);
-        let open = match all.remove(&*invite.key) {
+        if !invite.call_address.is_empty() {
+            address::check(&invite.call_address).map_err(|fault| Status::invalid_argument(fault.to_string()))?;
+        }
+        let now = Instant::now();
+        let (mut all, until) = (self.open(), now + OPEN_FOR);
+        let mut open = match all.remove(&*invite.key) {
             Some(open) => Open { until, invite, ..open },
             None if all.len() >= OPEN_MAX => return Err(Status::resource_exhausted("too many invitations are open")),
-            None => Open { until, invite, application: None, joined: None, delivered: false },
+            None => Open { until, next_call: now, invite, application: None, joined: None, delivered: false },
         };
         self.tls.server().admissions().invite(key, until);
+        if !open.invite.call_address.is_empty() && !open.delivered && open.next_call <= now {
+            open.next_call = now + CALL_EVERY;
+            self.call(open.invite.call_address.clone());
+        }
         let node_fingerprint = self.tls.client().credentials().leaf().fingerprint.as_bytes().to_vec().into();
         let answer = InviteResponse { node_fingerprint, applicant: open.applicant(), delivered: open.delivered };
         all.insert(key.as_bytes().to_vec(), open);
         Ok(answer)
+    }
+
+    fn call(&self, address: String) {
+        let Some((network, peer_port)) = self.calls.clone() else { return };
+        plantao_node_base::work::spawn(async move {
+            if let Ok(Ok(stream)) = timeout(CALL_EVERY, network.connect(&address, None)).await {
+                peer_port.accept(stream).await;
+            }
+        });
     }
 
     pub(super) fn is_open(&self, key: &[u8]) -> bool {

@@ -37,8 +37,10 @@ pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerC
     loop {
         sleep(PAUSE).await;
         let members = requests.consensus().status().members;
+        // A new node hears the leader before it has received the list of members.
+        let is_member = members.iter().any(|member| member.id == us.node);
         let mut holders = members.into_iter().filter(|member| member.id != us.node && member.member.keyed).peekable();
-        if holders.peek().is_none() && !told && requests.consensus().leader().is_some() {
+        if holders.peek().is_none() && is_member && !told && requests.consensus().leader().is_some() {
             warn!("no other unit can hand over the root key: stop this node and run `plantaod unseal`");
             told = true;
         }

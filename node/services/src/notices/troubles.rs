@@ -1,7 +1,9 @@
 //! Finds the problems that deserve an e-mail. The leader watches the network, and each node watches itself.
 
+use crate::links;
 use crate::pages::{PageState, Pages};
 use plantao_node_data::requests::{Error, Requests};
+use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::Warning;
 use plantao_text::notices::Trouble;
 use std::collections::BTreeMap;
@@ -62,15 +64,28 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings, pages: &Pages) -> R
     if !watches_network {
         return Ok(sight);
     }
-    sight.watched.extend(["network-".to_owned(), "silent-".to_owned()]);
+    sight.watched.extend(["network-", "silent-", "link-"].map(str::to_owned));
     if !requests.unreviewed_emergencies()?.is_empty() {
         sight.troubles.insert("network-emergency".to_owned(), (Trouble::emergency(), Duration::ZERO));
     }
-    let silent: Vec<_> =
-        status.members.iter().filter_map(|one| Some((one, consensus.reachability().silent_for(one.id)?))).collect();
-    let voters = status.members.iter().filter(|one| one.voter).count();
-    let spare = (voters.saturating_sub(1) / 2).saturating_sub(silent.iter().filter(|(one, _)| one.voter).count());
-    for (one, lasting) in silent {
+    let links = links::known(consensus, &status);
+    let topology = links::topology(&status, &links);
+    let name = |node| links::name(&status, node);
+    for (link, _) in links::cut_pairs(&links) {
+        let (one, other) = (link.from.min(link.to), link.from.max(link.to));
+        let is_lost = |own: &&Link| {
+            own.from == status.node && [one, other] == [own.from.min(own.to), own.from.max(own.to)] && !own.reachable
+        };
+        let trouble = Trouble::cut_link(
+            [&name(one), &name(other)],
+            links.iter().find(is_lost).map(|own| name(own.to)).as_deref(),
+            &Vec::from_iter(topology.hubs().iter().map(|hub| name(hub.node))),
+        );
+        sight.troubles.insert(format!("link-{one}-{other}"), (trouble, link.lasting));
+    }
+    let spare = topology.spare().unwrap_or(0);
+    let silent = links.iter().filter(|link| link.from == status.node && !link.reachable && !link.cut);
+    for (one, lasting) in silent.filter_map(|link| Some((status.member(link.to)?, link.lasting))) {
         let trouble = if one.member.keyed { Trouble::silent_unit } else { Trouble::silent_off_site };
         sight.troubles.insert(format!("silent-{}", one.id), (trouble(&one.member.name, spare), lasting));
     }

@@ -2,6 +2,7 @@
 //!
 //! One of the nodes that reach each other sends: the off-site node, or else the one with the lowest number. A unit that
 //! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
+//! A unit that has lost its relay does not wait, because without that relay there is probably no leader at all.
 
 use super::Notices;
 use super::courier::Courier;
@@ -106,6 +107,9 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
     let Some(own) = able.min_by_key(|one| (one.member.keyed, one.id)).filter(|one| one.id == status.node) else {
         return Ok(None);
     };
+    if let Some(relay) = consensus.reachability().lost_relay().filter(|_| status.leader.is_none()) {
+        return Ok(Some(Trouble::lost_hub(&own.member.name, &crate::links::name(&status, relay))));
+    }
     if own.member.keyed && lasting < UNIT_WAITS {
         for off_site in silent.iter().filter(|one| !one.member.keyed) {
             let incident = rows::incident(&**notices.requests.state(), &format!("silent-{}", off_site.id))?;

@@ -1,7 +1,7 @@
 //! What Linux says about this machine, as the default answers. Nothing here sends a packet.
 
 use std::fs;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -45,6 +45,28 @@ fn local_addresses(trie: &str) -> Vec<Ipv4Addr> {
     found
 }
 
+/// A lasting IPv6 address by which other networks can call this machine.
+pub(super) fn ipv6_address() -> Option<Ipv6Addr> {
+    lasting_ipv6(&fs::read_to_string("/proc/net/if_inet6").ok()?)
+}
+
+/// The columns are address, interface number, prefix length, scope, flags and interface.
+fn lasting_ipv6(table: &str) -> Option<Ipv6Addr> {
+    /// A privacy address changes every day, and a deprecated one is about to go.
+    const TEMPORARY_OR_DEPRECATED: u32 = 0x01 | 0x20;
+    let lasting = table.lines().filter_map(|line| {
+        let [address, _, _, "00", flags, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else { return None };
+        let lasts = u32::from_str_radix(flags, 16).ok()? & TEMPORARY_OR_DEPRECATED == 0;
+        u128::from_str_radix(address, 16).ok().filter(|_| lasts).map(Ipv6Addr::from)
+    });
+    lasting.min_by_key(Ipv6Addr::is_unique_local)
+}
+
+/// Whether a listener on `[::]` accepts both IPv6 and IPv4.
+pub(super) fn is_dual_stack() -> bool {
+    fs::read_to_string("/proc/sys/net/ipv6/bindv6only").is_ok_and(|only| only.trim() == "0")
+}
+
 /// The mounted medium that is not the one for keys, if there is exactly one.
 pub(super) fn removable_medium() -> Option<String> {
     let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
@@ -69,6 +91,16 @@ pub(super) fn disk_kind(path: &Path) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_default_ipv6_address_is_global_and_lasts() {
+        let table = "00000000000000000000000000000001 01 80 10 80       lo\n\
+                     fe800000000000000000000000000007 02 40 20 80     eth0\n\
+                     fd000000000000000000000000000007 02 40 00 80     eth0\n\
+                     20010db80000000000000000000000aa 02 40 00 01     eth0\n\
+                     20010db8000000000000000000000007 02 40 00 00     eth0\n";
+        assert_eq!(lasting_ipv6(table), "2001:db8::7".parse().ok());
+    }
 
     #[test]
     fn the_default_address_is_neither_loopback_nor_a_bridge_nor_a_broadcast() {

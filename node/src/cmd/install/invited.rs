@@ -1,20 +1,23 @@
 //! `plantaod join INVITATION`: a further machine. `join::invitations` shows the messages.
 
+use super::called;
 use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use crate::app::Platform;
 use crate::cmd::console::Console;
 use crate::cmd::join::make_directory;
 use crate::cmd::unseal::read_phrase;
 use crate::config::Config;
+use crate::config::address::is_loopback;
 use crate::crypto::recovery_phrase::RecoveryPhrase;
 use crate::entropy::SystemEntropy;
 use crate::join::call_back::{self, Found};
 use crate::join::convert;
 use crate::storage::fs::DataDir;
 use anyhow::{Context as _, anyhow, bail, ensure};
+use plantao_client::config::Ports;
 use plantao_client::pki::{Invitation, KeyRequest, confirmation_code};
 use plantao_client::time::format_rfc3339;
-use plantao_client::transport::{ChannelOptions, channel, unix_seconds};
+use plantao_client::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use plantao_text::install as say;
@@ -52,33 +55,31 @@ pub(in crate::cmd) async fn join(
         console.say(say::finished(console.lang, name));
         return Ok(());
     }
-    let (tls, target, lang) = (invitation.tls()?, invitation.target(), console.lang);
+    let (tls, target, lang) = (tls(invitation, &mut machine, console)?, invitation.target(), console.lang);
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
-    let offer = client
-        .apply(ApplyRequest::default())
-        .await
-        .map_err(failure)
-        .with_context(|| {
-            format!(
-                "no open invitation at {}: keep `plantao member add` running, and open that port in the firewall",
-                target.address
-            )
-        })?
-        .into_inner();
+    let offer = ask_for_offer(&mut client, invitation).await?;
     compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
     let purpose = if offer.keyed { Purpose::Unit } else { Purpose::OffSite };
     let ports = machine.ask_address()?;
     let why = "no unit is left to hand over the root key: add --recovery-file FILE";
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
-    if let Found::NoName { why } | Found::NotUs { why } =
-        call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, "", &SystemEntropy).await
-    {
-        return Err(anyhow!(why).context(format!(
-            "the network cannot call this machine at {}: correct the address or the firewall, and repeat this command",
-            ports.peer()
-        )));
+    let found = match invitation.is_called {
+        true => Found::Us,
+        false => call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, "", &SystemEntropy).await,
+    };
+    match found {
+        Found::Us | Found::Unknown { .. } => {}
+        Found::NotUs { .. } if offer.has_tunnels && is_loopback(&ports.peer()) == is_loopback(&target.address) => {
+            console.say(say::calls_out_only(lang, ports.peer()));
+        }
+        Found::NoName { why } | Found::NotUs { why } => {
+            return Err(anyhow!(why).context(format!(
+                "the network cannot call this machine at {}: correct the address or the firewall, and repeat this command",
+                ports.peer()
+            )));
+        }
     }
 
     let (key, page_key) = (KeyRequest::new(None)?, KeyRequest::new(None)?);
@@ -108,6 +109,44 @@ pub(in crate::cmd) async fn join(
     start(&machine, &config).await?;
     console.say(say::joined(lang, &invitation.name, joined.identity.cluster_name));
     joined.rooted.context("the paper passphrase did not open the root key: stop the node and run `plantaod unseal`")
+}
+
+/// The machine's credentials, on the network by which it meets the inviting node.
+fn tls(invitation: &Invitation, machine: &mut Machine<'_>, console: Console) -> anyhow::Result<ClientTls> {
+    if !invitation.is_called {
+        return Ok(invitation.tls()?);
+    }
+    let listener = machine.expect_call(&Ports::of_peer(&invitation.address).context("the invitation has no port")?)?;
+    console.say(say::waiting_for_call(console.lang, &invitation.address));
+    Ok(invitation.tls()?.with_network(called::network(listener)))
+}
+
+/// What the machine is invited as.
+async fn ask_for_offer(
+    client: &mut JoinServiceClient<Channel>,
+    invitation: &Invitation,
+) -> anyhow::Result<ApplyResponse> {
+    let (began, Invitation { address, .. }) = (Instant::now(), invitation);
+    loop {
+        let cause = match client.apply(ApplyRequest::default()).await {
+            Ok(offer) => return Ok(offer.into_inner()),
+            Err(status) => failure(status),
+        };
+        if !invitation.is_called {
+            return Err(cause.context(format!(
+                "no open invitation at {address}: keep `plantao member add` running, and open that port in the firewall. \
+                 If that machine is behind CGNAT, begin with a machine that has a public address: plantao member add NAME \
+                 --off-site --call HOST"
+            )));
+        }
+        if began.elapsed() >= SILENCE_MAX {
+            return Err(cause.context(format!(
+                "the network did not call this machine at {address}: keep `plantao member add` running, check that address, \
+                 and open that port in this machine's firewall"
+            )));
+        }
+        sleep(ASK_EVERY).await;
+    }
 }
 
 async fn start(machine: &Machine<'_>, config: &Config) -> anyhow::Result<()> {

@@ -93,6 +93,8 @@ pub(in crate::cmd) struct Machine<'a> {
     service: Service,
     /// For the certificate; other nodes call the first.
     pub(super) hosts: Vec<SubjectName>,
+    /// The address at which the inviting node calls this machine, if it does.
+    called_at: Option<SubjectName>,
     pub(super) unfinished: Option<Unfinished>,
     /// Only paths that held nothing before.
     written: Vec<PathBuf>,
@@ -135,6 +137,7 @@ impl MachineArguments {
             keys,
             service,
             hosts,
+            called_at: None,
             unfinished,
             written,
             lock: None,
@@ -143,9 +146,24 @@ impl MachineArguments {
 }
 
 impl Machine<'_> {
+    /// The operator has named this machine's address in the invitation. Gives the listener at which the call arrives.
+    pub(super) fn expect_call(&mut self, called_at: &Ports) -> anyhow::Result<SocketAddr> {
+        let (first, host) = (self.arguments.port, called_at.host.parse()?);
+        ensure!(
+            called_at.first == first,
+            "the invitation is for a machine with --port {}: give `plantao member add` and this command the same --port",
+            called_at.first
+        );
+        let listener = SocketAddr::new(self.listen_ip(Some(self.arguments.host.first().unwrap_or(&host))), first + 2);
+        TcpListener::bind(listener).with_context(|| format!("{listener} cannot be opened: choose another --port"))?;
+        self.called_at = Some(host);
+        Ok(listener)
+    }
+
     pub(super) fn ask_address(&mut self) -> anyhow::Result<Ports> {
         let own = if self.is_trial() { vec![Ipv4Addr::LOCALHOST] } else { defaults::addresses() };
-        let (given, default) = (self.arguments.host.first().cloned(), own.first().map(ToString::to_string));
+        let given = self.arguments.host.first().or(self.called_at.as_ref()).cloned();
+        let default = own.first().map(ToString::to_string).or_else(|| Some(defaults::ipv6_address()?.to_string()));
         let host: SubjectName = self.console.ask(("--host", given), &say::ask_address(self.console.lang), default)?;
         let local = own.into_iter().chain([Ipv4Addr::LOCALHOST]).map(|address| SubjectName::Ip(address.into()));
         let named = [host.clone()].into_iter().chain(self.arguments.host.clone());
@@ -294,13 +312,20 @@ impl Machine<'_> {
         [self.keys.join("storage.key")].into_iter().chain(root).collect()
     }
 
-    fn configuration(&self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<String> {
-        let ip: IpAddr = match self.hosts.first() {
+    /// The interfaces on which a machine listens that others call at `host`.
+    fn listen_ip(&self, host: Option<&SubjectName>) -> IpAddr {
+        match host {
             Some(SubjectName::Ip(ip)) if self.is_trial() => *ip,
             _ if self.is_trial() => Ipv4Addr::LOCALHOST.into(),
             Some(SubjectName::Ip(IpAddr::V6(_))) => Ipv6Addr::UNSPECIFIED.into(),
+            // A name may have addresses of both kinds.
+            Some(SubjectName::Dns(_)) if defaults::is_dual_stack() => Ipv6Addr::UNSPECIFIED.into(),
             _ => Ipv4Addr::UNSPECIFIED.into(),
-        };
+        }
+    }
+
+    fn configuration(&self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<String> {
+        let ip = self.listen_ip(self.hosts.first());
         let listen = |offset: u16| toml::Value::from(SocketAddr::new(ip, ports.first + offset).to_string());
         let path = |path: &Path| toml::Value::from(path.display().to_string());
         let tls = |file: &str| path(&self.file.with_file_name("tls").join(file));

@@ -6,6 +6,7 @@
 //! A failure before the configuration is in place removes what the command wrote, so the same command can run again.
 //! A later failure leaves the file `plantaod.unfinished`, and the same command then does the remaining steps.
 
+mod called;
 mod defaults;
 mod first;
 mod invited;

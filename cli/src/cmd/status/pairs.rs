@@ -1,0 +1,121 @@
+//! How each pair of nodes is connected, and which nodes the others depend on for that.
+
+use super::{Node, Status, votes};
+use plantao_client::config::KnownNode;
+use plantao_client::topology::Topology;
+use plantao_proto::admin::v1::Link;
+use plantao_text::Lang;
+use plantao_text::links::{self as say, Hub};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// Two nodes, by name, and their connection.
+pub(crate) struct Pair {
+    pub(crate) ends: [String; 2],
+    way: Way,
+}
+
+enum Way {
+    Direct,
+    /// Only this end can call the other.
+    OneSided {
+        caller: String,
+    },
+    Relayed {
+        relay: String,
+    },
+    Cut {
+        relay: Option<String>,
+    },
+    /// One end is down.
+    Silent,
+}
+
+impl Pair {
+    pub(crate) fn works(&self) -> bool {
+        !matches!(self.way, Way::Cut { .. } | Way::Silent)
+    }
+
+    pub(crate) fn is_direct(&self) -> bool {
+        matches!(self.way, Way::Direct)
+    }
+
+    pub(crate) fn told(&self, lang: Lang) -> String {
+        match &self.way {
+            Way::Direct => say::direct(lang),
+            Way::OneSided { caller } => say::reverse(lang, caller),
+            Way::Relayed { relay } => say::relayed(lang, relay),
+            Way::Cut { relay: Some(relay) } => say::bridged(lang, relay),
+            Way::Cut { relay: None } => say::cut(lang),
+            Way::Silent => say::silent(lang),
+        }
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        let (way, caller, relay) = match &self.way {
+            Way::Direct => ("direct", None, None),
+            Way::OneSided { caller } => ("one_sided", Some(caller), None),
+            Way::Relayed { relay } => ("relayed", None, Some(relay)),
+            Way::Cut { relay } => ("cut", None, relay.as_ref()),
+            Way::Silent => ("silent", None, None),
+        };
+        json!({"nodes": self.ends, "way": way, "caller": caller, "relay": relay})
+    }
+}
+
+impl Status {
+    /// Each pair of nodes of which at least one told about the other.
+    pub(crate) fn pairs(&self) -> Vec<Pair> {
+        let ends: BTreeSet<(u64, u64)> = self.links.keys().map(|&(from, to)| (from.min(to), from.max(to))).collect();
+        let pair = |(one, other): (u64, u64)| {
+            let links: Vec<&Link> =
+                [(one, other), (other, one)].iter().filter_map(|ends| self.links.get(ends)).collect();
+            Pair { ends: [self.name(one), self.name(other)], way: self.way(&links) }
+        };
+        ends.into_iter().map(pair).collect()
+    }
+
+    /// The nodes whose failure would cut others off, once the members `removed` have left.
+    pub(crate) fn hubs(&self, removed: &[u64]) -> Vec<Hub> {
+        let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| self.name(node)).collect();
+        let hubs = self.topology().without(removed).hubs().into_iter();
+        hubs.map(|hub| Hub { name: self.name(hub.node), strands: hub.strands.map(names) }).collect()
+    }
+
+    /// Nothing is broken, so this is advice and does not fail `--check`.
+    pub(super) fn hubs_told(&self, lang: Lang) -> Vec<String> {
+        let is_cut = self.links.values().any(|link| link.cut);
+        let told = |hub: &Hub| if is_cut { say::hub_during_cut(lang, &hub.name) } else { hub.told(lang) };
+        self.hubs(&[]).iter().map(told).collect()
+    }
+
+    /// Whether silent units may be running unseen, because the context reaches them only through nodes that are silent too.
+    pub(super) fn has_lost_all_relays(&self, known: &[KnownNode]) -> bool {
+        let is_silent = |known: &KnownNode| self.node(known.id).is_some_and(|node| !node.alive);
+        let (behind_nat, relays): (Vec<&KnownNode>, Vec<&KnownNode>) = known.iter().partition(|node| node.behind_nat);
+        !relays.is_empty() && relays.into_iter().all(is_silent) && behind_nat.into_iter().any(is_silent)
+    }
+
+    pub(super) fn topology(&self) -> Topology {
+        let ids = |fits: fn(&&Node) -> bool| self.nodes.iter().filter(fits).map(|node| node.member.node_id).collect();
+        Topology::new(ids(|node| votes(node.member.role())), &ids(|node| node.alive), self.links.values())
+    }
+
+    pub(super) fn name(&self, id: u64) -> String {
+        self.node(id).map_or_else(|| id.to_string(), Node::name)
+    }
+
+    /// From the one or two directions of a pair.
+    fn way(&self, links: &[&Link]) -> Way {
+        let relay = links.iter().find(|link| link.relay_node_id != 0).map(|link| self.name(link.relay_node_id));
+        if links.iter().any(|link| link.cut) {
+            Way::Cut { relay }
+        } else if links.iter().any(|link| !link.reachable) {
+            Way::Silent
+        } else if let Some(reverse) = links.iter().find(|link| link.reverse) {
+            Way::OneSided { caller: self.name(reverse.to_node_id) }
+        } else {
+            relay.map_or(Way::Direct, |relay| Way::Relayed { relay })
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! Remembers which member stands behind each endpoint of a context. This has a file of its own beside the contexts file,
+//! because released programs refuse a contexts file with a key that they do not know.
+
+use plantao_client::config::{Context, KnownNode};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+/// By the name of the context.
+type Remembered = BTreeMap<String, Vec<KnownNode>>;
+
+/// Adds what is remembered to the context `name`, unless somebody has changed its endpoints since.
+pub(super) fn complete(mut context: Context, name: &str, contexts: &Path) -> Context {
+    let fits = |nodes: &Vec<KnownNode>| nodes.iter().map(|node| &node.endpoint).eq(&context.endpoints);
+    if let Some(nodes) = load(contexts).remove(name).filter(fits) {
+        context.nodes = nodes;
+    }
+    context
+}
+
+/// Without `nodes`, it forgets the context.
+pub(super) fn save(nodes: Vec<KnownNode>, name: &str, contexts: &Path) -> io::Result<()> {
+    let mut remembered = load(contexts);
+    if remembered.remove(name).is_none() && nodes.is_empty() {
+        return Ok(());
+    }
+    remembered.extend((!nodes.is_empty()).then(|| (name.to_owned(), nodes)));
+    // Two commands may run at once.
+    let draft = contexts.with_extension(format!("nodes.{}", std::process::id()));
+    fs::write(&draft, serde_json::to_vec_pretty(&remembered)?)?;
+    fs::rename(draft, file(contexts))
+}
+
+/// A file that is lost or damaged is learned again from the first node that answers.
+fn load(contexts: &Path) -> Remembered {
+    fs::read(file(contexts)).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
+}
+
+fn file(contexts: &Path) -> PathBuf {
+    contexts.with_extension("nodes.json")
+}

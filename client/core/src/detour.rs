@@ -1,0 +1,91 @@
+//! How an operator's tool reaches a member whose ports it cannot call: through the peer port of that member, or of another
+//! member that relays.
+
+use crate::config::KnownNode;
+use crate::transport::{
+    ChannelOptions, ClientConnection, ClientTls, ConnectError, Dial, ExpectedServer, Later, Target, race, tunnel,
+};
+use plantao_proto::peer::v1::Port;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long a member that can be called is tried alone at the port itself.
+const DIRECT_HEAD_START: Duration = Duration::from_millis(300);
+/// The same for one behind NAT. A direct call works only inside its unit, where it takes a few milliseconds.
+const LOCAL_HEAD_START: Duration = Duration::from_millis(25);
+/// Relays that one connection tries.
+const RELAYS_MAX: usize = 3;
+
+/// The members that a context knows, and the operator's identity that relays require.
+pub(crate) struct Detours<'a> {
+    pub(crate) nodes: &'a [KnownNode],
+    pub(crate) operator: &'a ClientTls,
+}
+
+/// The ways to one port of one member.
+struct Route {
+    tls: ClientTls,
+    operator: ClientTls,
+    options: ChannelOptions,
+    direct: Target,
+    node: u64,
+    port: Port,
+    /// Peer ports that may open a tunnel to it.
+    relays: Vec<String>,
+    head_start: Duration,
+}
+
+impl Detours<'_> {
+    /// Makes the connections to `endpoint` under the identity `tls`. `None` if no known member has that endpoint.
+    pub(crate) fn dial(&self, endpoint: &str, tls: &ClientTls, options: &ChannelOptions) -> Option<Dial> {
+        let (node, port) = self.nodes.iter().find_map(|node| {
+            let ports = node.ports()?;
+            let named = [(ports.public(), Port::Public), (ports.admin(), Port::Admin)];
+            named.into_iter().find(|(address, _)| address == endpoint).map(|(_, port)| (node, port))
+        })?;
+        let dialled = node.dialled()?;
+        let address = if port == Port::Public { dialled.public() } else { dialled.admin() };
+        let (expected, relays, head_start) = if node.behind_nat {
+            // Another unit may have the same private address, so only the number tells that the right node answers.
+            (ExpectedServer::Node(node.id), self.relays(node), LOCAL_HEAD_START)
+        } else {
+            (ExpectedServer::AnyNode, vec![node], DIRECT_HEAD_START)
+        };
+        let route = Arc::new(Route {
+            tls: tls.clone(),
+            operator: self.operator.clone(),
+            options: options.clone(),
+            direct: Target { address, expected },
+            node: node.id,
+            port,
+            relays: relays.into_iter().filter_map(|relay: &KnownNode| Some(relay.dialled()?.peer())).collect(),
+            head_start,
+        });
+        Some(Arc::new(move || Box::pin(Arc::clone(&route).connect())))
+    }
+
+    /// The members that all nodes can call. If there are none, the off-site ones, which stand last, are the best guess.
+    fn relays(&self, to: &KnownNode) -> Vec<&KnownNode> {
+        let has_callable = self.nodes.iter().any(|node| !node.behind_nat);
+        let relays = self.nodes.iter().rev().filter(|node| node.id != to.id && !(has_callable && node.behind_nat));
+        relays.take(RELAYS_MAX).collect()
+    }
+}
+
+impl Route {
+    async fn connect(self: Arc<Self>) -> Result<ClientConnection, ConnectError> {
+        let mut attempts: Vec<Later<'_, _>> = vec![Box::pin(self.tls.dial(&self.direct, &self.options))];
+        attempts.extend(self.relays.iter().map(|relay| Box::pin(self.through(relay)) as Later<'_, _>));
+        let time_max = self.options.connect_timeout;
+        let connected = timeout(time_max, race(attempts, self.head_start)).await.unwrap_or(Err(None));
+        connected.map_err(|error| error.unwrap_or(ConnectError::Timeout(time_max)))
+    }
+
+    async fn through(&self, relay: &str) -> Result<ClientConnection, ConnectError> {
+        let stream = self.operator.network().connect(relay, None).await.map_err(ConnectError::Tcp)?;
+        let connection = tunnel::secure(&self.operator, stream, ExpectedServer::AnyNode).await?;
+        let stream = tunnel::open(connection, self.node, self.port).await?;
+        self.tls.secure(stream, ExpectedServer::Node(self.node)).await
+    }
+}

@@ -1,0 +1,172 @@
+//! Which failures a network survives, given how its nodes reach each other. `status`, `doctor`, the page *Proteção* and
+//! e-mails all count with this, so that they agree.
+//!
+//! A leader serves the nodes that it is linked to, and those that one relay connects to it.
+
+use plantao_proto::admin::v1::Link;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A node whose failure would cut others off.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Hub {
+    /// Its number.
+    pub node: u64,
+    /// The nodes that would be cut off from a majority that goes on. `None`: no majority would be left.
+    pub strands: Option<Vec<u64>>,
+}
+
+/// The running nodes and the links between them that need no relay.
+#[derive(Clone, Debug)]
+pub struct Topology {
+    /// All voters, running or not.
+    voters: BTreeSet<u64>,
+    /// For each running node, itself and the nodes that it is linked to.
+    linked: BTreeMap<u64, BTreeSet<u64>>,
+    /// Some pair of running nodes lacks a link. Otherwise only the number of voters matters.
+    has_gaps: bool,
+}
+
+impl Topology {
+    /// From the links as a status lists them.
+    pub fn new<'a>(voters: BTreeSet<u64>, running: &BTreeSet<u64>, links: impl IntoIterator<Item = &'a Link>) -> Self {
+        let mut linked: BTreeMap<u64, BTreeSet<u64>> = running.iter().map(|node| (*node, [*node].into())).collect();
+        let (mut own, mut gaps) = (BTreeSet::new(), BTreeSet::new());
+        for link in
+            links.into_iter().filter(|link| running.contains(&link.from_node_id) && running.contains(&link.to_node_id))
+        {
+            let pairs = [(link.from_node_id, link.to_node_id), (link.to_node_id, link.from_node_id)];
+            if link.cut || link.relay_node_id != 0 {
+                gaps.extend(pairs)
+            } else {
+                own.extend(pairs.into_iter().filter(|_| link.reachable))
+            }
+        }
+        for (one, others) in &mut linked {
+            // Two learners do not greet each other. A voter greets all, so its silence about one is only a moment old.
+            let is_presumed =
+                |other: u64| (voters.contains(one) || voters.contains(&other)) && !gaps.contains(&(*one, other));
+            others.extend(running.iter().filter(|other| own.contains(&(*one, **other)) || is_presumed(**other)));
+        }
+        Self { voters, linked, has_gaps: !gaps.is_empty() }
+    }
+
+    /// How many more nodes may fail, whichever they are, while a majority still works. `None`: too few voters run.
+    #[must_use]
+    pub fn spare(&self) -> Option<usize> {
+        let running = self.linked.keys().filter(|node| self.voters.contains(node)).count();
+        let by_number = running.checked_sub(self.voters.len() / 2 + 1)?;
+        if !self.has_gaps {
+            return Some(by_number);
+        }
+        (1..=by_number).take_while(|count| self.survives_any(*count, &mut Vec::new())).last().or(Some(0))
+    }
+
+    /// The nodes whose failure would cut other nodes off.
+    #[must_use]
+    pub fn hubs(&self) -> Vec<Hub> {
+        if !self.has_gaps {
+            return Vec::new();
+        }
+        let served = self.most_served(&[]);
+        let hub = |node: u64| {
+            let left = self.most_served(&[node]);
+            let is_hub = left.len() < served.len() - usize::from(served.contains(&node));
+            let stranded = served.difference(&left).copied().filter(|other| *other != node);
+            is_hub.then(|| Hub { node, strands: self.is_majority(&left).then(|| stranded.collect()) })
+        };
+        self.linked.keys().copied().filter_map(hub).collect()
+    }
+
+    /// The same network after these members have been removed.
+    #[must_use]
+    pub fn without(mut self, removed: &[u64]) -> Self {
+        self.voters.retain(|node| !removed.contains(node));
+        self.linked.retain(|node, _| !removed.contains(node));
+        self.linked.values_mut().for_each(|others| others.retain(|node| !removed.contains(node)));
+        self
+    }
+
+    fn is_majority(&self, nodes: &BTreeSet<u64>) -> bool {
+        2 * nodes.intersection(&self.voters).count() > self.voters.len()
+    }
+
+    /// Whether a majority works after `failed` and any `count` further nodes have failed.
+    fn survives_any(&self, count: usize, failed: &mut Vec<u64>) -> bool {
+        if count == 0 {
+            return self.served_by_each_voter(failed).any(|served| self.is_majority(&served));
+        }
+        let after = failed.last().copied();
+        // A learner matters only as a relay between two voters.
+        let matters =
+            |node: u64| self.voters.contains(&node) || self.linked[&node].intersection(&self.voters).count() > 1;
+        self.linked.keys().copied().filter(|node| Some(*node) > after && matters(*node)).all(|node| {
+            failed.push(node);
+            let survives = self.survives_any(count - 1, failed);
+            failed.pop();
+            survives
+        })
+    }
+
+    fn most_served(&self, failed: &[u64]) -> BTreeSet<u64> {
+        self.served_by_each_voter(failed)
+            .max_by_key(|served| (self.is_majority(served), served.len()))
+            .unwrap_or_default()
+    }
+
+    /// For each running voter, the nodes that it would serve as the leader.
+    fn served_by_each_voter<'a>(&'a self, failed: &'a [u64]) -> impl Iterator<Item = BTreeSet<u64>> + 'a {
+        let around = move |node: u64| self.linked[&node].iter().copied().filter(move |other| !failed.contains(other));
+        let leaders = self.linked.keys().filter(move |node| self.voters.contains(node) && !failed.contains(node));
+        leaders.map(move |leader| around(*leader).flat_map(around).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Nodes 1 to `count` run, and the first `voters` vote. Only those in `public` can be called; the first of them relays.
+    fn behind_nat(count: u64, voters: u64, public: &[u64]) -> Topology {
+        let pairs = (1..=count).flat_map(|from| (1..=count).map(move |to| (from, to)));
+        let link = |(from_node_id, to_node_id)| {
+            let is_own = public.contains(&from_node_id) || public.contains(&to_node_id);
+            let relay_node_id = if is_own { 0 } else { public[0] };
+            Link { from_node_id, to_node_id, reachable: true, relay_node_id, ..Link::default() }
+        };
+        let links: Vec<Link> = pairs.filter(|(from, to)| from != to).map(link).collect();
+        Topology::new((1..=voters).collect(), &(1..=count).collect(), &links)
+    }
+
+    #[test]
+    fn the_only_public_machine_may_not_fail_and_a_second_way_in_changes_that() {
+        let told = |topology: Topology| (topology.spare(), Vec::from_iter(topology.hubs().iter().map(|hub| hub.node)));
+        assert_eq!(told(behind_nat(3, 3, &[1, 2, 3])), (Some(1), vec![]));
+        assert_eq!(told(behind_nat(3, 3, &[3])), (Some(0), vec![3]));
+        assert_eq!(told(behind_nat(3, 3, &[3, 1])), (Some(1), vec![]), "one forwarded port");
+        assert_eq!(told(behind_nat(4, 3, &[3, 4])), (Some(1), vec![]), "a second public machine, which does not vote");
+        assert_eq!(told(behind_nat(4, 3, &[3, 4]).without(&[4])), (Some(0), vec![3]));
+        assert_eq!(told(behind_nat(2, 2, &[2])), (Some(0), vec![]), "nothing is relayed");
+        assert_eq!(told(behind_nat(20, 5, &[3])), (Some(0), vec![3]));
+        assert_eq!(told(behind_nat(20, 5, &[3, 20])), (Some(1), vec![]));
+        assert_eq!(told(behind_nat(20, 5, &[3, 19, 20])), (Some(2), vec![]));
+    }
+
+    #[test]
+    fn a_hub_of_one_unit_names_that_unit() {
+        let relayed =
+            |to_node_id| Link { from_node_id: 4, to_node_id, reachable: true, relay_node_id: 3, ..Link::default() };
+        let topology = Topology::new([1, 2, 3].into(), &[1, 2, 3, 4].into(), &[relayed(1), relayed(2)]);
+        assert_eq!((topology.spare(), topology.hubs()), (Some(1), vec![Hub { node: 3, strands: Some(vec![4]) }]));
+    }
+
+    #[test]
+    fn a_cut_link_leaves_no_spare_among_three() {
+        let cut = Link { from_node_id: 1, to_node_id: 2, cut: true, ..Link::default() };
+        let among = |running: &[u64]| Topology::new([1, 2, 3].into(), &running.iter().copied().collect(), [&cut]);
+        assert_eq!(
+            (among(&[1, 2, 3]).spare(), among(&[1, 2, 3]).hubs()),
+            (Some(0), vec![Hub { node: 3, strands: None }])
+        );
+        assert_eq!((among(&[1, 3]).spare(), among(&[3]).spare()), (Some(0), None));
+    }
+}

@@ -1,0 +1,149 @@
+//! Asks a node that keeps a control connection here to call, and hands its call to the task that asked.
+//!
+//! ```text
+//! ask(node, port) ─► ticket ─► CallBack on the node's control connection ─► the node calls: Answer(ticket) ─► the stream
+//! ```
+
+use plantao_client_core::transport::Stream;
+use plantao_proto::peer::v1::Port;
+use plantao_proto::peer::v1::control::CallBack;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::sync::{mpsc, oneshot};
+
+/// Control connections of one node: the working one, one that died unnoticed, and the same two of a clone.
+const CONNECTIONS_PER_NODE_MAX: usize = 4;
+/// Requests that wait for one control connection. A new leader of fifty nodes asks a relay for this many at once.
+const QUEUED_MAX: usize = 256;
+
+/// The control connections that end here, and the calls that they were asked for.
+pub(super) struct Callbacks(Mutex<State>);
+
+struct State {
+    /// By node, the oldest first.
+    listeners: BTreeMap<u64, Vec<Listener>>,
+    awaited: BTreeMap<u64, (u64, oneshot::Sender<Stream>)>,
+    next_ticket: u64,
+}
+
+struct Listener {
+    process_id: u64,
+    is_suspended: Arc<AtomicBool>,
+    requests: mpsc::Sender<CallBack>,
+}
+
+/// What the task of one control connection holds. Dropping it ends the registration.
+pub(super) struct Registration {
+    pub(super) is_suspended: Arc<AtomicBool>,
+    pub(super) requests: mpsc::Receiver<CallBack>,
+}
+
+impl Callbacks {
+    /// Tickets begin at a random number, so that an answer to this node's previous process fits none.
+    pub(super) fn new(first_ticket: u64) -> Self {
+        Self(Mutex::new(State { listeners: BTreeMap::new(), awaited: BTreeMap::new(), next_ticket: first_ticket }))
+    }
+
+    pub(super) fn register(&self, node: u64, process_id: u64) -> Registration {
+        let (is_suspended, (sender, requests)) = (Arc::<AtomicBool>::default(), mpsc::channel(QUEUED_MAX));
+        let mut state = self.state();
+        let listeners = state.listeners.entry(node).or_default();
+        if listeners.len() == CONNECTIONS_PER_NODE_MAX {
+            listeners.remove(0);
+        }
+        listeners.push(Listener { process_id, is_suspended: Arc::clone(&is_suspended), requests: sender });
+        Registration { is_suspended, requests }
+    }
+
+    pub(super) fn has(&self, node: u64) -> bool {
+        self.state().listeners.contains_key(&node)
+    }
+
+    pub(super) fn nodes(&self) -> BTreeSet<u64> {
+        self.state().listeners.keys().copied().collect()
+    }
+
+    /// A connection from `node` that leads to its `port`. The caller limits the time.
+    ///
+    /// # Errors
+    /// The node has no control connection here, or loses it before it calls.
+    pub(super) async fn ask(&self, node: u64, port: Port) -> io::Result<Stream> {
+        let (sender, call) = oneshot::channel();
+        let requests = {
+            let mut state = self.state();
+            let listener = state.listeners.get(&node).and_then(|listeners| choose(listeners));
+            let requests = listener.ok_or(io::ErrorKind::NotConnected)?.requests.clone();
+            let ticket = state.next_ticket;
+            state.next_ticket = ticket.wrapping_add(1);
+            requests.try_send(CallBack { ticket, port: port.into() }).map_err(|_| io::ErrorKind::WouldBlock)?;
+            state.awaited.insert(ticket, (node, sender));
+            requests
+        };
+        tokio::select! {
+            biased;
+            Ok(stream) = call => Ok(stream),
+            () = requests.closed() => Err(io::ErrorKind::ConnectionAborted.into()),
+        }
+    }
+
+    /// `node` has called. A call that nobody awaits from that node is closed.
+    pub(super) fn answer(&self, node: u64, ticket: u64, stream: Stream) {
+        let mut state = self.state();
+        if state.awaited.get(&ticket).is_some_and(|(asked, _)| *asked == node)
+            && let Some((_, waiter)) = state.awaited.remove(&ticket)
+        {
+            let _ = waiter.send(stream);
+        }
+    }
+
+    /// Also forgets the connections and the waits that have ended, which bounds both.
+    fn state(&self) -> MutexGuard<'_, State> {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        state.awaited.retain(|_, (_, waiter)| !waiter.is_closed());
+        state.listeners.retain(|_, listeners| {
+            listeners.retain(|listener| !listener.requests.is_closed());
+            !listeners.is_empty()
+        });
+        state
+    }
+}
+
+/// A clone must not take the calls of the machine that was here first, unless that one is suspended. Of one process the newest
+/// connection counts, because it made that one after it lost the others.
+fn choose(listeners: &[Listener]) -> Option<&Listener> {
+    let first = listeners.iter().min_by_key(|listener| listener.is_suspended.load(Ordering::Relaxed))?;
+    listeners.iter().rfind(|listener| listener.process_id == first.process_id)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use futures_util::FutureExt as _;
+
+    /// Which of these control connections gets a request for node 2.
+    fn asked(callbacks: &Callbacks, registrations: &mut [Registration]) -> Option<usize> {
+        drop(callbacks.ask(2, Port::Peer).now_or_never());
+        registrations.iter_mut().position(|registration| registration.requests.try_recv().is_ok())
+    }
+
+    #[tokio::test]
+    async fn a_clone_gets_calls_only_if_the_first_machine_is_suspended_or_gone() {
+        let callbacks = Callbacks::new(u64::MAX);
+        let mut connections = vec![callbacks.register(2, 7), callbacks.register(2, 8)];
+        assert_eq!(asked(&callbacks, &mut connections), Some(0));
+        connections.push(callbacks.register(2, 7));
+        assert_eq!(asked(&callbacks, &mut connections), Some(2), "the first machine has connected again");
+        connections.remove(0);
+        connections.swap(0, 1);
+        connections[1].is_suspended.store(true, Ordering::Relaxed);
+        assert_eq!(asked(&callbacks, &mut connections), Some(0), "the clone knows that it is one");
+        connections.remove(0);
+        assert_eq!(asked(&callbacks, &mut connections), Some(0), "operators still reach a suspended node");
+        connections.clear();
+        assert_eq!(callbacks.ask(2, Port::Peer).await.unwrap_err().kind(), io::ErrorKind::NotConnected);
+        assert!(callbacks.state().awaited.is_empty());
+    }
+}

@@ -1,0 +1,140 @@
+//! Control connections. A node that cannot be called keeps one to each node that can, and calls when that node asks for it.
+
+use super::callbacks::Registration;
+use super::server::Inlets;
+use super::{DETOUR_TIME_MAX, Tunnels};
+use plantao_client_core::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
+use plantao_proto::peer::v1::control::CallBack;
+use plantao_proto::peer::v1::tunnel_request::{Answer, Listen, Purpose};
+use plantao_proto::peer::v1::{Control, TunnelRequest};
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::io;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::io::AsyncRead;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{sleep, timeout};
+use tracing::debug;
+
+/// Far below the 30 s after which the most impatient routers forget a silent connection.
+const PING_EVERY: Duration = Duration::from_secs(2);
+/// A connection that is silent for this long is dead.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// The pause before the next attempt doubles between these two.
+const PAUSE_MIN: Duration = Duration::from_millis(100);
+const PAUSE_MAX: Duration = Duration::from_secs(3);
+/// Calls that one control connection has under way. Further requests are dropped, and their callers time out.
+const CALLS_MAX: usize = 256;
+
+impl Tunnels {
+    /// Keeps the control connections that the map names. Never ends, and dropping it closes them.
+    pub(super) async fn keep_control_connections(&self, inlets: &Inlets) -> Infallible {
+        let (mut map, mut tasks) = (self.0.map.subscribe(), JoinSet::new());
+        let mut kept: BTreeMap<String, AbortHandle> = BTreeMap::new();
+        loop {
+            let wanted: Vec<String> = {
+                let map = map.borrow_and_update();
+                map.listens_at.iter().filter_map(|node| map.members.get(node).cloned()).collect()
+            };
+            kept.extract_if(.., |address, _| !wanted.contains(address)).for_each(|(_, task)| task.abort());
+            for address in wanted {
+                let keep = self.clone().keep(address.clone(), inlets.clone());
+                kept.entry(address).or_insert_with(|| tasks.spawn(keep));
+            }
+            while tasks.try_join_next().is_some() {}
+            // The sender lives as long as `self`.
+            let _ = map.changed().await;
+        }
+    }
+
+    async fn keep(self, address: String, inlets: Inlets) -> Infallible {
+        let mut pause = PAUSE_MIN;
+        loop {
+            let connecting = async {
+                let mut connection = self.connect(&address).await?;
+                let listen = Purpose::Listen(Listen { process_id: self.0.process_id });
+                tunnel::ask(&mut connection, listen).await.map_err(ConnectError::Tcp)?;
+                Ok::<_, ConnectError>(connection)
+            };
+            if let Ok(Ok(connection)) = timeout(DETOUR_TIME_MAX, connecting).await {
+                let Err(error) = self.listen(connection, &address, &inlets).await;
+                debug!(%error, address, "a control connection ended");
+                pause = PAUSE_MIN;
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(PAUSE_MAX);
+        }
+    }
+
+    /// Any node will do. The one that this node knows at the address may have been replaced while this node was off.
+    async fn connect(&self, address: &str) -> Result<ClientConnection, ConnectError> {
+        let stream = self.0.tls.network().connect(address, None).await.map_err(ConnectError::Tcp)?;
+        tunnel::secure(&self.0.tls, stream, ExpectedServer::AnyNode).await
+    }
+
+    async fn listen(&self, connection: ClientConnection, address: &str, inlets: &Inlets) -> io::Result<Infallible> {
+        let (mut incoming, mut outgoing) = tokio::io::split(connection);
+        let pings = async {
+            loop {
+                let suspended = self.0.map.borrow().is_suspended;
+                tunnel::send(&mut outgoing, &Control { call_back: None, suspended }).await?;
+                sleep(PING_EVERY).await;
+            }
+        };
+        let requests = async {
+            let mut calls = JoinSet::new();
+            loop {
+                let request = receive(&mut incoming).await?.call_back;
+                while calls.try_join_next().is_some() {}
+                if let Some(request) = request.filter(|_| calls.len() < CALLS_MAX) {
+                    let call = self.clone().call_back(request, address.to_owned(), inlets.clone());
+                    calls.spawn(timeout(DETOUR_TIME_MAX, call));
+                }
+            }
+        };
+        tokio::select! {
+            ended = pings => ended,
+            ended = requests => ended,
+        }
+    }
+
+    async fn call_back(self, request: CallBack, address: String, inlets: Inlets) -> Result<(), ConnectError> {
+        let Some(inlet) = inlets.of(request.port()) else { return Ok(()) };
+        let mut connection = self.connect(&address).await?;
+        let answer = TunnelRequest { purpose: Some(Purpose::Answer(Answer { ticket: request.ticket })) };
+        tunnel::send(&mut connection, &answer).await.map_err(ConnectError::Tcp)?;
+        inlet.accept(Stream::Foreign(Box::new(connection))).await;
+        Ok(())
+    }
+}
+
+/// The other end of a control connection: passes requests to the node, for as long as the node is heard.
+pub(super) async fn serve(connection: Box<dyn Socket>, registration: Registration) -> io::Result<Infallible> {
+    let Registration { is_suspended, mut requests } = registration;
+    let (mut incoming, mut outgoing) = tokio::io::split(connection);
+    let sending = async {
+        loop {
+            let call_back = match timeout(PING_EVERY, requests.recv()).await {
+                // Newer connections of the node have displaced this one.
+                Ok(None) => return Err(io::ErrorKind::ConnectionAborted.into()),
+                Ok(request) => request,
+                Err(_) => None,
+            };
+            tunnel::send(&mut outgoing, &Control { call_back, suspended: false }).await?;
+        }
+    };
+    let pings = async {
+        loop {
+            is_suspended.store(receive(&mut incoming).await?.suspended, Ordering::Relaxed);
+        }
+    };
+    tokio::select! {
+        ended = sending => ended,
+        ended = pings => ended,
+    }
+}
+
+async fn receive(incoming: &mut (impl AsyncRead + Unpin)) -> io::Result<Control> {
+    timeout(SILENCE_MAX, tunnel::receive(incoming)).await?
+}

@@ -1,0 +1,214 @@
+//! Reaches nodes that cannot be called, such as units behind a provider's NAT (docs/decisions/tunnels.md).
+//!
+//! ```text
+//! direct    A ────────────────────────► B    A calls B's address
+//! reverse   A ◄─── control ──────────── B    B keeps a control connection to A, and calls when A asks for it
+//! relayed   A ──► R ◄─── control ────── B    R reaches B in one of the two ways above, and copies bytes
+//! ```
+//! On each way the two ends run their own mutual TLS, so a relay reads nothing. Each tunnel is a TCP connection of its
+//! own, so an image never stands in front of a heartbeat.
+//!
+//! This file chooses the way. `server` answers requests for tunnels, `callbacks` asks nodes to call, and `control` keeps
+//! this node's control connections. The [`Map`] comes from the link reports of `consensus`.
+
+mod callbacks;
+mod control;
+mod server;
+mod splice;
+
+pub use server::Inlets;
+
+use callbacks::Callbacks;
+use plantao_client_core::transport::{
+    ChannelOptions, ClientConnection, ClientTls, ConnectError, ExpectedServer, Later, Stream, Target, race, tunnel,
+};
+use plantao_proto::peer::v1::Port;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use std::{fmt, io};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+/// A relayed connection takes eight round trips, so this allows lines with 370 ms each.
+const DETOUR_TIME_MAX: Duration = Duration::from_secs(3);
+/// The lead of a direct call that failed last time. It needs a third of the round trips, so it wins whenever it works.
+const DIRECT_HEAD_START: Duration = Duration::from_millis(50);
+/// Between the starts of two detours.
+const DETOUR_HEAD_START: Duration = Duration::from_millis(700);
+/// Relays that one connection tries.
+const RELAYS_MAX: usize = 3;
+
+/// How a connection reaches a node, from the best way to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub enum Way {
+    /// The caller dials the node's address.
+    #[default]
+    Direct,
+    /// The node dials the caller's address when the caller asks for it.
+    Reverse,
+    /// Through the node with this number.
+    Relayed(u64),
+}
+
+impl Way {
+    /// The node in between, if there is one.
+    pub const fn relay(self) -> Option<u64> {
+        match self {
+            Self::Relayed(relay) => Some(relay),
+            Self::Direct | Self::Reverse => None,
+        }
+    }
+}
+
+/// What this node knows about the others. Tunnels lead to members only.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Map {
+    /// The members, and the address at which each is called.
+    pub members: BTreeMap<u64, String>,
+    /// For each member, the nodes that reach it and that this node reaches, both without a relay.
+    pub relays: BTreeMap<u64, Vec<u64>>,
+    /// The members to which this node keeps a control connection.
+    pub listens_at: BTreeSet<u64>,
+    /// This node takes no part in the network.
+    pub is_suspended: bool,
+}
+
+/// The ways from this node to the others. Cheap to clone.
+#[derive(Clone)]
+pub struct Tunnels(Arc<Inner>);
+
+struct Inner {
+    tls: ClientTls,
+    /// Tells this process from another one with the same certificate.
+    process_id: u64,
+    map: watch::Sender<Map>,
+    callbacks: Callbacks,
+    /// The way of the latest connection to each member.
+    latest: Mutex<BTreeMap<u64, Way>>,
+}
+
+impl fmt::Debug for Tunnels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tunnels").finish_non_exhaustive()
+    }
+}
+
+impl Tunnels {
+    /// Knows only the direct way until it gets a [`Map`]. `process_id` must be random.
+    pub fn new(tls: ClientTls, process_id: u64) -> Self {
+        let (map, callbacks) = (watch::Sender::default(), Callbacks::new(process_id));
+        Self(Arc::new(Inner { tls, process_id, map, callbacks, latest: Mutex::default() }))
+    }
+
+    /// Takes what the node knows now.
+    pub fn follow(&self, map: Map) {
+        self.latest().retain(|node, _| map.members.contains_key(node));
+        self.0.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
+    }
+
+    /// The nodes that keep a control connection here.
+    pub fn listeners(&self) -> BTreeSet<u64> {
+        self.0.callbacks.nodes()
+    }
+
+    pub(super) fn tls(&self) -> &ClientTls {
+        &self.0.tls
+    }
+
+    /// The way of the latest connection to `node`.
+    pub(super) fn way(&self, node: u64) -> Way {
+        self.latest().get(&node).copied().unwrap_or_default()
+    }
+
+    pub(super) fn note(&self, node: u64, way: Way) {
+        self.latest().insert(node, way);
+    }
+
+    /// Connects to the peer port of `node`, whose address is `address`.
+    ///
+    /// # Errors
+    /// No way works. The error is that of the direct one.
+    pub(super) async fn dial(
+        &self,
+        node: u64,
+        address: &str,
+        options: &ChannelOptions,
+    ) -> Result<(ClientConnection, Way), ConnectError> {
+        let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
+        let direct = async { Ok((self.0.tls.dial(&target, options).await?, Way::Direct)) };
+        // A slow direct line must not lose against a detour, so it has all of its time while it works.
+        let head_start = if self.way(node) == Way::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
+        let (connection, way) =
+            first_of(vec![Box::pin(direct), Box::pin(self.detour(node, options))], head_start).await?;
+        self.note(node, way);
+        Ok((connection, way))
+    }
+
+    async fn detour(&self, node: u64, options: &ChannelOptions) -> Result<(ClientConnection, Way), ConnectError> {
+        let mut relays = self.0.map.borrow().relays.get(&node).cloned().unwrap_or_default();
+        let used = self.way(node).relay();
+        relays.sort_by_key(|relay| Some(*relay) != used);
+        let reverse = self.0.callbacks.has(node).then_some(Way::Reverse);
+        let ways = reverse.into_iter().chain(relays.into_iter().take(RELAYS_MAX).map(Way::Relayed));
+        let attempt = |way: Way| -> Later<'_, _> {
+            Box::pin(async move {
+                let stream = match way.relay() {
+                    Some(relay) => self.through(relay, node, Port::Peer, options.send_buffer_bytes).await?,
+                    None => self.0.callbacks.ask(node, Port::Peer).await.map_err(ConnectError::Tcp)?,
+                };
+                Ok((self.0.tls.secure(stream, ExpectedServer::Node(node)).await?, way))
+            })
+        };
+        let connecting = first_of(ways.map(attempt).collect(), DETOUR_HEAD_START);
+        timeout(DETOUR_TIME_MAX, connecting).await.map_err(|_| ConnectError::Timeout(DETOUR_TIME_MAX))?
+    }
+
+    /// A stream to `port` of `node` that `relay` opens. The two may be the same node.
+    async fn through(
+        &self,
+        relay: u64,
+        node: u64,
+        port: Port,
+        send_buffer_bytes: Option<u32>,
+    ) -> Result<Stream, ConnectError> {
+        let stream = match self.calls_back(relay) {
+            true => self.0.callbacks.ask(relay, Port::Peer).await,
+            false => self.call(relay, send_buffer_bytes).await,
+        };
+        let connection = tunnel::secure(&self.0.tls, stream.map_err(ConnectError::Tcp)?, ExpectedServer::Node(relay));
+        tunnel::open(connection.await?, node, port).await
+    }
+
+    /// A stream to `port` of `node` without a third node, for a caller whose traffic this node relays.
+    async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
+        match self.calls_back(node) {
+            true => self.0.callbacks.ask(node, port).await.map_err(ConnectError::Tcp),
+            // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.
+            false => self.through(node, node, port, None).await,
+        }
+    }
+
+    /// Whether `node` is better asked to call than called.
+    fn calls_back(&self, node: u64) -> bool {
+        self.0.callbacks.has(node) && self.latest().get(&node) != Some(&Way::Direct)
+    }
+
+    /// A bare connection to the address of a member.
+    async fn call(&self, node: u64, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
+        let address = self.0.map.borrow().members.get(&node).cloned().ok_or(io::ErrorKind::NotFound)?;
+        self.0.tls.network().connect(&address, send_buffer_bytes).await
+    }
+
+    fn latest(&self) -> MutexGuard<'_, BTreeMap<u64, Way>> {
+        self.0.latest.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn first_of<T>(
+    attempts: Vec<Later<'_, Result<T, ConnectError>>>,
+    head_start: Duration,
+) -> Result<T, ConnectError> {
+    let no_way = || ConnectError::Tcp(io::ErrorKind::HostUnreachable.into());
+    race(attempts, head_start).await.map_err(|error| error.unwrap_or_else(no_way))
+}

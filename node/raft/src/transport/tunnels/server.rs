@@ -1,0 +1,207 @@
+//! Answers requests for tunnels on the peer port, and decides who may have which.
+//!
+//! | caller | may reach |
+//! |---|---|
+//! | a member | the peer port of a member; each port of this node, because it relays for operators |
+//! | an operator | the public and the admin port of a member |
+//!
+//! A request names a member by its number and never an address. The port at the far end checks the caller once more.
+
+use super::super::acceptor::{Inlet, PeerIdentity, TunnelCall};
+use super::super::plane::PlaneLayer;
+use super::super::shares::Shares;
+use super::splice::splice;
+use super::{DETOUR_TIME_MAX, Tunnels, control};
+use plantao_client_core::identity::{Identity, Kind};
+use plantao_client_core::transport::{Socket, Stream, tunnel};
+use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
+use plantao_proto::peer::v1::{Port, TunnelRequest, TunnelResponse};
+use std::io;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tracing::debug;
+
+/// Relayed and control connections together. Each holds two sockets and about 200 KiB while it is busy.
+const TUNNELS_MAX: usize = 2_048;
+/// Of one caller. A leader behind NAT has six lanes to each of fifty nodes.
+const TUNNELS_PER_CALLER_MAX: usize = 384;
+/// How often an open tunnel is checked against the caller's certificate and the membership.
+const RECHECK_EVERY: Duration = Duration::from_secs(2);
+
+/// The ports of this node that tunnels may reach.
+#[derive(Clone, Debug)]
+pub struct Inlets {
+    /// `None`: it is closed to other computers.
+    pub public: Option<Inlet>,
+    /// `None`: it is closed to other computers.
+    pub admin: Option<Inlet>,
+    /// The port for nodes.
+    pub peer: Inlet,
+}
+
+impl Inlets {
+    pub(super) fn of(&self, port: Port) -> Option<&Inlet> {
+        match port {
+            Port::Public => self.public.as_ref(),
+            Port::Admin => self.admin.as_ref(),
+            Port::Peer => Some(&self.peer),
+            Port::Unspecified => None,
+        }
+    }
+}
+
+impl Tunnels {
+    /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping it
+    /// closes all that it relays.
+    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, inlets: Inlets) {
+        let accepting = async {
+            let (callers, mut open) = (Shares::new(TUNNELS_PER_CALLER_MAX), JoinSet::new());
+            while let Some(TunnelCall { connection, caller }) = calls.recv().await {
+                while open.try_join_next().is_some() {}
+                let share = Shares::take(&callers, caller.identity.actor_id()).filter(|_| open.len() < TUNNELS_MAX);
+                let Some(share) = share else {
+                    debug!(identity = %caller.identity, "too many tunnels");
+                    continue;
+                };
+                let visit = Visit { tunnels: self.clone(), layer: layer.clone(), inlets: inlets.clone(), caller };
+                open.spawn(async move {
+                    if let Err(error) = visit.serve(connection).await {
+                        debug!(%error, "a tunnel ended");
+                    }
+                    drop(share);
+                });
+            }
+        };
+        tokio::select! {
+            () = accepting => {}
+            never = self.keep_control_connections(&inlets) => match never {},
+        }
+    }
+}
+
+/// One caller's connection.
+struct Visit {
+    tunnels: Tunnels,
+    layer: PlaneLayer,
+    inlets: Inlets,
+    caller: PeerIdentity,
+}
+
+impl Visit {
+    async fn serve(&self, mut connection: Box<dyn Socket>) -> io::Result<()> {
+        let request: TunnelRequest = timeout(DETOUR_TIME_MAX, tunnel::receive(&mut connection)).await??;
+        let purpose = request.purpose.ok_or(io::ErrorKind::InvalidData)?;
+        if let Err(refusal) = self.check(&purpose) {
+            return respond(&mut connection, refusal).await;
+        }
+        let (callbacks, node) = (&self.tunnels.0.callbacks, self.caller.identity.node_id().unwrap_or_default());
+        let serving = async {
+            match purpose {
+                Purpose::Open(open) => self.open(open, connection).await,
+                Purpose::Listen(listen) => {
+                    respond(&mut connection, "").await?;
+                    let Err(error) = control::serve(connection, callbacks.register(node, listen.process_id)).await;
+                    Err(error)
+                }
+                Purpose::Answer(answer) => {
+                    callbacks.answer(node, answer.ticket, Stream::Foreign(connection));
+                    Ok(())
+                }
+            }
+        };
+        let withdrawn = async {
+            while self.check(&purpose).is_ok() {
+                sleep(RECHECK_EVERY).await;
+            }
+        };
+        tokio::select! {
+            ended = serving => ended,
+            () = withdrawn => Err(io::ErrorKind::PermissionDenied.into()),
+        }
+    }
+
+    async fn open(&self, open: Open, mut connection: Box<dyn Socket>) -> io::Result<()> {
+        if Some(open.node_id) == self.own_number() {
+            let Some(inlet) = self.inlets.of(open.port()) else {
+                return respond(&mut connection, "that port is closed to other computers").await;
+            };
+            respond(&mut connection, "").await?;
+            inlet.accept(Stream::Foreign(connection)).await;
+            return Ok(());
+        }
+        let Ok(Ok(far)) = timeout(DETOUR_TIME_MAX, self.tunnels.reach(open.node_id, open.port())).await else {
+            return respond(&mut connection, "the relay does not reach that node").await;
+        };
+        respond(&mut connection, "").await?;
+        splice(Stream::Foreign(connection), far).await
+    }
+
+    fn check(&self, purpose: &Purpose) -> Result<(), &'static str> {
+        self.layer.check_certificate(&self.caller).map_err(|_| "the certificate is not valid any more")?;
+        let map = self.tunnels.0.map.borrow();
+        permit(&self.caller.identity, purpose, self.own_number(), |node| map.members.contains_key(&node))
+    }
+
+    fn own_number(&self) -> Option<u64> {
+        self.tunnels.0.tls.credentials().leaf().identity.node_id()
+    }
+}
+
+/// The table of the module's comment, on the node `own`.
+fn permit(
+    caller: &Identity,
+    purpose: &Purpose,
+    own: Option<u64>,
+    is_member: impl Fn(u64) -> bool,
+) -> Result<(), &'static str> {
+    // Two units often have the same private address, so a node may call itself.
+    let is_peer = caller.node_id().is_some_and(|node| is_member(node) && Some(node) != own);
+    let is_operator = caller.kind() == Some(Kind::Operator);
+    let is_permitted = match purpose {
+        Purpose::Listen(_) | Purpose::Answer(_) => is_peer,
+        Purpose::Open(_) if !is_peer && !is_operator => false,
+        Purpose::Open(open) if !is_member(open.node_id) => return Err("that node is not a member"),
+        Purpose::Open(open) => match open.port() {
+            Port::Peer => is_peer,
+            Port::Public | Port::Admin => is_operator || Some(open.node_id) == own,
+            Port::Unspecified => false,
+        },
+    };
+    if is_permitted { Ok(()) } else { Err("this certificate may not use the relay: it serves members and operators") }
+}
+
+/// An empty `refusal` grants the request.
+async fn respond(connection: &mut Box<dyn Socket>, refusal: &str) -> io::Result<()> {
+    timeout(DETOUR_TIME_MAX, tunnel::send(connection, &TunnelResponse { refusal: refusal.to_owned() })).await?
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_proto::peer::v1::tunnel_request::Listen;
+
+    #[test]
+    fn only_members_and_operators_get_a_tunnel_and_only_to_a_member() {
+        // Node 3 relays, and the members are 1 to 3.
+        let permitted = |caller: &str| -> String {
+            let caller: Identity = format!("spiffe://clinica/{caller}").parse().unwrap();
+            let mark = |purpose| match permit(&caller, &purpose, Some(3), |node| (1..=3).contains(&node)) {
+                Ok(()) => '+',
+                Err(_) => '-',
+            };
+            let ports = |node_id| {
+                let open = |port: Port| mark(Purpose::Open(Open { node_id, port: port.into() }));
+                String::from_iter([Port::Public, Port::Admin, Port::Peer, Port::Unspecified].map(open))
+            };
+            format!("{} {} {} {}", ports(2), ports(3), ports(9), mark(Purpose::Listen(Listen::default())))
+        };
+        assert_eq!(permitted("node/1"), "--+- +++- ---- +");
+        assert_eq!(permitted("unit/rede/operator/ana"), "++-- ++-- ---- -");
+        for stranger in ["node/9", "node/3", "node/new/moema", "unit/rede/integration/erp", "unit/rede/manager/bia"] {
+            assert_eq!(permitted(stranger), "---- ---- ---- -", "{stranger}");
+        }
+    }
+}

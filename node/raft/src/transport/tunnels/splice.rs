@@ -1,0 +1,35 @@
+//! Copies bytes between the two halves of a relayed connection.
+
+use plantao_client_core::transport::Stream;
+use std::io;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, ReadHalf, WriteHalf};
+use tokio::time::timeout;
+
+/// One record of TLS. The relay holds no more of a direction, so a slow receiver slows the sender down.
+const BUFFER_BYTES: usize = 16 << 10;
+/// The two ends ping each other at least every 20 s, so a direction that stands still for this long has lost its ends.
+const STANDSTILL_MAX: Duration = Duration::from_secs(60);
+
+/// Ends when either side closes, fails or stands still.
+pub(super) async fn splice(one: Stream, other: Stream) -> io::Result<()> {
+    let ((from_one, to_one), (from_other, to_other)) = (tokio::io::split(one), tokio::io::split(other));
+    tokio::select! {
+        ended = copy(from_one, to_other) => ended,
+        ended = copy(from_other, to_one) => ended,
+    }
+}
+
+async fn copy(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>) -> io::Result<()> {
+    let mut buffer = vec![0; BUFFER_BYTES];
+    loop {
+        let step = async {
+            let count = from.read(&mut buffer).await?;
+            to.write_all(&buffer[..count]).await?;
+            to.flush().await.map(|()| count)
+        };
+        if timeout(STANDSTILL_MAX, step).await?? == 0 {
+            return timeout(STANDSTILL_MAX, to.shutdown()).await?;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! The links between nodes as this node knows them, for status, diagnosis, e-mail and the page *Proteção*.
+
+use plantao_client_core::topology::Topology;
+use plantao_node_raft::consensus::{Consensus, Link, Status};
+use plantao_node_raft::transport::Way;
+use plantao_proto::admin::v1 as admin;
+use plantao_text::links::Hub;
+use std::collections::BTreeSet;
+use std::time::Instant;
+
+/// Each direction of each link that some node reports.
+pub(crate) fn known(consensus: &Consensus, status: &Status) -> Vec<Link> {
+    consensus.reachability().links(&Vec::from_iter(voters(status)), Instant::now())
+}
+
+/// The cut links, one for each pair of nodes, and whether the other direction is cut too.
+pub(crate) fn cut_pairs(links: &[Link]) -> impl Iterator<Item = (&Link, bool)> {
+    let is_cut = |from, to| links.iter().any(|link| link.cut && (link.from, link.to) == (from, to));
+    let cut = links.iter().filter(|link| link.cut).map(move |link| (link, is_cut(link.to, link.from)));
+    cut.filter(|(link, both)| !both || link.from < link.to)
+}
+
+/// A node counts as running if this one reaches it, or knows that only the link to it is cut.
+pub(crate) fn topology(status: &Status, links: &[Link]) -> Topology {
+    let own = links.iter().filter(|link| link.from == status.node && (link.reachable || link.cut));
+    let running = own.map(|link| link.to).chain([status.node]).collect();
+    Topology::new(voters(status), &running, &links.iter().map(|link| wire(link, 0)).collect::<Vec<_>>())
+}
+
+/// The nodes whose failure would cut others off, by name.
+pub(crate) fn hubs(status: &Status, links: &[Link]) -> Vec<Hub> {
+    let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| name(status, node)).collect();
+    let hubs = topology(status, links).hubs().into_iter();
+    hubs.map(|hub| Hub { name: name(status, hub.node), strands: hub.strands.map(names) }).collect()
+}
+
+/// A member's name, or its number if it has left.
+pub(crate) fn name(status: &Status, node: u64) -> String {
+    status.member(node).map_or_else(|| node.to_string(), |member| member.member.name.clone())
+}
+
+/// A link, on this node's clock.
+pub(crate) fn wire(link: &Link, now_ms: i64) -> admin::Link {
+    let lasting_ms = i64::try_from(link.lasting.as_millis()).unwrap_or(i64::MAX);
+    admin::Link {
+        from_node_id: link.from,
+        to_node_id: link.to,
+        // Released tools and scripts know that a cut link is never reachable.
+        reachable: link.reachable && !link.cut,
+        since_ms: now_ms.saturating_sub(lasting_ms),
+        cut: link.cut,
+        reverse: link.way == Way::Reverse,
+        relay_node_id: link.way.relay().unwrap_or(0),
+    }
+}
+
+fn voters(status: &Status) -> BTreeSet<u64> {
+    status.members.iter().filter(|member| member.voter).map(|member| member.id).collect()
+}

@@ -1,0 +1,29 @@
+//! The connections of a machine that cannot call the inviting node, and waits for that node's call instead.
+
+use plantao_client::transport::{Later, Network, Port, Socket, Sockets};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+/// A network in which to connect means to accept the next call at `listener`.
+///
+/// The port is open only while a connection is needed, so no stale call waits there and the installation can check the port.
+/// A stranger who calls first fails the handshake, because the invitation pins the node's certificate.
+pub(super) fn network(listener: SocketAddr) -> Network {
+    Network::Foreign(Arc::new(Called(listener)))
+}
+
+struct Called(SocketAddr);
+
+impl Sockets for Called {
+    fn connect<'a>(&'a self, _: &'a str) -> Later<'a, io::Result<Box<dyn Socket>>> {
+        Box::pin(async {
+            let (stream, _) = Network::System.listen(self.0).await?.accept().await?;
+            Ok(Box::new(stream) as Box<dyn Socket>)
+        })
+    }
+
+    fn listen(&self, _: SocketAddr) -> Later<'_, io::Result<Box<dyn Port>>> {
+        Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
+    }
+}

@@ -1,0 +1,68 @@
+//! Only the link between the two units fails, in a network that has nothing but IPv6.
+
+use super::internet::Internet;
+use super::site::{Site, eventually};
+use super::{OFFICE, program};
+use crate::machine::skip;
+use crate::truth::alerts::SERVER;
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+const UNITS: [&str; 2] = ["centro", "jardins"];
+
+#[test]
+fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
+    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
+    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, machine)| internet.only_ipv6(machine, host));
+    let mut site = Site::on(internet);
+    site.environment = vec![("PLANTAO_NOTICES_AFTER", "1s".into())];
+    site.follow(include_str!("../../../docs/operations/instalar.md"));
+    let _servers = UNITS.map(|unit| {
+        std::fs::write(site.path(unit).join("server.py"), SERVER).unwrap();
+        site.spawn(unit, "exec python3 server.py 127.0.0.1")
+    });
+    site.run(OFFICE, "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example");
+    let software = program(&site, "software", "--role integration");
+    let term = || site.json(OFFICE, "plantao status")["term"].as_u64().unwrap();
+    let before = term();
+
+    site.internet().drop_packets("centro", "jardins");
+    let cut = Instant::now();
+    let at = |unit| format!("{software} --endpoint '[{}]:7400'", site.internet().address(unit));
+    for unit in UNITS {
+        let register = format!(
+            "{0} patient register --unit centro --id de-{unit} --name Ana; {0} patient get de-{unit}",
+            at(unit)
+        );
+        site.until(OFFICE, &register, 0, "");
+    }
+    site.until(
+        OFFICE,
+        &format!("{} patient get de-centro && {} patient get de-jardins", at("jardins"), at("centro")),
+        0,
+        "",
+    );
+    assert!(cut.elapsed() < Duration::from_secs(15), "{:?}", cut.elapsed());
+
+    let said = site.until(OFFICE, "plantao status --check", 4, "⇄");
+    assert!(said.contains("o tráfego passa por cofre") && !said.contains("não responde"), "{said}");
+    assert_eq!(site.json(OFFICE, "plantao status")["may_lose"], 0);
+    site.until(OFFICE, "plantao doctor", 4, "caiu; por enquanto, por meio de cofre");
+    let mails = eventually(|| {
+        let mails =
+            UNITS.map(|unit| std::fs::read_to_string(site.path(unit).join("mails")).unwrap_or_default()).concat();
+        if mails.contains("a conexão entre centro e jardins caiu") { Ok(mails) } else { Err(mails) }
+    });
+    assert!(!mails.contains("não responde"), "{mails}");
+
+    site.internet().mend("jardins");
+    eventually(|| {
+        let status = site.json(OFFICE, "plantao status");
+        let is_direct = |link: &Value| {
+            (&link["reachable"], &link["reverse"], &link["relay"]) == (&json!(true), &json!(false), &Value::Null)
+        };
+        if status["links"].as_array().unwrap().iter().all(is_direct) { Ok(()) } else { Err(status.to_string()) }
+    });
+    // A busy computer may cause one election.
+    assert!(term() <= before + 1, "the lead moved back and forth");
+}

@@ -1,0 +1,137 @@
+//! A small internet of network namespaces. Each machine has a public address, or stands behind a NAT of its own.
+//!
+//! ```text
+//! centro  192.168.0.10 ── router: masquerades with random ports ──┐
+//! jardins 192.168.0.10 ── router ─────────────────────────────────┼── bridge, 203.0.113.0/24
+//! cofre   203.0.113.3 ────────────────────────────────────────────┘
+//! ```
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+/// Most routers hand out the same few addresses, so all units have this one.
+pub(crate) const PRIVATE: &str = "192.168.0.10";
+
+/// What stands before the number of a machine that has only IPv6.
+pub(crate) const IPV6: &str = "2001:db8::";
+
+pub(crate) struct Internet {
+    prefix: String,
+    namespaces: Vec<String>,
+    addresses: BTreeMap<String, String>,
+}
+
+impl Internet {
+    /// `None` without root, `ip`, `nft` or `conntrack`.
+    pub(crate) fn new() -> Option<Self> {
+        let has_tools = Command::new("bash").args(["-c", "hash ip nft conntrack"]).output().ok()?.status.success();
+        if !has_tools || !rustix::process::geteuid().is_root() {
+            return None;
+        }
+        let prefix = format!("nat{:08x}", getrandom::u32().unwrap());
+        let mut internet = Self { prefix, namespaces: Vec::new(), addresses: BTreeMap::new() };
+        internet.add("internet");
+        internet.shell("internet", "ip link add br0 type bridge; ip link set br0 up");
+        Some(internet)
+    }
+
+    pub(crate) fn namespace(&self, machine: &str) -> String {
+        format!("{}-{machine}", self.prefix)
+    }
+
+    pub(crate) fn address(&self, machine: &str) -> &str {
+        &self.addresses[machine]
+    }
+
+    /// A machine with the address 203.0.113.`host`.
+    pub(crate) fn public(&mut self, machine: &str, host: u8) {
+        self.connect(machine, host, format!("203.0.113.{host}"), "/24 dev wan");
+    }
+
+    /// A machine with the address 2001:db8::`host`, and no other.
+    pub(crate) fn only_ipv6(&mut self, machine: &str, host: u8) {
+        self.connect(machine, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
+    }
+
+    /// Nothing from `sender` arrives at `receiver` any more.
+    pub(crate) fn drop_packets(&self, sender: &str, receiver: &str) {
+        let chain = format!("type filter hook input priority 0; ip6 saddr {} drop;", self.address(sender));
+        self.shell(receiver, &format!("nft 'table inet cut {{ chain arriving {{ {chain} }}; }}'"));
+    }
+
+    pub(crate) fn mend(&self, receiver: &str) {
+        self.shell(receiver, "nft delete table inet cut");
+    }
+
+    fn connect(&mut self, machine: &str, host: u8, address: String, device: &str) {
+        self.add(machine);
+        let internet = self.namespace("internet");
+        self.shell(
+            machine,
+            &format!(
+                "ip link add wan type veth peer name to{host} netns {internet}; ip -n {internet} link set to{host} master br0 up
+                 ip address add {address}{device}; ip link set wan up"
+            ),
+        );
+        self.addresses.insert(machine.to_owned(), address);
+    }
+
+    /// A machine behind a router with the address 203.0.113.`host`, which forgets a connection after 30 s of silence and has no
+    /// NAT loopback.
+    pub(crate) fn behind_nat(&mut self, machine: &str, host: u8, address: &str) {
+        let (router, inside) = (format!("{machine}-router"), self.namespace(machine));
+        self.public(&router, host);
+        self.add(machine);
+        self.shell(
+            &router,
+            &format!(
+                "ip link add lan type veth peer name eth0 netns {inside}; ip address add 192.168.0.1/24 dev lan; ip link set lan up
+                 ip -n {inside} address add {address}/24 dev eth0; ip -n {inside} link set eth0 up
+                 ip -n {inside} route add default via 192.168.0.1
+                 nft 'table ip router {{
+                     chain leaving {{ type nat hook postrouting priority srcnat; oifname wan masquerade fully-random; }}
+                     chain forwarded {{ type nat hook prerouting priority dstnat; }}
+                     chain own {{ type filter hook input priority 0; meta l4proto tcp drop; }}
+                 }}'
+                 echo 1 >/proc/sys/net/ipv4/ip_forward
+                 echo 30 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_established"
+            ),
+        );
+        self.addresses.insert(machine.to_owned(), address.to_owned());
+    }
+
+    /// The provider gives the router of `machine` another address, and all its connections are lost.
+    pub(crate) fn renumber(&self, machine: &str, host: u8) {
+        let script = format!("ip address flush dev wan; ip address add 203.0.113.{host}/24 dev wan; conntrack --flush");
+        self.shell(&format!("{machine}-router"), &script);
+    }
+
+    /// The router of `machine` forwards the port for nodes, and no other.
+    pub(crate) fn forward_port(&self, machine: &str) {
+        let rule =
+            format!("nft add rule ip router forwarded iifname wan tcp dport 7402 dnat to {}", self.address(machine));
+        self.shell(&format!("{machine}-router"), &rule);
+    }
+
+    fn add(&mut self, machine: &str) {
+        assert!(Command::new("ip").args(["netns", "add", &self.namespace(machine)]).status().unwrap().success());
+        self.namespaces.push(self.namespace(machine));
+        self.shell(machine, "ip link set lo up");
+    }
+
+    fn shell(&self, machine: &str, script: &str) {
+        let output = Command::new("ip")
+            .args(["netns", "exec", &self.namespace(machine), "bash", "-ec", script])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
+    }
+}
+
+impl Drop for Internet {
+    fn drop(&mut self) {
+        for namespace in &self.namespaces {
+            let _ = Command::new("ip").args(["netns", "delete", namespace]).status();
+        }
+    }
+}

@@ -1,0 +1,175 @@
+//! Units that nobody can call are installed by the manual, and get through what happens to any network.
+
+use super::internet::{Internet, PRIVATE};
+use super::site::Site;
+use super::{OFFICE, program};
+use crate::gallery::dicom;
+use crate::machine::skip;
+use crate::truth::alerts::SERVER;
+use rustix::process::Signal;
+use serde_json::json;
+use std::fs;
+
+const MANUAL: &str = include_str!("../../../docs/operations/atras-de-nat.md");
+const HUB_LOST: &str = include_str!("../../../docs/operations/ponto-central.md");
+
+#[test]
+fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
+    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
+    internet.public("cofre", 3);
+    internet.public("cofre2", 4);
+    for (machine, host) in [("centro", 11), ("jardins", 12), ("novo", 13), ("reserva", 14)] {
+        internet.behind_nat(machine, host, PRIVATE);
+    }
+    internet.behind_nat(OFFICE, 20, "192.168.0.20");
+    let mut site = Site::on(internet);
+    site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
+
+    let said = site.follow(MANUAL);
+    assert!(said.contains("só com conexões de saída"), "{said}");
+    site.run("cofre", "! grep -rlE 'PLTROOT' . && ! ls keys/root.key");
+    the_hub_is_named(&site);
+    let software = set_up_clinic(&site);
+    both_work(&site, &software, ["centro", "jardins"], 8);
+    a_photograph_reaches_the_other_unit(&site, &software);
+
+    site.internet().renumber("centro", 21);
+    site.internet().renumber("jardins", 22);
+    both_work(&site, &software, ["centro", "jardins"], 9);
+
+    site.until(OFFICE, "plantao switchover --to jardins --reason teste --yes", 0, "");
+    site.stop("jardins", Signal::KILL);
+    both_work(&site, &software, ["centro", "centro"], 10);
+    site.until(OFFICE, "plantao member list", 0, "");
+    site.join(
+        site.spawn(OFFICE, "plantao member replace jardins --invite --reason fogo --confirm jardins"),
+        "novo",
+        "",
+    );
+    both_work(&site, &software, ["centro", "novo"], 11);
+    site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");
+
+    a_hub_from_a_snapshot_still_relays(&mut site, &software);
+    one_forwarded_port_replaces_a_lost_hub(&mut site, &software);
+    a_disk_brings_all_back(&mut site);
+}
+
+fn the_hub_is_named(site: &Site) {
+    let said = site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
+    assert!(said.contains("encaminhe a porta 7402"), "{said}");
+    let status = site.json(OFFICE, "plantao status");
+    assert_eq!((&status["may_lose"], &status["hubs"]), (&json!(0), &json!(["cofre"])), "{status}");
+    assert_eq!(site.json(OFFICE, "plantao member list")["may_lose"], 0);
+    let remove = "plantao member remove cofre --reason teste --confirm cofre --allow-fewer-voters";
+    site.until(OFFICE, remove, 2, "antes, adicione outro computador com endereço público");
+    let (_, doctor) = site.spawn(OFFICE, "plantao doctor").end();
+    let pairs = ["centro ⇄ cofre direta; só centro consegue chamar", "centro ⇄ jardins por meio de cofre"];
+    let doctor = doctor.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        pairs.iter().all(|pair| doctor.contains(pair)) && !doctor.contains("D33") && !doctor.contains("D36"),
+        "{doctor}"
+    );
+}
+
+/// Gives the command line of a program that knows only the node of the unit in which it runs.
+fn set_up_clinic(site: &Site) -> String {
+    site.run(OFFICE, "plantao unit add centro --name Centro && plantao room add sala --unit centro --name Sala");
+    site.run(OFFICE, "plantao practitioner add prof --unit centro --name 'Eduardo Rocha'");
+    let in_the_office = program(site, "software", "--role integration");
+    site.run(OFFICE, &format!("{in_the_office} patient register --unit centro --id ana --name 'Ana Prado'"));
+    let files = site.path(OFFICE).display().to_string();
+    let identity =
+        format!("--cluster estetica-sul --ca {files}/ca.crt --cert {files}/software.crt --key {files}/software.key");
+
+    // With the operator's addresses and without the operator's key, the relay carries nothing.
+    let borrowed = "sed 's/= \"estetica-sul\\/[^\"]*\\.\\(crt\\|key\\)\"/= \"software.\\1\"/; s/^ca = .*/ca = \"ca.crt\"/' contexts.toml >program.toml";
+    site.run(
+        OFFICE,
+        &format!("{borrowed} && grep -q software.key program.toml && cp contexts.nodes.json program.nodes.json"),
+    );
+    site.run(OFFICE, "! plantao --config program.toml --timeout 2 patient get ana");
+    format!("plantao --config none.toml {identity} --endpoint {PRIVATE}:7400 --timeout 5")
+}
+
+/// Each of the two machines books through its own node, and reads what the other one booked.
+fn both_work(site: &Site, software: &str, machines: [&str; 2], hour: u8) {
+    for (machine, minute) in machines.into_iter().zip([0, 30]) {
+        let slot =
+            format!("--start '2031-03-03 {hour:02}:{minute:02}' --end '2031-03-03 {hour:02}:{:02}'", minute + 20);
+        let book = format!(
+            "agenda book --id v{hour}-{minute} --patient ana --unit centro --practitioner prof --room sala {slot}"
+        );
+        site.until(machine, &format!("{software} {book}; {software} agenda get v{hour}-{minute}"), 0, "");
+    }
+    for (machine, minute) in machines.into_iter().zip([30, 0]) {
+        site.until(machine, &format!("{software} agenda get v{hour}-{minute}"), 0, "");
+    }
+}
+
+fn a_photograph_reaches_the_other_unit(site: &Site, software: &str) {
+    let sent = dicom(7, 3 << 20);
+    fs::write(site.path("centro").join("exame.dcm"), &sent).unwrap();
+    let consent = "consent grant --id termo --patient ana --unit centro --purpose treatment,clinical-images --from '2020-01-01 09:00' \
+                   --document termo.txt";
+    fs::write(site.path("centro").join("termo.txt"), "Autorizo.").unwrap();
+    site.run(
+        "centro",
+        &format!("{software} {consent} && {software} image put exame.dcm --id exame --patient ana --consent termo"),
+    );
+    site.run("jardins", &format!("mkdir fotos && {software} image get exame --out fotos"));
+    let received = fs::read_dir(site.path("jardins").join("fotos")).unwrap().next().unwrap().unwrap();
+    assert!(fs::read(received.path()).unwrap() == sent);
+}
+
+fn a_hub_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
+    for (hour, step) in [(14, "cp -a data snapshot"), (15, "rm -r data && mv snapshot data")] {
+        site.stop("cofre", Signal::TERM);
+        site.run("cofre", step);
+        site.start("cofre");
+        both_work(site, software, ["centro", "novo"], hour);
+    }
+    site.until(OFFICE, "plantao status --check", 4, "PLT-2321");
+    // After a start, a unit knows nothing of the relay that it used.
+    site.stop("novo", Signal::KILL);
+    site.start("novo");
+    both_work(site, software, ["centro", "novo"], 16);
+}
+
+/// The manual's remedy, applied after the hub has gone for good.
+fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
+    fs::write(site.path("centro/server.py"), SERVER).unwrap();
+    let _server = site.spawn("centro", "exec python3 server.py 127.0.0.1");
+    site.until(
+        "centro",
+        "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example",
+        0,
+        "",
+    );
+    site.stop("cofre", Signal::KILL);
+    site.until("centro", "plantao status --check", 5, "podem estar funcionando");
+    site.until("centro", "cat mails", 0, "centro perdeu o contato com cofre");
+    site.internet().forward_port("centro");
+    for (machine, key) in [("centro", "peer_address"), ("novo", "search_addresses")] {
+        assert!(HUB_LOST.contains(&format!("{key} = \"centro.clinica.example:7402\"")));
+        site.stop(machine, Signal::TERM);
+        site.run(machine, &format!("sed -i '/^{key}/d; /^\\[node]/a {key} = \"203.0.113.21:7402\"' plantaod.toml"));
+        site.start(machine);
+    }
+    both_work(site, software, ["centro", "novo"], 12);
+    site.until("centro", "plantao member list -o json", 0, "203.0.113.21:7402");
+    site.join(
+        site.spawn("centro", "plantao member replace cofre --invite --reason perdido --confirm cofre"),
+        "cofre2",
+        "",
+    );
+    site.until("centro", "plantao status --check -o json", 0, "\"may_lose\": 1");
+    site.stop("cofre2", Signal::KILL);
+    both_work(site, software, ["centro", "novo"], 13);
+}
+
+fn a_disk_brings_all_back(site: &mut Site) {
+    ["centro", "novo"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
+    site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    site.run("reserva", "plantao pki issue --name software --out . --role integration");
+    site.run("reserva", "mkdir fotos && plantao --cert software.crt --key software.key image get exame --out fotos");
+}
