@@ -1,6 +1,6 @@
 //! `chaos` as a program: its commands, and what it ends with.
 
-use crate::{links, mutants, races, relay, run};
+use crate::{links, mutants, races, relay, relayed, run};
 use clap::{Parser, Subcommand};
 use plantao_chaos_common::ground::{self, CommandRun};
 use plantao_chaos_common::wires;
@@ -21,12 +21,14 @@ struct Arguments {
 const EXAMPLES: &str = "Examples:
   chaos run --seeds 5 --duration 60 --out out   faults of five seeds, histories and plots into a directory
   chaos run --world sim --seeds 100 --twice 10  a hundred simulated networks, ten of them twice
+  chaos run --layout nat                        the same faults with both units behind NAT (needs root)
   chaos mutants                                 does every mistake on purpose get caught?
   chaos failover                                kill -9 of the leader, 20 times, wan timers
   chaos failover --timers lan --json lan.json   the same on lan timers, figures into a file
   chaos power --times 200                       no power on any node, unsynced writes lost, 200 times (needs root)
   chaos races --races 10000 --clients 64        who gets the slot, while links are cut and heal (needs root)
   chaos links --seconds 20                      writes while links lose packets, pass one way, come and go (needs root)
+  chaos relayed --mbit 50 --delay-ms 20         an image through the relay, against the direct way (needs root)
   chaos overload --seconds 20                   more than a node can serve: does it lead on, and in how much memory?
   chaos scarce --seconds 15                     no descriptors, threads or memory for one node (needs root)
   chaos straggler --entries 1000000             the off-site node comes back a million entries later
@@ -53,6 +55,8 @@ enum Command {
     Races(races::Races),
     /// Links that lose packets, pass one way only, or come and go: do writes go on, and is any lost?
     Links(links::Links),
+    /// An image through the relay of the off-site node: how much slower than the direct way?
+    Relayed(relayed::Relayed),
     /// More than a node can serve, from good and bad callers: does it lead on, and in how much memory?
     Overload(overload::Overload),
     /// No descriptors, threads or memory left for one node: do the others go on, and does it come back?
@@ -89,6 +93,7 @@ pub async fn main() -> ExitCode {
         Command::Power(arguments) => power::run(arguments),
         Command::Races(arguments) => Box::pin(races::run(arguments)),
         Command::Links(arguments) => Box::pin(links::run(arguments)),
+        Command::Relayed(arguments) => Box::pin(relayed::run(arguments)),
         Command::Overload(arguments) => overload::run(arguments),
         Command::Scarce(arguments) => scarce::run(arguments),
         Command::Straggler(arguments) => straggler::run(arguments),

@@ -86,6 +86,8 @@ pub(crate) enum Fault {
     SwappedAddresses { one: usize, other: usize },
     /// Leaders may not change by themselves, and the node that an operator hands the lead to stalls for so long just then.
     StalledTransfer { stall_ms: u64 },
+    /// The NATs in front of the units forget every connection; it lasts no time.
+    NatFlush,
 }
 
 /// What of a disk fails.
@@ -168,11 +170,12 @@ pub(crate) enum Kind {
     NewAddress,
     SwappedAddresses,
     StalledTransfer,
+    NatFlush,
 }
 
 impl Kind {
     /// All of them.
-    pub(crate) const ALL: [Self; 33] = [
+    pub(crate) const ALL: [Self; 34] = [
         Self::Kill,
         Self::KillAll,
         Self::Pause,
@@ -206,6 +209,7 @@ impl Kind {
         Self::NewAddress,
         Self::SwappedAddresses,
         Self::StalledTransfer,
+        Self::NatFlush,
     ];
 
     /// Whether it needs a disk that can lose what was not synced.
@@ -234,7 +238,7 @@ impl Kind {
             Self::OneWay | Self::Cut => &[16],
             Self::Flap => &[17],
             Self::Loss => &[18],
-            Self::Reset | Self::NoConnections => &[20],
+            Self::Reset | Self::NoConnections | Self::NatFlush => &[20],
             Self::Delay => &[19],
             Self::Thin => &[21],
             Self::DiskFull | Self::DiskLow => &[10],
@@ -293,6 +297,7 @@ impl Kind {
             Self::NewAddress => "new-address",
             Self::SwappedAddresses => "swapped-addresses",
             Self::StalledTransfer => "stalled-transfer",
+            Self::NatFlush => "nat-flush",
         }
     }
 
@@ -346,6 +351,7 @@ impl Kind {
             }
             Self::Rot => Fault::Rot(whom(chance)),
             Self::Switchover => Fault::Switchover,
+            Self::NatFlush => Fault::NatFlush,
             Self::PowerCut => Fault::PowerCut { whom: whom(chance), keep: kept(chance) },
             Self::PowerCutAll => Fault::PowerCutAll { keep: kept(chance) },
             Self::Torn => Fault::PowerCut { whom: whom(chance), keep: Kept::Any },
@@ -451,6 +457,7 @@ impl Fault {
             | Self::Clocks { .. }
             | Self::SwappedAddresses { .. }
             | Self::StalledTransfer { .. }
+            | Self::NatFlush
             | Self::Switchover => None,
         }
     }
@@ -490,6 +497,7 @@ impl Fault {
             Self::Clock { .. } => Kind::Clock,
             Self::Rot(_) => Kind::Rot,
             Self::Switchover => Kind::Switchover,
+            Self::NatFlush => Kind::NatFlush,
             Self::PowerCut { keep: Kept::Any, .. } => Kind::Torn,
             Self::PowerCut { .. } => Kind::PowerCut,
             Self::PowerCutAll { .. } => Kind::PowerCutAll,

@@ -17,6 +17,7 @@ mod printed;
 mod process;
 mod races;
 mod relay;
+mod relayed;
 mod report;
 mod rot;
 mod run;

@@ -9,6 +9,7 @@
 use crate::checks::Findings;
 use crate::faults::{Fault, Kind, Profile};
 use crate::history::Call;
+use crate::process::nat::Layout;
 use crate::{process, report, simulated};
 use plantao_chaos_common::ground::{EXIT_CANNOT, Ground, exit, say, until_signal};
 use serde::Serialize;
@@ -40,6 +41,9 @@ pub(crate) struct Run {
     /// How faults come.
     #[arg(long, value_enum, default_value_t = Profile::Standard)]
     pub(crate) profile: Profile,
+    /// Which nodes can be called; with real processes only.
+    #[arg(long, value_enum, default_value_t)]
+    pub(crate) layout: Layout,
     /// Only these kinds of fault. Default: all that this computer can make.
     #[arg(long, value_enum, value_name = "KIND,…", value_delimiter = ',')]
     pub(crate) faults: Vec<Kind>,
@@ -170,7 +174,7 @@ async fn one(arguments: &Run, seed: u64) -> anyhow::Result<Story> {
 
 /// The command that runs one seed again.
 pub(crate) fn again(arguments: &Run, seed: u64) -> String {
-    let faults = arguments.only();
+    let faults = arguments.only() + if arguments.layout == Layout::Nat { " --layout nat" } else { "" };
     let (profile, duration, programs) = (arguments.profile.name(), arguments.duration, arguments.programs);
     format!(
         "chaos run --world process --seed {seed} --profile {profile} --duration {duration} --programs {programs}{faults}"

@@ -160,6 +160,12 @@ impl Wires {
         run("ip", &["netns", "exec", namespace, "nft", "-f", "-"], rules)
     }
 
+    /// The firewall of the node at position `at` forgets every connection. Needs `conntrack`.
+    pub fn forget_connections(&self, at: usize) -> Result<(), Cannot> {
+        let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
+        run("ip", &["netns", "exec", namespace, "conntrack", "--flush"], "")
+    }
+
     /// What the node at position `at` sends passes a line of so many kilobits a second; `None`: as much as it likes.
     pub fn thin(&self, at: usize, kbit: Option<u32>) -> Result<(), Cannot> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();

@@ -4,6 +4,7 @@ use super::Place;
 use super::cuts::Cuts;
 use super::mending::{Copied, Mending};
 use super::mishaps::{CalledAt, Twin};
+use super::nat::{self, Layout};
 use super::site::Site;
 use crate::checks::{Findings, Lie};
 use crate::faults::{DiskCall, Fault, Kept, Planned, Whom};
@@ -235,6 +236,9 @@ impl<'a> Driver<'a> {
         if fault.wants_to_be_alone() && (others().next().is_some() || !self.down.is_empty()) {
             return Ok(Some("something else is wrong"));
         }
+        if self.site.layout == Layout::Nat && nat::ends_the_hub(&fault, nodes) {
+            return Ok(Some("the units would lose each other for good"));
+        }
         if fault.is_of_disk() && is_held(&Fault::is_of_disk) {
             return Ok(Some("something is wrong with that disk already"));
         }
@@ -378,6 +382,7 @@ impl<'a> Driver<'a> {
                     self.site.wires()?.thin(*at, Some(kbit))?;
                 }
             }
+            Fault::NatFlush => self.site.flush_nat()?,
             Fault::Switchover => {
                 let cluster = network.connect(&asking())?;
                 let request = admin::TransferLeadershipRequest {

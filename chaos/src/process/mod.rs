@@ -7,6 +7,7 @@ mod driver;
 mod gather;
 mod mending;
 mod mishaps;
+pub(crate) mod nat;
 pub(crate) mod site;
 
 use crate::checks::watch::Screen;
@@ -61,7 +62,7 @@ impl World for Place {
 
 /// Runs one seed.
 pub(crate) async fn run(arguments: &Run, seed: u64, standing: &Standing) -> anyhow::Result<Story> {
-    let means = site::Means::find(&arguments.faults)?;
+    let means = site::Means::find(&arguments.faults, arguments.layout)?;
     let mut site = Site::make(standing, &means, seed).await?;
     let story = Box::pin(unfold(arguments, seed, &means, &mut site)).await;
     // The nodes' files go with the site, and nothing else tells then what they were at.

@@ -2,6 +2,7 @@
 //! removed with the value, whatever happened.
 
 use super::cuts::Cuts;
+use super::nat::Layout;
 use crate::faults::Kind;
 use crate::relay::Relay;
 use crate::rot;
@@ -60,6 +61,7 @@ const FILTERED: &[Kind] =
 #[derive(Clone, Debug)]
 pub(super) struct Means {
     wanted: Vec<Kind>,
+    layout: Layout,
     is_root: bool,
     has_filter: bool,
     clock: Option<PathBuf>,
@@ -72,7 +74,7 @@ impl Means {
     ///
     /// # Errors
     /// A kind of fault that was asked for by name cannot be made here.
-    pub(super) fn find(wanted: &[Kind]) -> anyhow::Result<Self> {
+    pub(super) fn find(wanted: &[Kind], layout: Layout) -> anyhow::Result<Self> {
         let runs = |program: &str| {
             let mut command = Command::new(program);
             let run = command.arg("--version").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
@@ -80,8 +82,17 @@ impl Means {
         };
         let is_root = rustix::process::geteuid().is_root();
         let clock = FAKETIME.iter().map(Path::new).find(|path| path.is_file()).map(Path::to_owned);
-        let means =
-            Self { wanted: wanted.to_vec(), is_root, has_filter: runs("nft"), clock, lacks_lossy: disks::lacks() };
+        if layout == Layout::Nat && !(is_root && runs("nft") && runs("conntrack")) {
+            bail!("--layout nat needs root, nft and conntrack (Debian's nftables and conntrack)");
+        }
+        let means = Self {
+            wanted: wanted.to_vec(),
+            layout,
+            is_root,
+            has_filter: runs("nft"),
+            clock,
+            lacks_lossy: disks::lacks(),
+        };
         match means.wanted.iter().find_map(|kind| Some((kind, means.lacks(*kind)?))) {
             Some((kind, lack)) => bail!("faults of kind {} need {lack}", kind.name()),
             None => Ok(means),
@@ -94,6 +105,8 @@ impl Means {
             None
         } else if !self.is_root {
             Some("root, for namespaces and disks of their own")
+        } else if kind == Kind::NatFlush {
+            (self.layout != Layout::Nat).then_some("--layout nat")
         } else if kind.needs_lossy_disk() {
             self.lacks_lossy
         } else if FILTERED.contains(&kind) && !self.has_filter {
@@ -122,6 +135,7 @@ impl Means {
 pub(crate) struct Site {
     pub(crate) network: LocalNetwork,
     pub(super) program: PathBuf,
+    pub(super) layout: Layout,
     /// On each node's computer; the one that passes on what others send to a node.
     pub(super) relays: Vec<Option<Relay>>,
     wires: Option<Wires>,
@@ -138,7 +152,7 @@ impl Site {
     /// # Errors
     /// [`Cannot`] where namespaces and filters are not to be had.
     pub(crate) async fn wired(standing: &Standing, what: &str) -> anyhow::Result<Self> {
-        let means = Means::find(&[])?;
+        let means = Means::find(&[], Layout::Direct)?;
         if let Some(lack) = means.lacks(Kind::Isolate) {
             return Err(Cannot::Refused { command: what.to_owned(), said: format!("it needs {lack}") }.into());
         }
@@ -156,7 +170,7 @@ impl Site {
             let clocks = vec![None; network.nodes().len()];
             let (relays, lossy, disks) = (Vec::new(), Vec::new(), Vec::new());
             let program = standing.program.clone();
-            return Ok(Self { network, program, relays, wires: None, lossy, disks, clocks });
+            return Ok(Self { network, program, layout: means.layout, relays, wires: None, lossy, disks, clocks });
         }
         let count = u8::try_from(options.nodes.len())?;
         // The last one is left over, for a copy of a node.
@@ -164,7 +178,8 @@ impl Site {
         let network = LocalNetwork::begin(directory, &options)?;
         let (relays, lossy, disks, clocks) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         let program = standing.program.clone();
-        let mut site = Self { network, program, relays, wires: Some(wires), lossy, disks, clocks };
+        let mut site =
+            Self { network, program, layout: means.layout, relays, wires: Some(wires), lossy, disks, clocks };
         let is_lossy = means.kinds().into_iter().any(Kind::needs_lossy_disk);
         for (at, spec) in options.nodes.into_iter().enumerate() {
             if is_lossy || means.kinds().iter().any(|kind| matches!(kind, Kind::DiskFull | Kind::DiskLow)) {
@@ -199,6 +214,9 @@ impl Site {
             site.network.start(at).await?;
             site.network.settle().await?;
         }
+        if means.layout == Layout::Nat {
+            site.move_behind_nat().await?;
+        }
         Ok(site)
     }
 
@@ -219,7 +237,7 @@ impl Site {
     }
 
     /// The wires, for faults that need some.
-    pub(super) fn wires(&self) -> anyhow::Result<&Wires> {
+    pub(crate) fn wires(&self) -> anyhow::Result<&Wires> {
         self.wires.as_ref().context("no wires")
     }
 
@@ -346,6 +364,7 @@ mod tests {
     fn what_cannot_be_made_is_left_out_with_its_reason_and_refused_by_name() {
         let means = |wanted: &[Kind], is_root, has_filter| Means {
             wanted: wanted.to_vec(),
+            layout: Layout::Nat,
             is_root,
             has_filter,
             clock: None,

@@ -97,6 +97,8 @@ pub struct LocalNetwork {
     timers: Timers,
     settings: Vec<String>,
     nodes: Vec<Node>,
+    /// The position of the only node that can be called, if the others are behind NAT.
+    hub: Option<usize>,
 }
 
 impl LocalNetwork {
@@ -136,7 +138,7 @@ impl LocalNetwork {
         });
         let nodes = nodes.collect();
         let cluster = description.cluster.parse().map_err(|_| Error::NotANetwork { path: directory.clone() })?;
-        Ok(Self { program, cluster, timers: description.timers, settings, nodes, directory })
+        Ok(Self { program, cluster, timers: description.timers, settings, nodes, directory, hub: None })
     }
 
     /// Whether `directory` holds a finished network.
@@ -192,6 +194,11 @@ impl LocalNetwork {
             admin_key: Some(identities.join("operador.key")),
             ..Context::default()
         }
+    }
+
+    /// From now on only the node at this position can be called, so new nodes join there.
+    pub fn join_through(&mut self, hub: usize) {
+        self.hub = Some(hub);
     }
 
     /// The network through all keyed nodes, as the program `sistema`, with the operator for the admin plane.

@@ -23,6 +23,7 @@ impl LocalNetwork {
         let network = Self {
             program: options.program.clone(),
             cluster: options.cluster.clone(),
+            hub: None,
             timers: options.timers,
             settings: options.settings.clone(),
             nodes: Vec::new(),
@@ -107,14 +108,16 @@ impl LocalNetwork {
             self.issue_node(at, Identity::NewNode { cluster: self.cluster.clone(), name }, "new")?;
         }
         // A node that rejoins in its old position cannot admit itself.
-        let mut others = self.nodes.iter().enumerate().filter(|(other, node)| *other != at && node.running.is_some());
+        let may_admit = |other: usize| other != at && self.hub.is_none_or(|hub| hub == other);
+        let mut others =
+            self.nodes.iter().enumerate().filter(|(other, node)| may_admit(*other) && node.running.is_some());
         let peer = others.next().ok_or(Error::NoSuchNode)?.1.endpoints.called_at.to_string();
         let program = self.program_of(at)?;
         let node = &mut self.nodes[at];
         layout::write_private(&node.files.token, token.as_bytes())?;
         let new = |extension| node.files.tls.join(format!("new.{extension}"));
         let (certificate, key) = (new("crt"), new("key"));
-        let arguments = [
+        let mut arguments = vec![
             "--peer",
             &peer,
             "--token-file",
@@ -124,6 +127,7 @@ impl LocalNetwork {
             "--key",
             text(&key)?,
         ];
+        arguments.extend(self.hub.map(|_| "--call-later"));
         let said = process::run_once(&program, &node.spec.name, &node.files, "join", &arguments).await;
         // Spent or refused, the token has no further use.
         fs::remove_file(&node.files.token).map_err(Error::file("remove", &node.files.token))?;
