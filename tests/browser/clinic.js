@@ -11,9 +11,9 @@ import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** @typedef {Record<string, string | number>} Form */
-/** @typedef {{status: number, bytes: Buffer, text: string, location?: string}} Answer */
+/** @typedef {{status: number, bytes: Buffer, text: string, location?: string, headers: http.IncomingHttpHeaders}} Answer */
 /** @typedef {{profissional: string, sala: string}} Seat */
-/** @typedef {{id: string, slug: string, label: string}} Listed */
+/** @typedef {{id: string, slug: string, label: string} & Record<string, string>} Listed */
 
 export const world = JSON.parse(readFileSync("world.json", "utf8"));
 export const PASSWORD = "cavalo azul na ponte";
@@ -75,7 +75,7 @@ export class Client {
 
   /** @param {string} method @param {string} path @returns {Promise<Answer>} */
   async send(method, path, form = {}, extra = {}) {
-    const [url, body] = [new URL(path, this.base), String(new URLSearchParams(form))];
+    const [url, body] = [new URL(path, this.base), Buffer.isBuffer(form) ? form : String(new URLSearchParams(form))];
     const cookie = Object.values(this.cookies).join("; ");
     const headers = { cookie, origin: this.base, "content-length": body.length, ...extra };
     const options = { method, headers, localAddress: this.localAddress, ca: this.ca };
@@ -83,16 +83,16 @@ export class Client {
       (url.protocol === "https:" ? https : http).request(url, options, done).on("error", fail).end(body));
     for (const line of answer.headers["set-cookie"] ?? []) this.cookies[line.split("=")[0]] = line.split(";")[0];
     const bytes = await buffer(answer);
-    return { status: answer.statusCode, bytes, text: String(bytes), location: answer.headers.location };
+    return { status: answer.statusCode, bytes, text: String(bytes), location: answer.headers.location, headers: answer.headers };
   }
 
   /** @param {string} path */
   get = (path, headers = {}) => this.send("GET", path, {}, headers);
 
-  /** @param {string} path @param {Form} form */
+  /** @param {string} path @param {Form | string[][] | Buffer} form */
   async post(path, form, status = 303, headers = {}) {
     const answer = await this.send("POST", path, form, headers);
-    assert.equal(answer.status, status, `${path} ${JSON.stringify(form)}: ${answer.text.replace(/<.*?>|\s\s+/g, " ")}`);
+    assert.equal(answer.status, status, `${path} ${Buffer.isBuffer(form) ? "" : JSON.stringify(form)}: ${answer.text.replace(/<.*?>|\s\s+/g, " ")}`);
     return answer;
   }
 

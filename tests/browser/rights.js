@@ -43,6 +43,10 @@ const patient = await desk.register("Ana Prado");
 const [image, booking, prontuario] = [chart(patient), await desk.book(patient, here, "09:00"), `/prontuario?paciente=${patient}`];
 await stranger.book(patient, there, "11:00");
 
+run("echo 'laudo sigiloso' >laudo.txt; echo 'termo firmado' >termo.txt; echo 'aluguel da sala' >aluguel.txt");
+const [report, term, contract] = [`laudo.txt --patient ${patient}`, `termo.txt --patient ${patient} --consent c`, "aluguel.txt --unit centro"]
+  .map((words) => JSON.parse(run(`${world.software} file put ${words} -o json`)).file.id);
+
 // Each page with a word of its content, and who sees that word.
 const table = [
   [`/agenda?dia=${DAY}&unidade=centro`, "09:00–09:30", "(reception|clinician|manager|finance).centro"],
@@ -51,7 +55,20 @@ const table = [
   ["/pacientes?busca=prado", "Ana Prado", "reception|clinician|manager|dpo"],
   [`/paciente?id=${patient}`, "Ana Prado", "reception|clinician|manager|dpo"],
   [`${prontuario}&unidade=centro`, "dipirona", "clinician.centro"],
-  [`${prontuario}&ver=imagens`, image, "clinician.centro"],
+  [`/fotos?paciente=${patient}`, image, "clinician.centro"],
+  [`/foto?id=${image}`, "Ana Prado", "clinician.centro"],
+  [`/arquivo?id=${image}`, "DICM", "clinician.centro"],
+  [`/documentos?paciente=${patient}`, "laudo.txt", "clinician.centro"],
+  [`/documentos?paciente=${patient}`, "termo.txt", "(clinician|reception|dpo).centro"],
+  [`/documento?id=${report}`, "laudo.txt", "clinician.centro"],
+  [`/arquivo?id=${report}`, "laudo sigiloso", "clinician.centro"],
+  [`/arquivo?id=${term}`, "termo firmado", "(clinician|reception|dpo).centro"],
+  ["/documentos?unidade=centro", "aluguel.txt", "manager.centro"],
+  [`/arquivo?id=${contract}`, "aluguel da sala", "manager.centro"],
+  [`/termos?paciente=${patient}`, "Fotos para o tratamento", "(clinician|dpo).centro"],
+  [`/revogar?paciente=${patient}`, "Termo revogado", "^$"],
+  ["/certificado", "Impressão digital", "."],
+  ["/raiz.cer", "BEGIN CERTIFICATE", "."],
   [`/imagem?id=${image}&unidade=centro`, "DICM", "clinician.centro"],
   [`/imagem?id=${patient}`, "DICM", "^$"],
   [`/prontuario?paciente=${booking}`, "dipirona", "^$"],

@@ -29,6 +29,11 @@ fn a_browser_works_through_a_failover_and_prints_when_it_is_cut_off() {
 }
 
 #[test]
+fn a_browser_adds_photographs_consents_and_documents_and_twenty_phones_fit_in_memory() {
+    play("files.js", "node chromium certutil playwright-core openssl");
+}
+
+#[test]
 fn each_role_reaches_its_pages_and_nothing_else() {
     play("rights.js", "node");
 }

@@ -175,6 +175,7 @@ const OWNERS: &[(&str, &[&str])] = &[
             "node/store/src/crypto/factors.rs",
             "client/core/src/archive/signature.rs",
             "client/core/src/pki/vault.rs",
+            "web/src/upload/spool.rs",
             "/transport/",
         ],
     ),

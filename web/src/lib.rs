@@ -19,6 +19,7 @@ mod problem;
 mod standing;
 mod transport;
 mod unit_links;
+mod upload;
 mod visit;
 mod when;
 
@@ -38,6 +39,7 @@ struct App {
     desks: desks::Desks,
     attempts: guard::Attempts,
     agendas: Semaphore,
+    uploads: upload::Limits,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
 }
@@ -65,6 +67,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         desks: desks::Desks::new(options.idle()),
         attempts: guard::Attempts::default(),
         agendas: Semaphore::new(AGENDAS_AT_ONCE),
+        uploads: upload::Limits::default(),
         root_pem: certificate.root_pem(),
         sight,
         options,

@@ -16,7 +16,7 @@ const EXAMPLES: &str = "Examples:
 #[derive(clap::Parser)]
 #[command(name = "plantao-web", version, after_help = EXAMPLES)]
 pub(crate) struct Options {
-    /// Directory for certificates. It holds no personal data
+    /// Directory for certificates, and for uploads on their way, which are encrypted
     #[arg(long, env = "PLANTAO_WEB_DIR", default_value = "/var/lib/plantao-web")]
     pub(crate) dir: PathBuf,
     /// A certificate of the role `web`, with its key and ca.crt beside it. Default: DIR/web.crt

@@ -1,50 +1,104 @@
-//! Passes an image on, one range at a time, so that a slow browser holds little memory.
+//! Passes the bytes of an image or a document on, one range at a time, so that a slow browser holds little memory.
+//!
+//! An uploaded file never runs as a page. The browser may show only what begins like a JPEG, PNG or WebP of a sane size.
+//! Everything else is a download whose type says nothing, whatever its name or its sender claimed.
 
 use crate::call::Answer;
 use crate::problem::Problem;
 use crate::visit::Visit;
 use axum::body::{Body, Bytes};
-use axum::response::IntoResponse as _;
+use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
 use plantao_client::Cluster;
-use plantao_client::images::ReadError;
+use plantao_client::images::{self, ReadError};
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{ImageVariant, MediaType};
 
 /// Most photos are one range, and so one entry of the trail.
 const RANGE_BYTES: u32 = 4 << 20;
+/// Above the photographs of phones. A browser needs four bytes for each pixel.
+const PIXELS_MAX: u64 = 110_000_000;
 
-pub(super) async fn send(Visit { call, cluster, .. }: Visit) -> Answer {
-    let variant = if call.fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
-    let request = v1::ReadImageRequest {
-        read: Some(LOCAL),
-        image_id: call.fields.id("id")?,
-        variant: variant.into(),
-        offset: 0,
-        length: RANGE_BYTES.into(),
-    };
-    let (header, first) = range(cluster.clone(), request.clone()).await.map_err(|error| match error {
-        ReadError::Call(error) => error.into(),
-        _ => Problem::unavailable(),
-    })?;
-    let (media_type, disposition) = match header.media_type() {
-        MediaType::Jpeg => ("image/jpeg", "inline"),
-        MediaType::Png => ("image/png", "inline"),
-        MediaType::Webp => ("image/webp", "inline"),
-        MediaType::Heic => ("image/heic", "attachment; filename=imagem.heic"),
-        _ => ("application/dicom", "attachment; filename=imagem.dcm"),
-    };
-    let offsets = stream::iter((header.length..header.bytes).step_by(RANGE_BYTES as usize));
-    let rest = offsets
-        .then(move |offset| range(cluster.clone(), v1::ReadImageRequest { offset, ..request.clone() }))
-        .map(|read| read.map(|(_, bytes)| bytes));
-    let headers = [
-        ("content-type", media_type),
-        ("content-disposition", disposition),
-        ("content-length", &header.bytes.to_string()),
-    ];
-    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(rest))).into_response())
+/// A file whose first range has arrived.
+struct Opened {
+    cluster: Cluster,
+    request: v1::ReadImageRequest,
+    header: v1::ImageHeader,
+    first: Bytes,
+}
+
+/// `/imagem`: for an `<img>`. With `tela`, a file that the browser must not decode is replaced by a picture that says so.
+pub(super) async fn send(visit: Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let variant = if fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
+    let opened = Opened::of(&visit, variant).await?;
+    Ok(match harmless_picture(&opened.first) {
+        Some(media_type) => {
+            // A picture that somebody opens in a tab of its own has no script to lock it.
+            let lock = format!("{}; url=/entrar", visit.call.app.options.idle_seconds);
+            ([("refresh", lock)], opened.respond(images::name(media_type), "inline")).into_response()
+        }
+        None if fields.has("tela") => {
+            ([("content-type", "image/svg+xml")], include_str!("../../assets/no-preview.svg")).into_response()
+        }
+        None => opened.download(),
+    })
+}
+
+/// `/arquivo`: any file as a download.
+pub(super) async fn download(visit: Visit) -> Answer {
+    Ok(Opened::of(&visit, ImageVariant::Original).await?.download())
+}
+
+fn harmless_picture(head: &[u8]) -> Option<MediaType> {
+    let media_type =
+        images::guess(head).filter(|it| matches!(it, MediaType::Jpeg | MediaType::Png | MediaType::Webp))?;
+    let size = imagesize::blob_size(head).ok()?;
+    ((size.width as u64).saturating_mul(size.height as u64) <= PIXELS_MAX).then_some(media_type)
+}
+
+impl Opened {
+    async fn of(visit: &Visit, variant: ImageVariant) -> Result<Self, Problem> {
+        let request = v1::ReadImageRequest {
+            read: Some(LOCAL),
+            image_id: visit.call.fields.id("id")?,
+            variant: variant.into(),
+            offset: 0,
+            length: RANGE_BYTES.into(),
+        };
+        let cluster = visit.cluster.clone();
+        let (header, first) = range(cluster.clone(), request.clone()).await.map_err(|error| match error {
+            ReadError::Call(error) => error.into(),
+            _ => Problem::unavailable(),
+        })?;
+        Ok(Self { cluster, request, header, first })
+    }
+
+    /// The download has a neutral name, because the original one often names the patient.
+    fn download(self) -> Response {
+        let name = self.header.image.as_ref().map_or("", |image| &image.name);
+        let (media_type, file) = match self.header.media_type() {
+            MediaType::Document if self.first.starts_with(b"%PDF-") => ("application/pdf", "documento.pdf".to_owned()),
+            MediaType::Document => ("application/octet-stream", format!("documento.{}", images::document_ending(name))),
+            image => (images::name(image), format!("imagem.{}", images::ending(image))),
+        };
+        self.respond(media_type, &format!("attachment; filename={file}"))
+    }
+
+    fn respond(self, media_type: &str, disposition: &str) -> Response {
+        let Self { cluster, request, header, first } = self;
+        let offsets = stream::iter((header.length..header.bytes).step_by(RANGE_BYTES as usize));
+        let rest = offsets
+            .then(move |offset| range(cluster.clone(), v1::ReadImageRequest { offset, ..request.clone() }))
+            .map(|read| read.map(|(_, bytes)| bytes));
+        let headers = [
+            ("content-type", media_type),
+            ("content-disposition", disposition),
+            ("content-length", &header.bytes.to_string()),
+        ];
+        (headers, Body::from_stream(stream::iter([Ok(first)]).chain(rest))).into_response()
+    }
 }
 
 async fn range(cluster: Cluster, request: v1::ReadImageRequest) -> Result<(v1::ImageHeader, Bytes), ReadError> {

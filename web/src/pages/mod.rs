@@ -4,8 +4,11 @@ mod agenda;
 mod blocks;
 mod booking;
 mod chart;
+mod consents;
 mod directory;
+mod documents;
 mod fhir;
+mod files;
 mod grid;
 mod images;
 mod invitation;
@@ -15,6 +18,7 @@ mod patient_header;
 mod patient_visits;
 mod patients;
 mod people;
+mod photos;
 mod places;
 mod protection;
 mod record;
@@ -22,6 +26,8 @@ mod registration;
 mod sign_in;
 mod status;
 mod trail;
+mod trust;
+mod viewer;
 pub(crate) mod words;
 
 use crate::App;
@@ -39,6 +45,10 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
         .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
         .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))
+        .route("/certificado", get(trust::show))
+        .route("/raiz.cer", get(trust::root_for_iphone))
+        .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
+        .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
 }
 
@@ -59,7 +69,14 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/prontuario", get(chart::show).post(chart::save))
         .route("/registro", get(record::show).post(record::save))
         .route("/registro/arquivo", get(record::file))
+        .route("/fotos", get(photos::show).post(photos::add))
+        .route("/foto", get(viewer::show))
         .route("/imagem", get(images::send))
+        .route("/documentos", get(documents::show).post(documents::add))
+        .route("/documento", get(viewer::show))
+        .route("/arquivo", get(images::download).post(files::change))
+        .route("/termos", get(consents::show).post(consents::add))
+        .route("/revogar", post(consents::revoke))
         .route("/protecao", get(protection::show))
         .route("/pessoas", get(people::list).post(people::change))
         .route("/acessos", get(trail::show))

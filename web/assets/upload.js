@@ -1,0 +1,104 @@
+// Sends the files of a form one by one, with progress. After a failure the form stays as it is, and sending it again
+// stores nothing twice. Without this script the browser sends the form whole.
+
+const BYTES_MAX = 2 ** 31;
+const MEGABYTE = 1_000_000;
+const CUT_OFF = { what: "A conexão caiu durante o envio.", fix: "Não apague o arquivo. Confira o Wi-Fi e salve de novo." };
+const LOCKED = { what: "A página foi bloqueada ou não permite este envio.", fix: "Entre de novo e repita." };
+
+/** The page's answer: where to go next, or a problem. @typedef {{next?: string, what?: string, fix?: string}} Answer */
+
+let isSending = false;
+
+/** @param {ParentNode} parent @param {string} selector @returns {HTMLElement} */
+const find = (parent, selector) => /** @type {HTMLElement} */ (parent.querySelector(selector));
+
+/**
+ * `fetch` tells nothing about the progress of an upload.
+ * @param {string} address @param {FormData} body @param {(sent: number, total: number) => void} onProgress
+ * @returns {Promise<Answer>}
+ */
+function post(address, body, onProgress) {
+  return new Promise((done) => {
+    const request = new XMLHttpRequest();
+    request.open("POST", address);
+    request.responseType = "json";
+    request.setRequestHeader("plantao-upload", "1");
+    request.upload.addEventListener("progress", ({ loaded, total }) => onProgress(loaded, total));
+    request.addEventListener("load", () => done(request.response ?? LOCKED));
+    request.addEventListener("error", () => done(CUT_OFF));
+    request.send(body);
+  });
+}
+
+/** @param {HTMLFormElement} form @param {string} which @param {number} sent @param {number} total @returns {void} */
+function showProgress(form, which, sent, total) {
+  const megabytes = (/** @type {number} */ bytes) => (bytes / MEGABYTE).toLocaleString("pt-BR", { maximumFractionDigits: 1 });
+  Object.assign(find(form, "progress"), { max: total, value: sent });
+  find(form, ".progress p").textContent =
+    sent < total ? `Enviando${which}: ${megabytes(sent)} de ${megabytes(total)} MB` : `Guardando${which} em dois locais…`;
+}
+
+/** @param {HTMLFormElement} form @returns {Promise<Answer>} */
+async function send(form) {
+  const body = new FormData(form);
+  const files = /** @type {File[]} */ (body.getAll("arquivo"));
+  if (files.some((file) => file.size > BYTES_MAX)) return { what: "O arquivo tem mais de 2 GiB.", fix: "Divida-o em partes." };
+  let next = "";
+  for (const [at, file] of files.entries()) {
+    const which = files.length > 1 ? ` ${at + 1} de ${files.length}` : "";
+    body.set("arquivo", file);
+    showProgress(form, which, 0, file.size || 1);
+    const answer = await post(form.action, body, (sent, total) => showProgress(form, which, sent, total));
+    if (!answer.next) {
+      const saved = at > 0 ? ` Já guardados: ${at} de ${files.length}.` : "";
+      return { what: files.length > 1 ? `${file.name}: ${answer.what}` : answer.what, fix: answer.fix + saved };
+    }
+    next = answer.next.replace("quantos=1", `quantos=${files.length}`);
+    // The signed term has gone with the first photograph.
+    body.delete("termo");
+  }
+  return { next };
+}
+
+/** @param {HTMLFormElement} form @param {HTMLElement | null} button @returns {Promise<void>} */
+async function submit(form, button) {
+  const [progress, problem] = [find(form, ".progress"), find(form, "[role=alert]")];
+  // live.js takes input for use. Without it, the page would lock in the middle of a long upload.
+  const staying = setInterval(() => form.dispatchEvent(new Event("input", { bubbles: true })), 1_000);
+  isSending = true;
+  [progress.hidden, problem.hidden] = [false, true];
+  const { next, what = "", fix = "" } = await send(form);
+  clearInterval(staying);
+  isSending = false;
+  if (next) return location.assign(next);
+  find(problem, "strong").textContent = what;
+  find(problem, "p").textContent = fix;
+  [progress.hidden, problem.hidden] = [true, false];
+  problem.scrollIntoView({ block: "nearest" });
+  button?.removeAttribute("aria-busy");
+}
+
+/** Some phones offer only the gallery for several files. This opens the camera, and adds each photograph to the chosen ones.
+ * @param {HTMLElement} button @param {HTMLInputElement} chosen @returns {void} */
+function offerCamera(button, chosen) {
+  const camera = Object.assign(document.createElement("input"), { type: "file", accept: "image/*" });
+  camera.setAttribute("capture", "environment");
+  camera.addEventListener("change", () => {
+    const all = new DataTransfer();
+    for (const file of [...(chosen.files ?? []), ...(camera.files ?? [])]) all.items.add(file);
+    chosen.files = all.files;
+    camera.value = "";
+  });
+  button.addEventListener("click", () => camera.click());
+  button.hidden = !matchMedia("(pointer: coarse)").matches;
+}
+
+addEventListener("submit", (event) => {
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  if (form.enctype !== "multipart/form-data") return;
+  event.preventDefault();
+  if (!isSending) submit(form, event.submitter);
+});
+const cameraButton = find(document, "[data-camera]");
+if (cameraButton) offerCamera(cameraButton, /** @type {HTMLInputElement} */ (find(document, "[name=arquivo]")));

@@ -1,0 +1,241 @@
+//! *Termos*: a patient's consents with their signed terms. Professionals take and revoke them, and the officer reads them.
+
+use super::files::{self, Shown};
+use super::patient_header::{Header, Tab};
+use super::patients;
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::Problem;
+use crate::upload::{self, Files, Received, Upload};
+use crate::visit::Visit;
+use crate::when::{add_days, now_ms};
+use askama::Template;
+use axum::body::Bytes;
+use futures_util::TryStreamExt as _;
+use jiff::civil::{Date, Time};
+use plantao_client::Id;
+use plantao_client::id::{LabelKind, id_for_label};
+use plantao_client::images::{KIND_OF_TERM, NewDocument};
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
+use std::collections::BTreeSet;
+
+/// Purpose, its value in forms, and its caption.
+const PURPOSES: [(Purpose, &str, &str); 5] = [
+    (Purpose::Treatment, "tratamento", "Tratamento"),
+    (Purpose::ClinicalImages, "fotos", "Fotos para o tratamento"),
+    (Purpose::Sharing, "unidades", "Compartilhar entre as unidades"),
+    (Purpose::Research, "pesquisa", "Pesquisa e ensino"),
+    (Purpose::Marketing, "divulgacao", "Mensagens de divulgação"),
+];
+const VALID: (&str, &str) = ("Válido", "good");
+
+struct Row {
+    id: String,
+    consent: v1::Consent,
+    purposes: String,
+    period: String,
+    state: &'static str,
+    tone: &'static str,
+    terms: Vec<Shown>,
+    may_change: bool,
+}
+
+#[derive(Template)]
+#[template(path = "consents.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    header: String,
+    address: String,
+    rows: Vec<Row>,
+}
+
+impl Page<'_> {
+    fn may_add(&self) -> bool {
+        self.visit.is_clinician() && self.visit.call.sight.can_write()
+    }
+
+    /// Value, caption, and whether it is ticked.
+    fn choices(&self) -> Vec<(&'static str, &'static str, bool)> {
+        let ticked = ticked(self.fields);
+        PURPOSES.iter().map(|(purpose, value, caption)| (*value, *caption, ticked.contains(purpose))).collect()
+    }
+}
+
+/// Word and tone.
+fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
+    match now_ms() {
+        _ if consent.revoked => ("Revogado", "bad"),
+        now if now < consent.valid_from_ms => ("Ainda não vale", "mute"),
+        now if (1..=now).contains(&consent.valid_until_ms) => ("Vencido", "mute"),
+        _ => VALID,
+    }
+}
+
+impl Row {
+    fn of(visit: &Visit, consent: v1::Consent, documents: &[v1::File]) -> Self {
+        let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
+        let mut period = format!("Desde {}", files::day(visit, consent.valid_from_ms));
+        if consent.valid_until_ms != 0 {
+            period += &format!(" até {}", files::day(visit, consent.valid_until_ms - 1));
+        }
+        let is_its_term = |file: &&v1::File| file.stored.as_ref().is_some_and(|it| it.consent_id == consent.id);
+        let (state, tone) = state(&consent);
+        Self {
+            id: id_text(&consent.id),
+            purposes: named.map(|(.., caption)| *caption).collect::<Vec<_>>().join(" · "),
+            terms: documents.iter().filter(is_its_term).map(|file| Shown::of(visit, file.clone())).collect(),
+            may_change: !consent.revoked && visit.is_clinician() && files::may_write_in(visit, &consent.unit_id),
+            period,
+            state,
+            tone,
+            consent,
+        }
+    }
+}
+
+async fn list(visit: &Visit, patient_id: Bytes, read: v1::ReadOptions) -> Result<Vec<v1::Consent>, Problem> {
+    let request = v1::ListConsentsRequest { read: Some(read), patient_id, page: None };
+    let mut all: Vec<v1::Consent> = visit.cluster.consents(request).try_collect().await?;
+    all.sort_by_key(|consent| (consent.revoked, std::cmp::Reverse(consent.valid_from_ms)));
+    Ok(all)
+}
+
+/// The consent that covers a new photograph, if there is one.
+pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
+    // The form before this one may have granted it a moment ago, through a node that has failed since.
+    let read = if visit.call.head.method.is_safe() { LOCAL } else { LINEARIZABLE };
+    let covers =
+        |it: &v1::Consent| state(it) == VALID && it.purposes().any(|purpose| purpose == Purpose::ClinicalImages);
+    Ok(list(visit, patient_id, read).await?.into_iter().find(covers).and_then(|it| Id::from_wire(&it.id).ok()))
+}
+
+pub(super) fn ticked(fields: &Fields) -> BTreeSet<Purpose> {
+    let is_ticked = |value: &str| fields.all("finalidade").any(|ticked| ticked == value);
+    PURPOSES.iter().filter(|(_, value, _)| is_ticked(value)).map(|(purpose, ..)| *purpose).collect()
+}
+
+/// Registers a consent that was signed on paper. The same form grants the same consent once.
+pub(super) async fn grant(
+    visit: &Visit,
+    purposes: BTreeSet<Purpose>,
+    signed: Date,
+    last_day: Option<Date>,
+) -> Result<Id, Problem> {
+    let fields = &visit.call.fields;
+    let start_of = |day| visit.zone.instant(day, Time::midnight());
+    let form: Id = fields.parsed("novo")?;
+    let id = id_for_label(LabelKind::Consent, &format!("{form} {purposes:?} {signed} {last_day:?}"));
+    let request = v1::GrantConsentRequest {
+        header: None,
+        consent_id: id.to_wire(),
+        patient_id: fields.id("paciente")?,
+        unit_id: visit.unit.id.clone(),
+        purposes: purposes.into_iter().map(Into::into).collect(),
+        valid_from_ms: start_of(signed)?,
+        valid_until_ms: last_day.map_or(Ok(0), |day| start_of(add_days(day, 1)))?,
+        document: format!("Termo assinado em papel em {}.", signed.strftime("%d/%m/%Y")).into(),
+    };
+    visit.cluster.grant_consent(request).await?;
+    Ok(id)
+}
+
+/// Stores scans or photographs of a signed term.
+pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received]) -> Result<(), Problem> {
+    for term in terms {
+        let document = NewDocument {
+            id: term.id(visit, &format!("{KIND_OF_TERM} {consent}")).await?,
+            patient_id: Some(visit.call.fields.parsed("paciente")?),
+            unit_id: files::own_unit(visit)?,
+            consent_id: Some(consent),
+            kind: KIND_OF_TERM.to_owned(),
+            date_ms: visit.call.fields.parsed("agora")?,
+            name: term.name.clone(),
+            remarks: String::new(),
+        };
+        term.store_as_document(visit, &document).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    files::suggest_upload(&mut visit)?;
+    files::or_closed_chart(&visit, page(&visit).await)
+}
+
+async fn page(visit: &Visit) -> Answer {
+    let (fields, patient_id) = (&visit.call.fields, visit.call.fields.id("paciente")?);
+    let consents = list(visit, patient_id.clone(), LOCAL).await?;
+    let patient = patients::get(visit, patient_id.clone()).await?;
+    let of = Some(Of::DocumentsOfPatientId(patient_id));
+    let request = v1::ListFilesRequest { read: Some(LOCAL), of, ..Default::default() };
+    let documents: Vec<v1::File> = visit.cluster.files(request).try_collect().await?;
+    let page = Page {
+        visit,
+        fields,
+        header: Header::new(visit, &patient, Tab::Consents).render()?,
+        address: format!("/termos?paciente={}", patient.id),
+        rows: consents.into_iter().map(|consent| Row::of(visit, consent, &documents)).collect(),
+    };
+    visit.page("Pacientes", &page)
+}
+
+/// Takes a new consent or, if the form names one, adds its signed term.
+pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
+    if !visit.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let done = match body.read(&mut visit).await {
+        Ok(files) => visit.change(store(&visit, &files)).await,
+        Err(problem) => Err(problem),
+    };
+    match upload::answer_script(&visit, done) {
+        Err(problem) => {
+            if !visit.call.fields.has("id") {
+                visit.call.fields.suggest("adicionar", 1);
+            }
+            show(visit.with(problem)).await
+        }
+        done => done,
+    }
+}
+
+async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let (consent, done) =
+        if fields.has("id") { (fields.parsed("id")?, "documento") } else { (take(visit).await?, "termo") };
+    attach(visit, consent, &sent.of("arquivo")).await?;
+    Ok(format!("/termos?paciente={}&feito={done}", fields.parsed::<Id>("paciente")?))
+}
+
+async fn take(visit: &Visit) -> Result<Id, Problem> {
+    let fields = &visit.call.fields;
+    let (purposes, signed) = (ticked(fields), visit.zone.day(files::typed_date(visit)?));
+    let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
+    if purposes.is_empty() {
+        return Err(Problem::invalid("Marque o que o paciente autorizou."));
+    }
+    if last_day.is_some_and(|day| day < signed) {
+        return Err(Problem::invalid("A validade termina antes da assinatura."));
+    }
+    grant(visit, purposes, signed, last_day).await
+}
+
+pub(super) async fn revoke(visit: Visit) -> Answer {
+    let revoking = async {
+        let fields = &visit.call.fields;
+        let request = v1::RevokeConsentRequest {
+            header: None,
+            consent_id: fields.id("id")?,
+            seen_version: fields.parsed("versao")?,
+            reason: fields.get("motivo").to_owned(),
+        };
+        files::cluster_of_keeper(&visit)?.revoke_consent(request).await?;
+        Ok(format!("/termos?paciente={}&feito=revogar", fields.parsed::<Id>("paciente")?))
+    };
+    match visit.change(revoking).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}

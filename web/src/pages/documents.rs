@@ -1,0 +1,114 @@
+//! *Documentos*: those of a patient or, without a patient in the address, those of the unit itself.
+
+use super::files::{self, List};
+use super::patient_header::{Header, Tab};
+use super::patients;
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use crate::upload::{self, Files, Upload};
+use crate::visit::Visit;
+use askama::Template;
+use plantao_client::Id;
+use plantao_client::identity::Kind;
+use plantao_client::images::{KIND_OF_TERM, NewDocument};
+use plantao_proto::public::v1::list_files_request::Of;
+
+/// Key and caption. The first is the default, under which the node refuses a photograph of a patient.
+const KINDS: [(&str, &str); 4] =
+    [("other", "Outro"), ("report", "Laudo ou relatório"), (KIND_OF_TERM, "Termo assinado"), ("contract", "Contrato")];
+
+#[derive(Template)]
+#[template(path = "documents.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    /// Empty for the unit's documents.
+    header: String,
+    address: String,
+    /// `None` while the form is shown.
+    list: Option<List>,
+}
+
+fn may_add(visit: &Visit) -> bool {
+    match visit.call.fields.has("paciente") {
+        true => visit.is_clinician() || visit.has_role(Kind::Reception),
+        false => visit.has_role(Kind::Manager),
+    }
+}
+
+impl Page<'_> {
+    fn may_add(&self) -> bool {
+        may_add(self.visit) && self.visit.call.sight.can_write()
+    }
+
+    /// Key, caption, and whether it is chosen. A unit signs no terms.
+    fn kinds(&self) -> Vec<(&'static str, &'static str, bool)> {
+        let offered = KINDS.into_iter().filter(|(key, _)| *key != KIND_OF_TERM || !self.header.is_empty());
+        offered.map(|(key, caption)| (key, caption, key == self.fields.get("tipo"))).collect()
+    }
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    files::suggest_upload(&mut visit)?;
+    files::or_closed_chart(&visit, page(&visit).await)
+}
+
+async fn page(visit: &Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let (title, header, address, of) = if fields.has("paciente") {
+        let patient = patients::get(visit, fields.id("paciente")?).await?;
+        let header = Header::new(visit, &patient, Tab::Documents).render()?;
+        let address = format!("/documentos?paciente={}", patient.id);
+        ("Pacientes", header, address, Of::DocumentsOfPatientId(fields.id("paciente")?))
+    } else {
+        let address = format!("/documentos?unidade={}", visit.unit.slug);
+        ("Documentos", String::new(), address, Of::DocumentsOfUnitId(visit.unit.id.clone()))
+    };
+    let shows_form = fields.has("adicionar") && may_add(visit);
+    let list = if shows_form { None } else { Some(List::read(visit, of).await?) };
+    visit.page(title, &Page { visit, fields, header, address, list })
+}
+
+pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
+    if !may_add(&visit) {
+        return Err(Problem::denied());
+    }
+    let done = match body.read(&mut visit).await {
+        Ok(files) => visit.change(store(&visit, &files)).await,
+        Err(problem) => Err(problem),
+    };
+    match upload::answer_script(&visit, done) {
+        Err(problem) => {
+            visit.call.fields.suggest("adicionar", 1);
+            show(visit.with(problem)).await
+        }
+        done => done,
+    }
+}
+
+async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+    let (fields, papers) = (&visit.call.fields, sent.of("arquivo"));
+    let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
+    let (kind, _) =
+        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
+    let date_ms = files::typed_date(visit)?;
+    if papers.is_empty() {
+        return Err(Problem::invalid("Nenhum arquivo foi escolhido."));
+    }
+    for paper in &papers {
+        let document = NewDocument {
+            id: paper.id(visit, &format!("{kind} {date_ms}")).await?,
+            patient_id,
+            unit_id: files::own_unit(visit)?,
+            consent_id: None,
+            kind: kind.to_owned(),
+            date_ms,
+            name: paper.name.clone(),
+            remarks: fields.get("observacao").to_owned(),
+        };
+        paper.store_as_document(visit, &document).await?;
+    }
+    let whose = patient_id.map(|patient| format!("paciente={patient}&")).unwrap_or_default();
+    Ok(format!("/documentos?{whose}feito=documento&quantos={}", papers.len()))
+}

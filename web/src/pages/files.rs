@@ -1,0 +1,215 @@
+//! What the pages of photographs, documents and consents share: lists of files, their withdrawal, and the line that confirms it.
+
+use super::words;
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when::now_ms;
+use axum::http::StatusCode;
+use axum::response::IntoResponse as _;
+use data_encoding::HEXLOWER;
+use jiff::civil::{Date, time};
+use plantao_client::identity::Kind;
+use plantao_client::images::document_ending;
+use plantao_client::services::LOCAL;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
+use plantao_text::Lang;
+
+/// Two photographs can be compared only if one page shows both, and thumbnails load when they come into view.
+const PAGE_SIZE: u32 = 200;
+const CONSENT_REVOKED: u32 = 1301;
+
+/// A file as the templates show it.
+pub(super) struct Shown {
+    pub(super) id: String,
+    pub(super) stored: v1::Image,
+    pub(super) kind: String,
+    /// Its date, and who added it.
+    pub(super) date: String,
+    pub(super) sender: String,
+    pub(super) size: String,
+    pub(super) may_open: bool,
+    pub(super) is_revoked: bool,
+    /// Whether the person may withdraw it or, if it is withdrawn, restore it.
+    pub(super) may_change: bool,
+    /// When, by whom and why; empty for a file in use.
+    pub(super) withdrawal: String,
+}
+
+impl Shown {
+    pub(super) fn of(visit: &Visit, file: v1::File) -> Self {
+        let stored = file.stored.unwrap_or_default();
+        let is_allowed = match (stored.patient_id.is_empty(), &file.withdrawal) {
+            (true, _) => true,
+            (false, None) => {
+                visit.is_clinician() || visit.has_role(Kind::Reception) && stored.sender_id == visit.person.id
+            }
+            (false, Some(_)) => visit.is_clinician(),
+        };
+        let mut kind = words::told(&stored.kind).chars();
+        Self {
+            id: id_text(&stored.id),
+            kind: kind.next().into_iter().flat_map(char::to_uppercase).chain(kind).collect(),
+            date: day(visit, stored.taken_ms),
+            sender: file.sender_name,
+            size: plantao_text::size(Lang::PtBr, stored.bytes),
+            may_open: file.closed_code == 0,
+            is_revoked: file.closed_code == CONSENT_REVOKED,
+            may_change: is_allowed && may_write_in(visit, &stored.unit_id),
+            withdrawal: file.withdrawal.map(|withdrawal| told(visit, &withdrawal)).unwrap_or_default(),
+            stored,
+        }
+    }
+
+    pub(super) fn is_document(&self) -> bool {
+        self.stored.media_type() == MediaType::Document
+    }
+
+    pub(super) fn title(&self) -> &str {
+        if self.stored.name.is_empty() { &self.kind } else { &self.stored.name }
+    }
+
+    /// The address of its picture; `None` for a document that is no photographed paper.
+    pub(super) fn picture(&self) -> Option<String> {
+        let variant = match self.stored.media_type() {
+            MediaType::Document if !matches!(document_ending(&self.stored.name), "jpg" | "jpeg" | "png") => {
+                return None;
+            }
+            // Few browsers decode it.
+            MediaType::Heic if self.stored.thumbnail => "miniatura",
+            _ => "tela",
+        };
+        Some(format!("/imagem?id={}&{variant}=1", self.id))
+    }
+}
+
+fn told(visit: &Visit, withdrawal: &v1::FileWithdrawal) -> String {
+    let mut line = format!("Em {}", visit.zone.moment(withdrawal.at_ms));
+    if !withdrawal.by_name.is_empty() {
+        line += &format!(", por {}", withdrawal.by_name);
+    }
+    if !withdrawal.reason.is_empty() {
+        line += &format!(": {}", withdrawal.reason);
+    }
+    if withdrawal.restorable_until_ms != 0 {
+        line += &format!(" · Pode ser restaurado até {}", day(visit, withdrawal.restorable_until_ms));
+    }
+    line
+}
+
+pub(super) fn day(visit: &Visit, ms: i64) -> String {
+    visit.zone.day(ms).strftime("%d/%m/%Y").to_string()
+}
+
+/// The unit that keeps what the person adds.
+pub(super) fn own_unit(visit: &Visit) -> Result<Id, Problem> {
+    Id::from_wire(&visit.unit.id).map_err(|_| Problem::denied())
+}
+
+/// Only the unit that keeps a file or a consent changes it.
+pub(super) fn may_write_in(visit: &Visit, unit: &[u8]) -> bool {
+    visit.call.sight.can_write() && visit.units.iter().any(|own| own.id == unit)
+}
+
+/// The person's calls in the unit that the form's field `dona` names.
+pub(super) fn cluster_of_keeper(visit: &Visit) -> Result<Cluster, Problem> {
+    let keeper = visit.call.fields.id("dona")?;
+    let unit = visit.units.iter().find(|unit| unit.id == keeper).ok_or_else(Problem::denied)?;
+    Ok(visit.acting_in(unit)?)
+}
+
+/// One page of a list, newest first.
+pub(super) struct List {
+    pub(super) files: Vec<Shown>,
+    pub(super) are_withdrawn: bool,
+    /// What the address of the next page adds to that of the first; empty on the last page.
+    pub(super) older: String,
+}
+
+impl List {
+    pub(super) async fn read(visit: &Visit, of: Of) -> Result<Self, Problem> {
+        let fields = &visit.call.fields;
+        let token = HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into();
+        let (withdrawn, page) = (fields.has("retirados"), Some(v1::Page { size: PAGE_SIZE, token }));
+        let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), withdrawn, newest_first: true, page };
+        let list = visit.cluster.list_files(request).await?;
+        let older = match HEXLOWER.encode(&list.next_page_token) {
+            token if token.is_empty() => token,
+            token => format!("&antes={token}{}", if withdrawn { "&retirados=1" } else { "" }),
+        };
+        let files = list.files.into_iter().map(|file| Shown::of(visit, file)).collect();
+        Ok(Self { files, are_withdrawn: withdrawn, older })
+    }
+}
+
+/// Sends a professional to the chart, which says why it is closed and offers emergency access.
+pub(super) fn or_closed_chart(visit: &Visit, answer: Answer) -> Answer {
+    match (answer, visit.call.fields.parsed::<Id>("paciente")) {
+        (Err(problem), Ok(patient)) if problem.status == StatusCode::FORBIDDEN && visit.is_clinician() => {
+            Ok(visit.redirect(&format!("/prontuario?paciente={patient}")).into_response())
+        }
+        (answer, _) => answer,
+    }
+}
+
+/// Fills in what a form with files needs so that sending it twice stores them once.
+pub(super) fn suggest_upload(visit: &mut Visit) -> Result<(), Problem> {
+    let today = visit.zone.today();
+    visit.call.fields.suggest("agora", now_ms());
+    visit.call.fields.suggest("data", today);
+    visit.call.fields.suggest_new_id()
+}
+
+/// The instant that a form's date stands for: when the form was opened, or noon of an earlier day.
+pub(super) fn typed_date(visit: &Visit) -> Result<i64, Problem> {
+    let (opened_ms, day): (i64, Date) = (visit.call.fields.parsed("agora")?, visit.call.fields.parsed("data")?);
+    if day > visit.zone.today() || day.year() < 1900 {
+        return Err(Problem::invalid("A data não pode estar no futuro nem antes de 1900."));
+    }
+    if day == visit.zone.day(opened_ms) { Ok(opened_ms) } else { visit.zone.instant(day, time(12, 0, 0, 0)) }
+}
+
+/// The one line that says what was done; empty if nothing was.
+pub(super) fn confirmation(fields: &Fields) -> String {
+    let count = fields.parsed::<u8>("quantos").unwrap_or(1);
+    let line = match (fields.get("feito"), count) {
+        ("foto", ..=1) => "Foto guardada em dois locais.",
+        ("foto", _) => return format!("{count} fotos guardadas em dois locais."),
+        ("documento", ..=1) => "Documento guardado em dois locais.",
+        ("documento", _) => return format!("{count} documentos guardados em dois locais."),
+        ("termo", _) => "Termo registrado.",
+        ("revogar", _) => "Termo revogado.",
+        ("retirar", _) => "Retirado do prontuário. O arquivo continua guardado, com o motivo.",
+        ("remover", _) => "Documento removido. Ele pode ser restaurado por 30 dias.",
+        ("restaurar", _) => "Arquivo restaurado.",
+        _ => "",
+    };
+    line.to_owned()
+}
+
+/// Withdraws, removes or restores a file, and returns to its list.
+pub(super) async fn change(visit: Visit) -> Answer {
+    visit.change(apply(&visit)).await
+}
+
+async fn apply(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let (cluster, file_id, action) = (cluster_of_keeper(visit)?, fields.id("id")?, fields.get("acao"));
+    let list = match (fields.has("paciente"), fields.get("lista")) {
+        (false, _) => "/documentos?".to_owned(),
+        (true, "fotos") => format!("/fotos?paciente={}&", fields.parsed::<Id>("paciente")?),
+        (true, _) => format!("/documentos?paciente={}&", fields.parsed::<Id>("paciente")?),
+    };
+    match action {
+        "retirar" if fields.has("motivo") => {
+            let reason = fields.get("motivo").to_owned();
+            cluster.withdraw_file(v1::WithdrawFileRequest { header: None, file_id, reason }).await?
+        }
+        "remover" => cluster.remove_file(v1::RemoveFileRequest { header: None, file_id }).await?,
+        "restaurar" => cluster.restore_file(v1::RestoreFileRequest { header: None, file_id }).await?,
+        _ => return Err(Problem::field("motivo")),
+    };
+    Ok(format!("{list}feito={action}"))
+}

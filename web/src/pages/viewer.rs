@@ -1,0 +1,73 @@
+//! One photograph or document, or two photographs side by side, on a page that names the patient and locks like any other.
+
+use super::files::Shown;
+use super::patient_header::{Header, Tab};
+use super::patients;
+use crate::call::Answer;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::response::IntoResponse as _;
+use futures_util::TryStreamExt as _;
+use plantao_client::Id;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
+
+#[derive(Template)]
+#[template(path = "viewer.html")]
+struct Viewer {
+    header: String,
+    /// The address of the list that these files are in.
+    list: String,
+    /// Oldest first.
+    files: Vec<Shown>,
+    /// Ids of the neighbours of a single photograph.
+    earlier: Option<String>,
+    later: Option<String>,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let ids = fields.all("id").map(str::parse).collect::<Result<Vec<Id>, _>>().map_err(|_| Problem::not_found())?;
+    // The form "Comparar" names the patient.
+    if fields.has("paciente") && ids.len() != 2 {
+        let gallery = format!("/fotos?paciente={}&marque=2", fields.parsed::<Id>("paciente")?);
+        return Ok(visit.redirect(&gallery).into_response());
+    }
+    let mut opened = Vec::new();
+    for id in ids.iter().take(2) {
+        let request = v1::GetImageRequest { read: Some(LOCAL), image_id: id.to_wire() };
+        opened.extend(visit.cluster.get_image(request).await?.image);
+    }
+    let first = opened.first().ok_or_else(Problem::not_found)?;
+
+    let (patient_id, is_document) = (first.patient_id.clone(), first.media_type() == MediaType::Document);
+    let (header, list, of) = if patient_id.is_empty() {
+        (String::new(), "/documentos".to_owned(), Of::DocumentsOfUnitId(first.unit_id.clone()))
+    } else {
+        let patient = patients::get(&visit, patient_id.clone()).await?;
+        let (tab, page, of) = match is_document {
+            true => (Tab::Documents, "documentos", Of::DocumentsOfPatientId(patient_id)),
+            false => (Tab::Photos, "fotos", Of::ImagesOfPatientId(patient_id)),
+        };
+        (Header::new(&visit, &patient, tab).render()?, format!("/{page}?paciente={}", patient.id), of)
+    };
+
+    // Only files of that list are shown, so no picture stands under the name of another patient.
+    let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
+    let listed: Vec<v1::File> = visit.cluster.files(request).try_collect().await?;
+    let all: Vec<Shown> = listed.into_iter().map(|file| Shown::of(&visit, file)).filter(|file| file.may_open).collect();
+    let place = all.iter().position(|file| file.stored.id == first.id).filter(|_| opened.len() == 1 && !is_document);
+    let neighbour = |step| Some(all.get(place?.checked_add_signed(step)?)?.id.clone());
+    let (earlier, later) = (neighbour(-1), neighbour(1));
+    let with_remarks = |file: Shown| {
+        let stored = opened.iter().find(|image| image.id == file.stored.id)?.clone();
+        Some(Shown { stored, ..file })
+    };
+    let files: Vec<Shown> = all.into_iter().filter_map(with_remarks).collect();
+    if files.len() != opened.len() {
+        return Err(Problem::not_found());
+    }
+    let title = if header.is_empty() { "Documentos" } else { "Pacientes" };
+    visit.page(title, &Viewer { header, list, files, earlier, later })
+}

@@ -1,0 +1,166 @@
+//! Reads a multipart form piece by piece: texts into memory, files into spools. Every buffer and every wait is bounded.
+
+use super::spool::{BLOCK_BYTES, Spool};
+use crate::fields::visible;
+use crate::problem::Problem;
+use axum::body::{Body, Bytes};
+use axum::http::StatusCode;
+use futures_util::{Stream, StreamExt as _, stream};
+use multer::{Constraints, Field, Multipart, SizeLimit};
+use plantao_client::images::{IMAGE_BYTES_MAX, ImageSource};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+/// The largest file, and the texts around it.
+pub(super) const BODY_BYTES_MAX: u64 = IMAGE_BYTES_MAX + (1 << 20);
+const FILES_MAX: usize = 20;
+const FIELDS_MAX: usize = 60;
+const TEXT_BYTES_MAX: usize = 8 << 10;
+/// The node allows 300.
+const NAME_CHARS_MAX: usize = 200;
+/// The parser keeps all bytes until it finds the end of a part's head.
+const UNPARSED_BYTES_MAX: usize = 2 << 20;
+/// A phone may lose its signal for a while.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+
+/// A file that has arrived whole.
+pub(crate) struct Received {
+    pub(crate) field: String,
+    pub(crate) name: String,
+    pub(crate) source: Arc<dyn ImageSource>,
+}
+
+pub(super) struct Form {
+    /// Encoded like the body of a form without files.
+    pub(super) texts: String,
+    pub(super) files: Vec<Received>,
+}
+
+pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Result<Form, Problem> {
+    let unparsed = Arc::new(AtomicUsize::new(0));
+    let limits = Constraints::new().size_limit(SizeLimit::new().whole_stream(BODY_BYTES_MAX));
+    let mut parts = Multipart::with_constraints(paced(body, Arc::clone(&unparsed)), boundary, limits);
+    let (mut texts, mut files) = (Vec::new(), Vec::new());
+    while let Some(field) = parts.next_field().await.map_err(incomplete)? {
+        if files.len() == FILES_MAX && field.file_name().is_some() || field.index() == FIELDS_MAX {
+            return Err(Problem::invalid("Envie no máximo 20 arquivos de cada vez."));
+        }
+        let field_name = field.name().unwrap_or_default().chars().take(NAME_CHARS_MAX).collect::<String>();
+        let Some(name) = field.file_name().map(file_name) else {
+            texts.push((field_name, text(field).await?));
+            continue;
+        };
+        let spool = spool(field, directory, &unparsed).await?;
+        // A file field in which nothing was chosen comes without a name and without bytes.
+        if !name.is_empty() || spool.bytes() > 0 {
+            files.push(Received { field: field_name, name, source: Arc::new(spool) });
+        }
+    }
+    Ok(Form { texts: form_urlencoded::Serializer::new(String::new()).extend_pairs(texts).finish(), files })
+}
+
+/// The parser takes all that is ready at once, so this stream pauses before each piece.
+fn paced(body: Body, unparsed: Arc<AtomicUsize>) -> impl Stream<Item = io::Result<Bytes>> + Send {
+    stream::try_unfold((body.into_data_stream(), unparsed), |(mut pieces, unparsed)| async move {
+        tokio::task::yield_now().await;
+        let Some(piece) = tokio::time::timeout(SILENCE_MAX, pieces.next()).await? else { return Ok(None) };
+        let piece = piece.map_err(io::Error::other)?;
+        if unparsed.fetch_add(piece.len(), Ordering::Relaxed) > UNPARSED_BYTES_MAX {
+            return Err(io::ErrorKind::InvalidData.into());
+        }
+        Ok(Some((piece, (pieces, unparsed))))
+    })
+}
+
+async fn text(mut field: Field<'_>) -> Result<String, Problem> {
+    let mut text = Vec::new();
+    while let Some(piece) = field.chunk().await.map_err(incomplete)? {
+        text.extend_from_slice(&piece);
+        if text.len() > TEXT_BYTES_MAX {
+            return Err(Problem::invalid("Um texto do formulário é longo demais."));
+        }
+    }
+    Ok(String::from_utf8_lossy(&text).into_owned())
+}
+
+async fn spool(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -> Result<Spool, Problem> {
+    let mut spool = Spool::create(directory).map_err(no_room)?;
+    let mut block = Vec::with_capacity(BLOCK_BYTES);
+    while let Some(mut piece) = field.chunk().await.map_err(incomplete)? {
+        unparsed.store(0, Ordering::Relaxed);
+        while !piece.is_empty() {
+            block.extend_from_slice(&piece.split_to(piece.len().min(BLOCK_BYTES - block.len())));
+            if block.len() == BLOCK_BYTES {
+                spool = append(spool, std::mem::replace(&mut block, Vec::with_capacity(BLOCK_BYTES))).await?;
+            }
+        }
+    }
+    append(spool, block).await
+}
+
+async fn append(mut spool: Spool, block: Vec<u8>) -> Result<Spool, Problem> {
+    let writing = tokio::task::spawn_blocking(move || spool.append(block).map(|()| spool));
+    writing.await.map_err(io::Error::other).flatten().map_err(no_room)
+}
+
+/// Without folders and invisible characters. A long name keeps its end, which tells the type.
+fn file_name(sent: &str) -> String {
+    let last = sent.rsplit(['/', '\\']).next().unwrap_or_default();
+    let name: Vec<char> = last.chars().filter_map(visible).collect();
+    String::from_iter(&name[name.len().saturating_sub(NAME_CHARS_MAX)..]).trim().to_owned()
+}
+
+pub(super) fn incomplete<E>(_: E) -> Problem {
+    Problem::new(StatusCode::BAD_REQUEST, "O arquivo não chegou inteiro.", "Nada foi guardado. Envie de novo.")
+}
+
+pub(super) fn too_large() -> Problem {
+    Problem::new(
+        StatusCode::PAYLOAD_TOO_LARGE,
+        "O arquivo tem mais de 2 GiB.",
+        "Nada foi guardado. Divida-o em partes.",
+    )
+}
+
+pub(super) fn no_room(error: io::Error) -> Problem {
+    crate::log(format_args!("warning: an upload cannot be held in --dir: {error}"));
+    let what = "O computador desta unidade não tem espaço para receber o arquivo.";
+    Problem::new(StatusCode::INSUFFICIENT_STORAGE, what, "Nada foi guardado. Avise a TI.")
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    const HEAD: &str = "--b\r\nContent-Disposition: form-data; name=\"tipo\"\r\n\r\nantes & depois\r\n\
+        --b\r\nContent-Disposition: form-data; name=\"arquivo\"; filename=\"../fotos/a\u{202e}.jpg\"\r\n\r\n";
+
+    async fn parse(body: Vec<u8>) -> Option<Form> {
+        let pieces: Vec<_> = body.chunks(16_000).map(|piece| io::Result::Ok(piece.to_vec())).collect();
+        read(Body::from_stream(stream::iter(pieces)), "b".to_owned(), &std::env::temp_dir()).await.ok()
+    }
+
+    #[tokio::test]
+    async fn a_whole_form_is_read_and_no_part_of_one() {
+        for length in [1, BLOCK_BYTES, UNPARSED_BYTES_MAX + BLOCK_BYTES + 1] {
+            let content = vec![7; length];
+            let form = parse([HEAD.as_bytes(), &content, b"\r\n--b--\r\n"].concat()).await.unwrap();
+            assert_eq!((form.texts.as_str(), form.files[0].name.as_str()), ("tipo=antes+%26+depois", "a.jpg"));
+            assert!(
+                form.files[0].source.bytes() == length as u64
+                    && form.files[0].source.read(0, length).unwrap() == content
+            );
+            assert!(parse([HEAD.as_bytes(), &content].concat()).await.is_none());
+        }
+    }
+
+    #[tokio::test]
+    async fn a_head_without_an_end_is_not_kept_for_ever() {
+        let endless = stream::repeat_with(|| io::Result::Ok(vec![b'x'; 500_000]));
+        assert!(read(Body::from_stream(endless), "b".to_owned(), &std::env::temp_dir()).await.is_err());
+    }
+}

@@ -1,0 +1,189 @@
+//! A form with files, from the browser to two sites.
+//!
+//! ```text
+//! browser ─► session checked ─► room reserved ─► form ─► spool on the disk ─► [a few at a time] ─► node ─► "saved"
+//! ```
+//! `upload.js` sends the same form once for each file, to show progress, and gets its answer as JSON.
+
+mod form;
+mod spool;
+
+pub(crate) use form::Received;
+
+use crate::App;
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use axum::body::Body;
+use axum::extract::{FromRequest, Request};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use plantao_client::Id;
+use plantao_client::id::{LabelKind, id_for_label};
+use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
+
+/// `upload.js` sends it.
+const SCRIPTED: &str = "plantao-upload";
+/// Each upload reserves its size in slots, so the spools hold at most 5 GiB, of at most 40 uploads.
+const SLOTS: usize = 40;
+const SLOT_BYTES: u64 = 128 << 20;
+/// The node usually shares this disk, and the agenda needs it more.
+const FREE_BYTES_MIN: u64 = 1 << 30;
+/// Each takes several MiB of memory, and the node makes one preview at a time.
+const STORING_AT_ONCE: usize = 3;
+/// Longer than a failover, and short enough for a person who waits.
+const PATIENCE: Duration = Duration::from_secs(45);
+/// The node refuses a picture as a document without a kind of paper.
+const PHOTOGRAPH: u32 = 1313;
+
+/// What all uploads share.
+pub(crate) struct Limits {
+    slots: Arc<Semaphore>,
+    storing: Semaphore,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { slots: Arc::new(Semaphore::new(SLOTS)), storing: Semaphore::new(STORING_AT_ONCE) }
+    }
+}
+
+/// A request of a person who is signed in, whose body is still unread.
+pub(crate) struct Upload(pub(crate) Visit, pub(crate) Unread);
+
+pub(crate) struct Unread(Body);
+
+/// The files of one form. Their room on the disk is free again when this is dropped.
+pub(crate) struct Files {
+    all: Vec<Received>,
+    _slots: OwnedSemaphorePermit,
+}
+
+impl FromRequest<Arc<App>> for Upload {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
+        let (head, body) = request.into_parts();
+        Ok(Self(Visit::from_request(Request::from_parts(head, Body::empty()), app).await?, Unread(body)))
+    }
+}
+
+impl Unread {
+    /// Reads the form. Its texts become the fields of the visit.
+    pub(crate) async fn read(self, visit: &mut Visit) -> Result<Files, Problem> {
+        let (call, headers) = (&visit.call, &visit.call.head.headers);
+        let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;
+        // A proxy may leave the length out.
+        let bytes: u64 = header(headers, "content-length").parse().unwrap_or(IMAGE_BYTES_MAX);
+        let slots = reserve(&call.app.uploads, bytes)?;
+        check_free_space(&call.app.options.dir, bytes).map_err(form::no_room)?;
+        let form = form::read(self.0, boundary, &call.app.options.dir).await?;
+        visit.call.fields = Fields::parse(form.texts.as_bytes(), visit.call.head.uri.query().unwrap_or_default());
+        Ok(Files { all: form.files, _slots: slots })
+    }
+}
+
+impl Files {
+    pub(crate) fn of(&self, field: &str) -> Vec<&Received> {
+        self.all.iter().filter(|file| file.field == field).collect()
+    }
+}
+
+fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
+    headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+}
+
+fn reserve(limits: &Limits, bytes: u64) -> Result<OwnedSemaphorePermit, Problem> {
+    if bytes > form::BODY_BYTES_MAX {
+        return Err(form::too_large());
+    }
+    let slots = (bytes / SLOT_BYTES + 1) as u32;
+    Arc::clone(&limits.slots).try_acquire_many_owned(slots).map_err(|_| {
+        let what = "Há muitos arquivos sendo enviados agora.";
+        Problem::new(StatusCode::SERVICE_UNAVAILABLE, what, "Nada foi guardado. Tente de novo em um minuto.")
+    })
+}
+
+fn check_free_space(directory: &Path, bytes: u64) -> io::Result<()> {
+    let disk = rustix::fs::statvfs(directory)?;
+    let has_room = disk.f_bavail.saturating_mul(disk.f_frsize) >= bytes + FREE_BYTES_MIN;
+    if has_room { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
+}
+
+impl Received {
+    /// The id follows from the form's random id, the content and `description`. So sending a form again stores nothing twice,
+    /// and sending it with another file stores that file.
+    pub(crate) async fn id(&self, visit: &Visit, description: &str) -> Result<Id, Problem> {
+        let form: Id = visit.call.fields.parsed("novo")?;
+        let _turn = turn(visit).await?;
+        let digest = images::digest(&self.source).await.map_err(PutError::from)?;
+        Ok(id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
+    }
+
+    pub(crate) async fn store_as_image(&self, visit: &Visit, image: &NewImage) -> Result<(), Problem> {
+        let _turn = turn(visit).await?;
+        visit.cluster.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
+        Ok(())
+    }
+
+    pub(crate) async fn store_as_document(&self, visit: &Visit, document: &NewDocument) -> Result<(), Problem> {
+        let _turn = turn(visit).await?;
+        visit.cluster.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
+        Ok(())
+    }
+}
+
+async fn turn(visit: &Visit) -> Result<SemaphorePermit<'_>, Problem> {
+    visit.call.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
+}
+
+fn options() -> PutOptions {
+    PutOptions { patience: PATIENCE, ..PutOptions::default() }
+}
+
+/// Answers `upload.js` with JSON. For any other sender, gives back what it got.
+pub(crate) fn answer_script(visit: &Visit, done: Answer) -> Answer {
+    if !visit.call.head.headers.contains_key(SCRIPTED) {
+        return done;
+    }
+    let (status, told) = match done {
+        Ok(redirect) => (StatusCode::OK, serde_json::json!({ "next": header(redirect.headers(), "location") })),
+        Err(Problem { status, what, fix, code }) => {
+            let fix = code.map_or_else(|| fix.clone(), |code| format!("{fix} PLT-{code}"));
+            (status, serde_json::json!({ "what": what, "fix": fix }))
+        }
+    };
+    Ok((status, [("content-type", "application/json")], told.to_string()).into_response())
+}
+
+impl From<PutError> for Problem {
+    fn from(error: PutError) -> Self {
+        let refused = |what, fix| Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
+        match error {
+            PutError::Call(error) if error.code() == Some(PHOTOGRAPH) => refused(
+                "Este arquivo é uma foto.",
+                "Fotos de pacientes entram em “Fotos”, com o termo. Se é a foto de um papel, escolha termo, laudo ou contrato.",
+            ),
+            PutError::Call(error) => error.into(),
+            PutError::Empty => refused("O arquivo está vazio.", "Escolha outro."),
+            PutError::CutShort => refused("A foto está incompleta.", "Tire ou copie a foto de novo."),
+            PutError::UnknownType => refused(
+                "Este arquivo não é uma foto nem um exame de imagem.",
+                "Escolha JPEG, PNG, WebP, HEIC ou DICOM. Outros arquivos entram em “Documentos”.",
+            ),
+            PutError::TooLarge { .. } => form::too_large(),
+            PutError::Waiting { .. } => Self::new(
+                StatusCode::GATEWAY_TIMEOUT,
+                "O arquivo chegou, mas ainda não está em dois locais.",
+                "Não o apague do aparelho. Envie de novo daqui a pouco.",
+            ),
+            PutError::Source(_) | PutError::OtherDigest => form::incomplete(()),
+        }
+    }
+}
