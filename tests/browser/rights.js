@@ -46,6 +46,7 @@ await stranger.book(patient, there, "11:00");
 run("echo 'laudo sigiloso' >laudo.txt; echo 'termo firmado' >termo.txt; echo 'aluguel da sala' >aluguel.txt");
 const [report, term, contract] = [`laudo.txt --patient ${patient}`, `termo.txt --patient ${patient} --consent c`, "aluguel.txt --unit centro"]
   .map((words) => JSON.parse(run(`${world.software} file put ${words} -o json`)).file.id);
+const finance = JSON.parse(run("plantao person list -o json")).people.find((one) => one.login === "finance.centro").id;
 
 // Each page with a word of its content, and who sees that word.
 const table = [
@@ -75,6 +76,11 @@ const table = [
   [`/agenda/%2e%2e%2f${prontuario.slice(1)}`, "dipirona", "^$"],
   ["/protecao", "3-2-1", "manager|dpo|auditor|operator"],
   ["/pessoas", "finance.centro", "(manager|dpo|operator).centro"],
+  [`/pessoa?id=${finance}`, "finance.centro", "(manager|dpo|operator).centro"],
+  [`/pessoa?id=${finance}&ver=encerrar`, "Sim, encerrar", "(manager|operator).centro"],
+  ["/unidade?unidade=centro", "Sala 1", "(manager|operator).centro"],
+  ["/senha", "Senha atual", "centro|jardins"],
+  [`/acessos?paciente=${patient}&ver=tudo`, "O que fez", "dpo|auditor"],
   [`/acessos?paciente=${patient}`, "criou: registro", "(dpo|auditor).centro"],
   [`/acessos.csv?paciente=${patient}`, "criou: registro", "(dpo|auditor).centro"],
 ];

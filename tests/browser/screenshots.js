@@ -219,7 +219,7 @@ await submit(officer, "Buscar", { busca: "moreira" });
 await click(officer, "Ana Lúcia Moreira");
 await desk.goto(`${centro}/paciente?id=${ana}`);
 await click(officer, "Quem acessou");
-await picture(officer, "quem-acessou", SIZES.table, ["Baixar planilha", "O que fez", "Eduardo Rocha", "consultou: registro"]);
+await picture(officer, "quem-acessou", SIZES.table, ["Baixar planilha", "Por pessoa e dia", "Eduardo Rocha", "consultou: registro"]);
 await renata.post("/pessoas", { acao: "convidar", usuario: "marcos", nome: "Marcos Vieira", perfil: "operator" }, 200);
 await click(manager, "Pessoas");
 await picture(manager, "pessoas", SIZES.list, ["Reação alérgica", "Marcar como revisado", "Convidar alguém", "Aguarda confirmação", "Alterar"]);

@@ -56,6 +56,11 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
 }
 
 #[test]
+fn a_manager_keeps_units_rooms_and_people_up_to_date() {
+    play("upkeep.js", "node chromium certutil playwright-core");
+}
+
+#[test]
 fn pages_stay_small_and_quick_for_fifty_browsers() {
     play("load.js", "node");
 }

@@ -22,20 +22,19 @@ use std::sync::Arc;
 /// `live.js` sends it: a page that refreshes itself does not keep a desk unlocked.
 const BACKGROUND: &str = "plantao-background";
 
-const MENU: [(&str, &str, &[Kind]); 6] = [
+const MENU: [(&str, &str, &[Kind]); 7] = [
     ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
     ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
     ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
     ("/pessoas", "Pessoas", &[Manager, Operator, Dpo]),
     ("/documentos", "Documentos", &[Manager]),
+    ("/unidade", "Unidade", &[Manager, Operator]),
     ("/acessos", "Acessos", &[Auditor]),
 ];
 
 pub(crate) struct Visit {
     pub(crate) call: Call,
     pub(crate) person: Person,
-    /// The strictest one. Ask [`Visit::has_role`] for what the person may do.
-    pub(crate) role: Kind,
     pub(crate) units: Vec<SessionUnit>,
     pub(crate) unit: SessionUnit,
     pub(crate) zone: Zone,
@@ -75,7 +74,6 @@ impl Visit {
         };
         let (person, mut units) = (session.person.unwrap_or_default(), session.units);
         units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
-        let role = person.role.parse().map_err(|_| Error::Protocol("an unknown role"))?;
         // A retired unit opens only where the address names it.
         let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
         let usual = [desk.unit.as_str(), call.sight.name.as_str()].into_iter().find(is_in_use);
@@ -98,7 +96,6 @@ impl Visit {
             zone: Zone::named(&unit.time_zone),
             call,
             person,
-            role,
             units,
             unit,
             cluster,
@@ -154,6 +151,16 @@ impl Visit {
         self.menu().any(|(offered, _)| offered == path)
     }
 
+    /// Calls that name no unit, if the person's roles hold in the whole network. Otherwise the usual ones.
+    pub(crate) fn in_whole_network(&self) -> Result<Cluster, Error> {
+        let unit = if self.person.unit_ids.is_empty() { "" } else { &self.unit.slug };
+        self.call.sight.cluster().acting_for(&Acting::Session { token: &self.token, unit })
+    }
+
+    pub(crate) fn token(&self) -> &str {
+        &self.token
+    }
+
     pub(crate) fn has_role(&self, role: Kind) -> bool {
         self.has_any_role(&[role])
     }
@@ -163,7 +170,7 @@ impl Visit {
     }
 
     pub(crate) fn can_book(&self) -> bool {
-        self.has_any_role(&[Reception, Clinician, Manager]) && self.call.sight.can_write()
+        self.has_any_role(&[Reception, Clinician, Manager]) && self.call.sight.can_write() && self.unit.retired_ms == 0
     }
 
     pub(crate) fn can_squeeze_in(&self) -> bool {

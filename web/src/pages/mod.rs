@@ -14,6 +14,7 @@ mod images;
 mod invitation;
 mod merge;
 mod notes;
+mod password;
 mod patient_header;
 mod patient_visits;
 mod patients;
@@ -27,6 +28,7 @@ mod sign_in;
 mod status;
 mod trail;
 mod trust;
+mod unit;
 mod viewer;
 pub(crate) mod words;
 
@@ -58,6 +60,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/inicio", get(sign_in::home))
         .route("/trocar", post(sign_in::lock))
         .route("/sair", post(sign_in::leave))
+        .route("/senha", get(password::form).post(password::save))
         .route("/presenca", get(status::pulse_of_person))
         .route("/convite/{token}", get(invitation::form).post(invitation::accept))
         .route("/agenda", get(agenda::show))
@@ -79,6 +82,8 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/revogar", post(consents::revoke))
         .route("/protecao", get(protection::show))
         .route("/pessoas", get(people::list).post(people::change))
+        .route("/pessoa", get(people::person::form).post(people::person::save))
+        .route("/unidade", get(unit::show).post(unit::change))
         .route("/acessos", get(trail::show))
         .route("/acessos.csv", get(trail::export))
 }

@@ -1,21 +1,24 @@
-//! *Pessoas*: invitations, the quarterly review, and emergency accesses.
+//! *Pessoas*: who may do what, invitations, changes that wait for a second person, and the reviews.
+
+mod column;
+mod duties;
+pub(super) mod person;
 
 use super::patients;
-use super::words;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
-use plantao_client::Id;
+use axum::http::StatusCode;
+use column::Columns;
+use duties::DutiesForm;
+use plantao_client::Error;
 use plantao_client::identity::Kind;
-use plantao_client::services::Invited;
-use plantao_client::services::LOCAL;
+use plantao_client::services::{Invited, LOCAL};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{PersonChange, PersonState};
 
-const ROLES: [Kind; 7] =
-    [Kind::Reception, Kind::Clinician, Kind::Finance, Kind::Manager, Kind::Dpo, Kind::Auditor, Kind::Operator];
 /// More appear as these are reviewed.
 const EMERGENCIES_MAX: usize = 20;
 const EXISTS: u32 = 1202;
@@ -26,8 +29,11 @@ struct People<'a> {
     visit: &'a Visit,
     fields: &'a Fields,
     people: Vec<v1::Person>,
+    ended: Vec<v1::Person>,
     /// Each with the patient's name.
     emergencies: Vec<(v1::Emergency, String)>,
+    /// The choices of an invitation; `None` for those who cannot invite.
+    invitation: Option<(DutiesForm, Columns)>,
 }
 
 #[derive(Template)]
@@ -35,11 +41,23 @@ struct People<'a> {
 struct Link<'a> {
     person: &'a v1::Person,
     link: String,
+    /// The person keeps working as before until a second person confirms their new role.
+    is_promotion: bool,
+    /// Why the person got no column.
+    column_problem: Option<Problem>,
 }
 
 pub(super) async fn list(visit: Visit) -> Answer {
-    let people = visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people;
-    let mut page = People { visit: &visit, fields: &visit.call.fields, people, emergencies: Vec::new() };
+    let fields = &visit.call.fields;
+    let (ended, people): (Vec<_>, Vec<_>) =
+        everybody(&visit).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
+    let mut page = People { visit: &visit, fields, people, ended, emergencies: Vec::new(), invitation: None };
+    if manages(&visit) {
+        let usual = v1::Duties { roles: Vec::new(), unit_ids: vec![visit.unit.id.clone()] };
+        let duties = if fields.has("usuario") { duties::typed(fields).unwrap_or(usual) } else { usual };
+        let chosen = if fields.has("coluna") { fields.get("coluna") } else { column::BY_NAME };
+        page.invitation = Some((DutiesForm::new(&visit, &duties), Columns::new(&visit, chosen).await?));
+    }
     if page.reviews() {
         let mut open =
             visit.cluster.list_emergencies(v1::ListEmergenciesRequest { read: Some(LOCAL) }).await?.emergencies;
@@ -47,7 +65,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
         for one in open.into_iter().take(EMERGENCIES_MAX) {
             let name = patients::get(&visit, one.patient_id.clone())
                 .await
-                .map_or_else(|_| id_text(&one.patient_id), |patient| patient.who.name);
+                .map_or_else(|_| id_text(&one.patient_id), |patient| patient.name);
             page.emergencies.push((one, name));
         }
     }
@@ -56,7 +74,8 @@ pub(super) async fn list(visit: Visit) -> Answer {
 
 pub(super) async fn change(visit: Visit) -> Answer {
     let answer = match visit.call.fields.get("acao") {
-        "convidar" | "redefinir" => invite(&visit).await,
+        "convidar" => invite(&visit).await,
+        "redefinir" => reset(&visit).await,
         _ => visit.change(write(&visit)).await,
     };
     match answer {
@@ -65,28 +84,41 @@ pub(super) async fn change(visit: Visit) -> Answer {
     }
 }
 
+async fn everybody(visit: &Visit) -> Result<Vec<v1::Person>, Error> {
+    Ok(visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people)
+}
+
+fn manages(visit: &Visit) -> bool {
+    visit.has_any_role(&[Kind::Manager, Kind::Operator]) && visit.call.sight.can_write()
+}
+
 async fn invite(visit: &Visit) -> Answer {
     let fields = &visit.call.fields;
-    let invited = if fields.get("acao") == "redefinir" {
-        visit.cluster.reset(fields.parsed("id")?).await
-    } else {
-        let unit_ids = fields
-            .all("unidades")
-            .map(|id| id.parse().map(Id::to_wire))
-            .collect::<Result<_, _>>()
-            .map_err(|_| Problem::field("unidades"))?;
-        let [login, name, role] = ["usuario", "nome", "perfil"].map(|name| fields.get(name).to_owned());
-        visit.cluster.invite(v1::InvitePersonRequest { login, name, role, unit_ids, ..Default::default() }).await
-    };
-    let Invited { person, token } = invited.map_err(|error| {
-        if error.code() == Some(EXISTS) {
-            Problem::invalid("Este usuário já é, ou já foi, de outra pessoa.")
-        } else {
-            error.into()
-        }
+    let (login, name) = (fields.get("usuario").to_lowercase(), fields.get("nome").to_owned());
+    // The node would bring that person back, and with them the authorship of everything that they wrote.
+    let people = everybody(visit).await?;
+    if let Some(former) = people.iter().find(|one| one.login == login && one.state() == PersonState::Ended) {
+        return Err(Problem::new(
+            StatusCode::UNPROCESSABLE_ENTITY,
+            &format!("Este usuário já foi de {}.", former.name),
+            "Se é a mesma pessoa, abra o nome dela em “Quem já saiu”. Se é outra, escolha outro usuário.",
+        ));
+    }
+    let v1::Duties { roles: mut other_roles, unit_ids } = duties::typed(fields)?;
+    let role = other_roles.pop().unwrap_or_default();
+    let request = v1::InvitePersonRequest { login, name, role, other_roles, unit_ids, ..Default::default() };
+    let invited = visit.cluster.invite(request).await.map_err(|error| match error.code() {
+        Some(EXISTS) => Problem::invalid("Este usuário já é, ou já foi, de outra pessoa."),
+        _ => error.into(),
     })?;
-    visit
-        .page("Pessoas", &Link { person: &person, link: format!("{}/convite/{token}", visit.call.origin_for_others()) })
+    // The link is shown only once, so it must appear even if this fails.
+    let column_problem = column::link_invited(visit, &invited.person).await.err();
+    visit.page("Pessoas", &Link { column_problem, ..Link::new(visit, &invited.person, &invited.token) })
+}
+
+async fn reset(visit: &Visit) -> Answer {
+    let Invited { person, token } = visit.cluster.reset(visit.call.fields.parsed("id")?).await?;
+    visit.page("Pessoas", &Link::new(visit, &person, &token))
 }
 
 async fn write(visit: &Visit) -> Result<String, Problem> {
@@ -102,47 +134,37 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
         "confirmar" => manage(PersonChange::Confirm).await?,
         "manter" => manage(PersonChange::Keep).await?,
         "encerrar" => manage(PersonChange::End).await?,
-        "revisar" => {
+        answer @ ("aceitar" | "recusar") => {
+            let (duties, decline) = (Some(duties::typed(fields)?), answer == "recusar");
             visit
                 .cluster
-                .review_emergency(v1::ReviewEmergencyRequest {
-                    header: None,
-                    at_ms: fields.parsed("quando")?,
-                    actor_id: id,
-                })
+                .settle_duties(v1::SettleDutiesRequest { header: None, person_id: id, duties, decline })
                 .await?
+        }
+        "revisar" => {
+            let request = v1::ReviewEmergencyRequest { header: None, at_ms: fields.parsed("quando")?, actor_id: id };
+            visit.cluster.review_emergency(request).await?
         }
         _ => return Err(Problem::not_found()),
     };
     Ok("/pessoas?salvo=1".to_owned())
 }
 
+impl<'a> Link<'a> {
+    fn new(visit: &Visit, person: &'a v1::Person, token: &str) -> Self {
+        let link = format!("{}/convite/{token}", visit.call.origin_for_others());
+        Self { person, link, is_promotion: false, column_problem: None }
+    }
+}
+
 impl People<'_> {
     fn reviews(&self) -> bool {
-        self.visit.role != Kind::Operator
+        self.visit.has_any_role(&[Kind::Manager, Kind::Dpo])
     }
 
-    fn manages(&self) -> bool {
-        self.visit.role != Kind::Dpo && self.visit.call.sight.can_write()
-    }
-
-    fn units(&self, person: &v1::Person) -> String {
-        let names: Vec<&str> = self
-            .visit
-            .units
-            .iter()
-            .filter(|unit| person.unit_ids.contains(&unit.id))
-            .map(|unit| unit.name.as_str())
-            .collect();
-        if person.unit_ids.is_empty() { "toda a rede".to_owned() } else { names.join(", ") }
-    }
-
-    fn is_ticked(&self, unit: &v1::SessionUnit) -> bool {
-        if self.fields.has("usuario") {
-            self.fields.all("unidades").any(|id| id == id_text(&unit.id))
-        } else {
-            unit.id == self.visit.unit.id
-        }
+    fn proposer(&self, person: &v1::Person) -> &str {
+        let known = self.people.iter().chain(&self.ended).find(|one| one.id == person.proposed_by);
+        known.map_or("a TI ou a gerência da rede", |one| &one.name)
     }
 }
 

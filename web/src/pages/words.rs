@@ -1,11 +1,22 @@
 //! Values as the pages write them.
 
-use plantao_proto::public::v1::{AppointmentState, Demographics};
+use plantao_proto::public::v1::{AppointmentState, Demographics, Person};
 use plantao_text::Lang;
 
 /// A role, an action or a kind of thing.
 pub(crate) fn told(key: &str) -> &str {
     plantao_text::audit::told(Lang::PtBr, key)
+}
+
+/// "gestor, recepção e financeiro"
+pub(super) fn roles(roles: &[String]) -> String {
+    let mut words: Vec<&str> = roles.iter().map(|role| told(role)).collect();
+    let last = words.pop().unwrap_or_default();
+    if words.is_empty() { last.to_owned() } else { format!("{} e {last}", words.join(", ")) }
+}
+
+pub(crate) fn roles_of(person: &Person) -> String {
+    roles(plantao_client::services::roles_of(person))
 }
 
 /// Word and class.

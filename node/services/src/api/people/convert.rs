@@ -231,6 +231,7 @@ pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> 
         unit_ids,
         practitioner_id: row.practitioner.map(|id| wire(id.as_bytes())).unwrap_or_default(),
         proposed: row.proposal.as_ref().map(|proposal| wire_duties(&proposal.duties)),
+        proposed_by: row.proposal.as_ref().map(|proposal| wire(proposal.by.id.as_bytes())).unwrap_or_default(),
         has_authenticator: row.access.has_authenticator(),
         state: state.into(),
         reviewed_ms: row.reviewed_at.millis(),

@@ -1,0 +1,52 @@
+//! A person changes their own password.
+
+use crate::call::Answer;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::http::StatusCode;
+use plantao_client::words::compose;
+use plantao_proto::public::v1;
+
+const SIGN_IN_REFUSED: u32 = 1801;
+
+#[derive(Template)]
+#[template(path = "password.html")]
+struct Form<'a> {
+    visit: &'a Visit,
+    is_done: bool,
+}
+
+pub(super) async fn form(visit: Visit) -> Answer {
+    visit.page("Senha", &Form { visit: &visit, is_done: visit.call.fields.has("trocada") })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match visit.change(write(&visit)).await {
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    visit.call.count_attempt()?;
+    let fields = &visit.call.fields;
+    if compose(fields.get("senha")) != compose(fields.get("repetida")) {
+        return Err(Problem::invalid("As duas senhas novas são diferentes."));
+    }
+    let request = v1::ChangePasswordRequest {
+        header: None,
+        token: visit.token().to_owned(),
+        password: fields.get("atual").to_owned(),
+        new_password: fields.get("senha").to_owned(),
+    };
+    match visit.call.sight.cluster().change_password(request).await {
+        Ok(_) => Ok("/senha?trocada=1".to_owned()),
+        Err(error) if error.code() == Some(SIGN_IN_REFUSED) => Err(Problem::new(
+            StatusCode::UNPROCESSABLE_ENTITY,
+            "A senha atual não confere.",
+            "Digite de novo. Após dez erros, espere 15 minutos ou fale com a gerência.",
+        )),
+        Err(error) => Err(error.into()),
+    }
+}

@@ -1,0 +1,89 @@
+//! The link between a login and its column in the agenda.
+
+use super::everybody;
+use crate::fields::id_text;
+use crate::pages::unit::professionals;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use plantao_client::identity::Kind;
+use plantao_client::services::roles_of;
+use plantao_client::words::fold;
+use plantao_client::{Error, Id};
+use plantao_proto::public::v1;
+
+/// Values of the field `coluna`, beside the id of a professional.
+pub(super) const BY_NAME: &str = "nome";
+pub(super) const NONE: &str = "nenhuma";
+
+#[derive(Template)]
+#[template(path = "columns.html")]
+pub(super) struct Columns {
+    /// Value, caption, and whether it is chosen.
+    choices: Vec<(String, String, bool)>,
+}
+
+impl Columns {
+    pub(super) async fn new(visit: &Visit, chosen: &str) -> Result<Self, Error> {
+        let mut known = Vec::new();
+        for one in professionals(visit).await? {
+            let (id, unit) = (id_text(&one.id), visit.units.iter().find(|unit| unit.id == one.unit_id));
+            if id == chosen || (one.retired_ms == 0 && unit.is_some()) {
+                known.push((id, format!("{} · {}", one.name, unit.map_or("outra unidade", |unit| &unit.name))));
+            }
+        }
+        known.sort_by_cached_key(|(_, caption)| fold(caption));
+        let fixed = [(BY_NAME, "A de mesmo nome, ou uma nova"), (NONE, "Nenhuma")];
+        let all = fixed.map(|(value, caption)| (value.to_owned(), caption.to_owned())).into_iter().chain(known);
+        Ok(Self { choices: all.map(|(value, caption)| (value.clone(), caption, value == chosen)).collect() })
+    }
+}
+
+/// Gives an invited professional the column that the form chose. Other roles get none.
+pub(super) async fn link_invited(visit: &Visit, person: &v1::Person) -> Result<(), Problem> {
+    let treats = roles_of(person).iter().any(|role| role == Kind::Clinician.as_str());
+    if !treats || !visit.call.fields.has("coluna") {
+        return Ok(());
+    }
+    if let Some(practitioner_id) = chosen(visit, person, &person.name).await? {
+        let request = v1::AmendPersonRequest { person_id: person.id.clone(), practitioner_id, ..Default::default() };
+        visit.cluster.amend_person(request).await?;
+    }
+    Ok(())
+}
+
+/// The professional whom the field `coluna` means. That may be a new one, called `name`.
+pub(super) async fn chosen(visit: &Visit, person: &v1::Person, name: &str) -> Result<Option<Bytes>, Problem> {
+    match visit.call.fields.get("coluna") {
+        NONE => Ok(None),
+        BY_NAME => find_or_add(visit, person, name).await.map(Some),
+        _ => visit.call.fields.id("coluna").map(Some),
+    }
+}
+
+async fn find_or_add(visit: &Visit, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
+    let works_in = |unit: &Bytes| person.unit_ids.is_empty() || person.unit_ids.contains(unit);
+    let people = everybody(visit).await?;
+    let is_taken = |id: &Bytes| people.iter().any(|other| other.id != person.id && other.practitioner_id == *id);
+    let is_own = |one: &v1::Practitioner| {
+        one.retired_ms == 0 && works_in(&one.unit_id) && fold(&one.name) == fold(name) && !is_taken(&one.id)
+    };
+    if let Some(own) = professionals(visit).await?.into_iter().find(is_own) {
+        return Ok(own.id);
+    }
+    let mut units = std::iter::once(&visit.unit).chain(&visit.units);
+    let home = units.find(|unit| unit.retired_ms == 0 && works_in(&unit.id)).ok_or_else(|| Problem::field("coluna"))?;
+    let id = Id::random().map_err(Error::Randomness)?.to_wire();
+    let practitioner = Some(v1::Practitioner {
+        id: id.clone(),
+        unit_id: home.id.clone(),
+        name: name.to_owned(),
+        ..Default::default()
+    });
+    visit
+        .acting_in(home)?
+        .register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner })
+        .await?;
+    Ok(id)
+}

@@ -1,0 +1,74 @@
+//! The roles and units of a person, in a form and in words.
+
+use crate::fields::{Fields, id_text};
+use crate::pages::words;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use plantao_client::Id;
+use plantao_client::identity::Kind;
+use plantao_client::services::roles_of;
+use plantao_proto::public::v1;
+
+const ROLES: [Kind; 7] =
+    [Kind::Reception, Kind::Clinician, Kind::Finance, Kind::Manager, Kind::Dpo, Kind::Auditor, Kind::Operator];
+
+struct Choice {
+    value: String,
+    caption: String,
+    is_ticked: bool,
+}
+
+#[derive(Template)]
+#[template(path = "duties.html")]
+pub(super) struct DutiesForm {
+    roles: Vec<Choice>,
+    units: Vec<Choice>,
+}
+
+impl DutiesForm {
+    pub(super) fn new(visit: &Visit, ticked: &v1::Duties) -> Self {
+        let roles = ROLES.map(Kind::as_str).map(|role| Choice {
+            value: role.to_owned(),
+            caption: words::told(role).to_owned(),
+            is_ticked: ticked.roles.iter().any(|own| own == role),
+        });
+        let offered = visit.units.iter().filter(|unit| unit.retired_ms == 0 || ticked.unit_ids.contains(&unit.id));
+        let units = offered.map(|unit| Choice {
+            value: id_text(&unit.id),
+            caption: unit.name.clone(),
+            is_ticked: ticked.unit_ids.contains(&unit.id),
+        });
+        Self { roles: roles.into(), units: units.collect() }
+    }
+}
+
+pub(super) fn typed(fields: &Fields) -> Result<v1::Duties, Problem> {
+    let roles: Vec<String> = fields.all("perfil").map(str::to_owned).collect();
+    if roles.is_empty() {
+        return Err(Problem::invalid("Marque pelo menos um perfil."));
+    }
+    let unit_ids: Result<_, _> = fields.all("unidades").map(|id| id.parse().map(Id::to_wire)).collect();
+    Ok(v1::Duties { roles, unit_ids: unit_ids.map_err(|_| Problem::field("unidades"))? })
+}
+
+pub(super) fn of(person: &v1::Person) -> v1::Duties {
+    v1::Duties { roles: roles_of(person).to_vec(), unit_ids: person.unit_ids.clone() }
+}
+
+/// "gestor e profissional de saúde · Centro, Jardins"
+pub(super) fn in_words(visit: &Visit, duties: &v1::Duties) -> String {
+    let name = |id| match visit.units.iter().find(|unit| unit.id == id) {
+        Some(unit) if unit.retired_ms == 0 => unit.name.clone(),
+        Some(unit) => format!("{} (fora de uso)", unit.name),
+        None => "outra unidade".to_owned(),
+    };
+    let names: Vec<String> = duties.unit_ids.iter().map(name).collect();
+    let units = if names.is_empty() { "toda a rede".to_owned() } else { names.join(", ") };
+    format!("{} · {units}", words::roles(&duties.roles))
+}
+
+/// As [`in_words`], for the duties that the person holds.
+pub(super) fn held(visit: &Visit, person: &v1::Person) -> String {
+    in_words(visit, &of(person))
+}

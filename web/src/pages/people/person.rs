@@ -1,0 +1,94 @@
+//! One person: their name, column, roles and units, and the question before their access ends.
+
+use super::column::{self, Columns};
+use super::duties::{self, DutiesForm};
+use super::{Link, everybody, manages, state};
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::response::IntoResponse as _;
+use plantao_client::services::Amended;
+use plantao_proto::public::v1::{self, PersonState};
+
+#[derive(Template)]
+#[template(path = "person.html")]
+struct Form<'a> {
+    visit: &'a Visit,
+    person: &'a v1::Person,
+    id: String,
+    name: &'a str,
+    /// `None` for those who can only look.
+    choices: Option<(DutiesForm, Columns)>,
+    is_own: bool,
+}
+
+#[derive(Template)]
+#[template(path = "person_end.html")]
+struct Question<'a> {
+    person: &'a v1::Person,
+    id: String,
+}
+
+pub(in crate::pages) async fn form(visit: Visit) -> Answer {
+    let (fields, person) = (&visit.call.fields, &find(&visit).await?);
+    let (id, is_own) = (id_text(&person.id), person.id == visit.person.id);
+    let may_change = manages(&visit) && person.state() != PersonState::Ended;
+    if fields.get("ver") == "encerrar" && may_change && !is_own {
+        return visit.page("Pessoas", &Question { person, id });
+    }
+    let mut choices = None;
+    if may_change {
+        // A link must not prepare what a button then saves.
+        let was_refused = visit.call.problem.is_some();
+        let ticked = duties::typed(fields).ok().filter(|_| was_refused).unwrap_or_else(|| duties::of(person));
+        let linked = id_text(&person.practitioner_id);
+        let column = if linked.is_empty() { column::NONE } else { &linked };
+        choices = Some((DutiesForm::new(&visit, &ticked), Columns::new(&visit, column).await?));
+    }
+    let name = if visit.call.problem.is_some() && fields.has("nome") { fields.get("nome") } else { &person.name };
+    visit.page("Pessoas", &Form { visit: &visit, person, id, name, choices, is_own })
+}
+
+pub(in crate::pages) async fn save(visit: Visit) -> Answer {
+    match amend(&visit).await {
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn find(visit: &Visit) -> Result<v1::Person, Problem> {
+    let people = everybody(visit).await?;
+    let id = visit.call.fields.id("id")?;
+    people.into_iter().find(|one| one.id == id).ok_or_else(Problem::not_found)
+}
+
+async fn amend(visit: &Visit) -> Answer {
+    if !visit.call.sight.can_write() {
+        return Err(Problem::unavailable());
+    }
+    let (fields, before) = (&visit.call.fields, find(visit).await?);
+    let mut request = v1::AmendPersonRequest::default();
+    match fields.get("acao") {
+        "perfis" => request.duties = Some(duties::typed(fields)?),
+        "nome" if !fields.has("nome") => return Err(Problem::field("nome")),
+        "nome" => {
+            fields.get("nome").clone_into(&mut request.name);
+            match column::chosen(visit, &before, fields.get("nome")).await? {
+                Some(id) => request.practitioner_id = id,
+                None => request.without_practitioner = true,
+            }
+        }
+        _ => return Err(Problem::not_found()),
+    }
+    let Amended { person, token } = visit.cluster.amend(&before, request).await?;
+    if let Some(token) = token {
+        return visit.page("Pessoas", &Link { is_promotion: true, ..Link::new(visit, &person, &token) });
+    }
+    // "Saved" would be untrue of duties that still wait.
+    let waits = fields.get("acao") == "perfis" && person.proposed.is_some();
+    let next = format!("/pessoa?id={}{}", id_text(&person.id), if waits { "" } else { "&salvo=1" });
+    visit.catch_up().await;
+    Ok(visit.redirect(&next).into_response())
+}

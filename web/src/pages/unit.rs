@@ -1,0 +1,129 @@
+//! *Unidade*: a manager adds, renames and retires professionals, rooms and units.
+
+mod change;
+
+pub(super) use change::{change, professionals};
+
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use futures_util::TryStreamExt as _;
+use plantao_client::identity::Kind;
+use plantao_client::services::LOCAL;
+use plantao_client::time::ZONE_DEFAULT;
+use plantao_client::words::fold;
+use plantao_proto::public::v1::{self, EntryKind};
+
+/// One zone for each of Brazil's four times. `plantao unit zone` sets any other.
+const ZONES: [(&str, &str); 4] = [
+    (ZONE_DEFAULT, "Brasília"),
+    ("America/Manaus", "Amazonas (uma hora a menos)"),
+    ("America/Rio_Branco", "Acre (duas horas a menos)"),
+    ("America/Noronha", "Fernando de Noronha (uma hora a mais)"),
+];
+
+/// A professional or a room.
+struct Entry {
+    id: String,
+    name: String,
+    former_names: Vec<v1::FormerName>,
+    retired_ms: i64,
+}
+
+struct Section {
+    /// The value of the field `tipo`.
+    kind: &'static str,
+    title: &'static str,
+    new_label: &'static str,
+    add_label: &'static str,
+    entries: Vec<Entry>,
+}
+
+#[derive(Template)]
+#[template(path = "unit.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    sections: [Section; 2],
+    can_write: bool,
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    if !visit.has_any_role(&[Kind::Manager, Kind::Operator]) {
+        return Err(Problem::denied());
+    }
+    visit.call.fields.suggest_new_id()?;
+    let sections = [
+        Section {
+            kind: "profissional",
+            title: "Profissionais",
+            new_label: "Nome do novo profissional",
+            add_label: "Adicionar profissional",
+            entries: entries(&visit, EntryKind::Practitioner).await?,
+        },
+        Section {
+            kind: "sala",
+            title: "Salas",
+            new_label: "Nome da nova sala",
+            add_label: "Adicionar sala",
+            entries: entries(&visit, EntryKind::Room).await?,
+        },
+    ];
+    let can_write = visit.call.sight.can_write();
+    visit.page("Unidade", &Page { visit: &visit, fields: &visit.call.fields, sections, can_write })
+}
+
+/// The unit's professionals or rooms by name, those in use first.
+async fn entries(visit: &Visit, kind: EntryKind) -> Result<Vec<Entry>, Problem> {
+    let (read, unit_id) = (Some(LOCAL), visit.unit.id.clone());
+    let entry = |id: &[u8], name, former_names, retired_ms| Entry { id: id_text(id), name, former_names, retired_ms };
+    let mut entries: Vec<Entry> = if kind == EntryKind::Room {
+        let rooms = visit.cluster.rooms(v1::ListRoomsRequest { read, unit_id, page: None });
+        rooms.map_ok(|one| entry(&one.id, one.name, one.former_names, one.retired_ms)).try_collect().await?
+    } else {
+        let all = visit.cluster.practitioners(v1::ListPractitionersRequest { read, unit_id, page: None });
+        all.map_ok(|one| entry(&one.id, one.name, one.former_names, one.retired_ms)).try_collect().await?
+    };
+    entries.sort_by_cached_key(|entry| (entry.retired_ms != 0, fold(&entry.name)));
+    Ok(entries)
+}
+
+impl Page<'_> {
+    /// Whether the problem above the page is about this form.
+    fn was_sent(&self, action: &str, kind: &str) -> bool {
+        self.fields.get("acao") == action && self.fields.get("tipo") == kind
+    }
+
+    /// What the person typed into the form for a new entry of this kind, if that was refused.
+    fn typed_name(&self, kind: &str) -> &str {
+        if self.was_sent("adicionar", kind) { self.fields.get("nome") } else { "" }
+    }
+
+    fn shown_name<'a>(&'a self, id: &str, stored: &'a str) -> &'a str {
+        let is_typed = self.fields.get("id") == id && self.fields.has("nome");
+        if is_typed { self.fields.get("nome") } else { stored }
+    }
+
+    fn is_open(&self, id: &str) -> bool {
+        self.fields.get("id") == id
+    }
+
+    fn since(&self, retired_ms: &i64) -> String {
+        self.visit.zone.day(*retired_ms).strftime("%d/%m/%Y").to_string()
+    }
+
+    fn zone(&self) -> &str {
+        if self.visit.unit.time_zone.is_empty() { ZONE_DEFAULT } else { &self.visit.unit.time_zone }
+    }
+
+    /// Name, caption, and whether it is the unit's.
+    fn zones(&self) -> Vec<(&str, &str, bool)> {
+        let mut zones = Vec::from(ZONES.map(|(name, caption)| (name, caption, name == self.zone())));
+        if !zones.iter().any(|(.., is_own)| *is_own) {
+            zones.push((self.zone(), self.zone(), true));
+        }
+        zones
+    }
+}

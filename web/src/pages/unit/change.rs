@@ -1,0 +1,172 @@
+//! The changes that the page *Unidade* sends.
+
+use super::{entries, show};
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use futures_util::TryStreamExt as _;
+use plantao_client::id::LabelKind;
+use plantao_client::identity::{Slug, WHOLE_NETWORK};
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_client::words::fold;
+use plantao_client::{Error, Written, id_for_label};
+use plantao_proto::public::v1::list_appointments_request::Of;
+use plantao_proto::public::v1::{self, AppointmentState, EntryKind};
+
+const STILL_BOOKED: u32 = 1231;
+const EXISTS: u32 = 1202;
+/// The end of the year 9999.
+const END_OF_TIME_MS: i64 = 253_402_300_799_000;
+/// So many bookings are named when they stand in the way of a retirement.
+const BOOKINGS_SHOWN_MAX: usize = 5;
+
+pub(in crate::pages) async fn change(visit: Visit) -> Answer {
+    match visit.change(write(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+/// The professionals of all units.
+pub(in crate::pages) async fn professionals(visit: &Visit) -> Result<Vec<v1::Practitioner>, Error> {
+    let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
+    visit.cluster.practitioners(request).try_collect().await
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let kind = match fields.get("tipo") {
+        "unidade" => EntryKind::Unit,
+        "profissional" => EntryKind::Practitioner,
+        "sala" => EntryKind::Room,
+        _ => return Err(Problem::field("tipo")),
+    };
+    let mut slug = visit.unit.slug.clone();
+    match fields.get("acao") {
+        "adicionar" if kind == EntryKind::Unit => slug = add_unit(visit).await?,
+        "adicionar" => add(visit, kind).await?,
+        "salvar" => save(visit, kind).await?,
+        "desativar" => retire(visit, kind).await?,
+        "reativar" => {
+            let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: fields.id("id")?, undo: true };
+            visit.cluster.retire_entry(request).await?;
+        }
+        _ => return Err(Problem::not_found()),
+    }
+    Ok(format!("/unidade?unidade={slug}&salvo=1"))
+}
+
+async fn add(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
+    let (id, unit_id) = (visit.call.fields.id("novo")?, visit.unit.id.clone());
+    let name = free_name(visit, kind, &id).await?;
+    let written = if kind == EntryKind::Room {
+        let room = Some(v1::Room { id, unit_id, name, ..Default::default() });
+        visit.cluster.register_room(v1::RegisterRoomRequest { header: None, room }).await?
+    } else {
+        let practitioner = Some(v1::Practitioner { id, unit_id, name, ..Default::default() });
+        visit.cluster.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?
+    };
+    if was_ignored(&written) {
+        let what = "Este formulário já tinha sido enviado, com outro nome.";
+        return Err(Problem::new(StatusCode::CONFLICT, what, "Clique em Unidade, no alto da página, e tente de novo."));
+    }
+    Ok(())
+}
+
+/// Returns the short name. The id follows from it as in an import, so a later import finds the unit.
+async fn add_unit(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let slug = fields.get("sigla").to_lowercase();
+    if slug == WHOLE_NETWORK || slug.parse::<Slug>().is_err() {
+        return Err(Problem::invalid(
+            "O nome curto aceita até 32 letras sem acento, números e hifens, e não pode ser “rede”.",
+        ));
+    }
+    let (id, cluster) = (id_for_label(LabelKind::Unit, &slug).to_wire(), visit.in_whole_network()?);
+    let name = free_name(visit, EntryKind::Unit, &id).await?;
+    let unit = Some(v1::Unit { id: id.clone(), slug: slug.clone(), name, ..Default::default() });
+    match cluster.register_unit(v1::RegisterUnitRequest { header: None, unit }).await {
+        Ok(written) if !was_ignored(&written) => {}
+        Err(error) if error.code() != Some(EXISTS) => return Err(error.into()),
+        _ => return Err(Problem::invalid("Outra unidade já tem este nome curto.")),
+    }
+    let zone = Some(v1::UnitZone { unit_id: id, name: fields.get("fuso").to_owned() });
+    if fields.has("fuso") {
+        cluster.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }).await?;
+    }
+    Ok(slug)
+}
+
+async fn save(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
+    let (fields, id) = (&visit.call.fields, visit.call.fields.id("id")?);
+    let name = free_name(visit, kind, &id).await?;
+    visit
+        .cluster
+        .rename_entry(v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.clone(), name })
+        .await?;
+    if kind == EntryKind::Unit && fields.has("fuso") && fields.get("fuso") != visit.unit.time_zone {
+        let zone = Some(v1::UnitZone { unit_id: id, name: fields.get("fuso").to_owned() });
+        visit.cluster.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }).await?;
+    }
+    Ok(())
+}
+
+async fn retire(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
+    let id = visit.call.fields.id("id")?;
+    let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.clone(), undo: false };
+    let Err(error) = visit.cluster.retire_entry(request).await else { return Ok(()) };
+    let is_booked = error.code() == Some(STILL_BOOKED);
+    let mut problem = Problem::from(error);
+    if is_booked && let Some(times) = coming_bookings(visit, kind, id).await {
+        problem.what = format!("Ainda há agendamentos por vir: {times}.");
+    }
+    Err(problem)
+}
+
+/// The times of the bookings in the way, as far as this person may see them.
+async fn coming_bookings(visit: &Visit, kind: EntryKind, id: Bytes) -> Option<String> {
+    let of = match kind {
+        EntryKind::Practitioner => Of::PractitionerId(id),
+        EntryKind::Room => Of::RoomId(id),
+        EntryKind::Unit | EntryKind::Unspecified => Of::UnitId(id),
+    };
+    let request = v1::ListAppointmentsRequest {
+        read: Some(LINEARIZABLE),
+        of: Some(of),
+        from_ms: when::now_ms(),
+        to_ms: END_OF_TIME_MS,
+        page: None,
+    };
+    let found = visit.cluster.list_appointments(request).await.ok()?.appointments;
+    let open = found.iter().filter(|one| matches!(one.state(), AppointmentState::Booked | AppointmentState::Arrived));
+    let mut times: Vec<String> = open.filter_map(|one| Some(visit.zone.moment(one.slot.as_ref()?.start_ms))).collect();
+    if times.len() > BOOKINGS_SHOWN_MAX {
+        times.truncate(BOOKINGS_SHOWN_MAX);
+        times.push("e outros".to_owned());
+    }
+    (!times.is_empty()).then(|| times.join(", "))
+}
+
+/// The typed name, unless another entry of the kind has it: reception could not tell the two apart.
+async fn free_name(visit: &Visit, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
+    let name = visit.call.fields.get("nome");
+    if name.is_empty() {
+        return Err(Problem::field("nome"));
+    }
+    let is_namesake = |other: &str| fold(other) == fold(name);
+    let is_taken = if kind == EntryKind::Unit {
+        visit.units.iter().any(|unit| unit.id != id && unit.retired_ms == 0 && is_namesake(&unit.name))
+    } else {
+        let others = entries(visit, kind).await?;
+        others.iter().any(|other| other.id != id_text(id) && other.retired_ms == 0 && is_namesake(&other.name))
+    };
+    if is_taken { Err(Problem::invalid("Este nome já está em uso.")) } else { Ok(name.to_owned()) }
+}
+
+fn was_ignored(written: &Written) -> bool {
+    !written.changed && written.kept_content == v1::KeptContent::Different
+}
