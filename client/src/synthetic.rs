@@ -10,6 +10,12 @@ use std::path::Path;
 const UNITS: [(&str, &str); 3] =
     [("centro", "Unidade Centro"), ("jardins", "Unidade Jardins"), ("moema", "Unidade Moema")];
 const PRACTITIONERS_PER_UNIT: u64 = 4;
+/// Of each unit. The demonstration gives a login to the first of Centro and of Jardins.
+const PRACTITIONERS: [[&str; PRACTITIONERS_PER_UNIT as usize]; UNITS.len()] = [
+    ["Eduardo Rocha", "Camila Duarte", "Paula Nunes", "Rafael Moraes"],
+    ["Helena Almeida", "Bruno Tanaka", "Lívia Campos", "Tiago Barreto"],
+    ["Marina Fontes", "André Peixoto", "Sofia Rezende", "Vítor Assis"],
+];
 const ROOMS_PER_UNIT: u64 = 3;
 const GIVEN: [&str; 16] = [
     "Ana", "Antônio", "Beatriz", "Caio", "Débora", "Eduardo", "Flávia", "Gabriel", "Helena", "João", "Letícia",
@@ -157,9 +163,8 @@ pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<Synthet
         UNITS.iter().map(|(id, name)| json!({"resourceType": "Organization", "id": id, "name": name})).collect();
     let mut practitioners = Vec::new();
     let mut locations = Vec::new();
-    for (unit, _) in UNITS {
-        for nth in 1..=PRACTITIONERS_PER_UNIT {
-            let name = format!("{} {}", chance.pick(&GIVEN), chance.pick(&FAMILY));
+    for ((unit, _), names) in UNITS.into_iter().zip(PRACTITIONERS) {
+        for (nth, name) in (1..).zip(names) {
             practitioners.push(json!({
                 "resourceType": "Practitioner", "id": format!("{unit}-prof-{nth}"), "active": true,
                 "name": [{"text": name}],

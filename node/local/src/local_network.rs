@@ -23,7 +23,7 @@ mod process;
 pub use error::Error;
 pub use layout::{Endpoints, Engine, NodeSpec, Timers};
 pub use node::Node;
-pub use process::{Ready, parse_ready, resident_bytes};
+pub use process::{Ready, owner_ended, parse_ready, resident_bytes};
 
 use layout::{Description, NodeFiles};
 use plantao_client_core::config::{Context, Contexts};

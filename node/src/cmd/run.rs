@@ -34,7 +34,11 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
         warn!(%doubt, "the configuration has a value that is refused to new nodes");
     }
     let (data, images) = (config.node.data_dir.clone(), config.chunk_dir());
-    let ended = node(config, &file).await;
+    let ended = tokio::select! {
+        ended = Box::pin(node(config, &file)) => ended,
+        // Nobody is left to wait for an orderly stop, and a node survives any sudden end.
+        () = crate::local_network::owner_ended() => std::process::exit(1),
+    };
     if ended.is_err() {
         for directory in [&data, &images] {
             if let Some(fault) = disk_fault(directory) {

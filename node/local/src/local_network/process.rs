@@ -2,7 +2,7 @@
 
 use super::layout::NodeFiles;
 use super::{Error, NODE_TIME_MAX};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, getppid, kill_process};
 use std::fs::{self, File, OpenOptions};
 use std::io::{Read, Seek, SeekFrom};
 use std::os::unix::fs::OpenOptionsExt;
@@ -12,6 +12,10 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 use tokio::time::timeout;
+
+/// Names the process that started a node. Programs that do not know the variable ignore it.
+const OWNER_VARIABLE: &str = "PLANTAOD_OWNER";
+const OWNER_LOOK: Duration = Duration::from_millis(250);
 
 /// How much of a log's end an error shows.
 const TAIL_BYTES: u64 = 2 << 10;
@@ -30,6 +34,19 @@ pub struct Ready {
     pub admin: String,
     /// `host:port` for nodes.
     pub peer: String,
+}
+
+/// In a node of a local network: returns when the process that started it is gone. In any other node it never returns.
+/// The nodes have process groups of their own, so without this a `kill -9` of the demo would leave them running.
+pub async fn owner_ended() {
+    let owner = std::env::var(OWNER_VARIABLE).ok().and_then(|pid| Pid::from_raw(pid.parse().ok()?));
+    // A wrapper may stand between the two.
+    if owner.is_none() || owner != getppid() {
+        return std::future::pending().await;
+    }
+    while owner == getppid() {
+        tokio::time::sleep(OWNER_LOOK).await;
+    }
 }
 
 /// Reads `ready node=N public=ADDR admin=ADDR peer=ADDR`; further words are passed over.
@@ -99,6 +116,7 @@ fn command(program: &Program, files: &NodeFiles, command: &'static str) -> Resul
             process.env_remove(name);
         }
     }
+    process.env(OWNER_VARIABLE, std::process::id().to_string());
     process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log).kill_on_drop(true);
     // A Ctrl-C at the terminal is for the caller alone, who stops the nodes in order.
     process.process_group(0);

@@ -2,7 +2,7 @@
 //! kills is shown and started again.
 
 use super::teller::{Teller, grouped, seconds};
-use super::{DemoOptions, Interrupts, clinic, name, open_or_create};
+use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, name, open_or_create};
 use crate::local_network::{Error, LocalNetwork};
 use anyhow::Context;
 use futures_util::TryStreamExt;
@@ -49,8 +49,11 @@ pub(super) async fn stay(
             grouped(report.issue_count)
         ));
     }
-    let day = first_day(&cluster).await;
-    let _pages = super::pages::start(network, day.as_deref(), teller).await?;
+    // An imported clinic is somebody's own, so nothing is invented for it.
+    let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
+    let day = if is_invented { None } else { first_day(&cluster).await };
+    let welcome = super::people::invite(network, is_invented).await;
+    let _pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
     teller.line(&what_to_try(network, day.as_deref()));
     loop {
         tokio::time::sleep(LOOK).await;

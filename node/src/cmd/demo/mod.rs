@@ -5,15 +5,19 @@
 //! broken disk does to a node's files is done to them here ([`damage`]); otherwise the network is driven as an operator and
 //! asked as a program would ([`crate::local_network`]).
 
+mod charts;
 mod damage;
 mod drill;
 mod figures;
 mod foreground;
 mod images;
 mod pages;
+mod people;
 mod proof;
+mod samples;
 mod story;
 mod teller;
+mod today;
 
 use crate::local_network::{Error, LocalNetwork, NetworkOptions, Timers};
 use anyhow::Context;
@@ -31,6 +35,8 @@ const EXIT_NOT_HELD: u8 = 10;
 const EXIT_INTERRUPTED: u8 = 130;
 /// Short name of the network.
 const CLUSTER: &str = "demo";
+/// The folder of the invented clinic's files.
+const SYNTHETIC: &str = "clinica-sintetica";
 /// How often a temporary directory that still changes is tried again, and the pause: killed processes end soon.
 const REMOVALS: u32 = 50;
 const REMOVAL_PAUSE: Duration = Duration::from_millis(100);
@@ -128,7 +134,7 @@ async fn clinic(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathB
     if let Some(import) = &options.import {
         return Ok(import.clone());
     }
-    let directory = directory.join("clinica-sintetica");
+    let directory = directory.join(SYNTHETIC);
     let into = directory.clone();
     let written = crate::work::blocking(move || synthetic::write(&into, &SyntheticOptions::default())).await;
     written.context("the synthetic clinic was not written")?.context("cannot write the synthetic clinic")?;
