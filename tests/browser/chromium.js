@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
-import { run, until } from "./clinic.js";
+import { PASSWORD, origin, run, until } from "./clinic.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -42,4 +42,26 @@ export async function fill(page, fields) {
 export async function submit(page, button, fields = {}) {
   await fill(page, fields);
   await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: button, exact: true }).click()]);
+}
+
+/** @param {string} unit @param {string} usuario @param {import("playwright-core").BrowserContextOptions} options */
+export async function signIn(unit, usuario, options) {
+  const page = await open(`${origin(unit)}/entrar`, options);
+  await submit(page, "Entrar", { usuario, senha: PASSWORD });
+  return page;
+}
+
+/**
+ * At the page's own size, axe-core finds nothing and nothing sticks out. PLANTAO_SCREENSHOTS names a directory for pictures.
+ * @param {Page} page @param {string} name
+ */
+export async function audit(page, name) {
+  const pictures = process.env.PLANTAO_SCREENSHOTS;
+  await page.waitForLoadState();
+  if (pictures) await page.screenshot({ path: `${pictures}/${name}.png`, fullPage: true });
+  await page.evaluate(require("axe-core").source);
+  /** @type {import("axe-core").AxeResults} */
+  const { violations } = await page.evaluate("axe.run()");
+  assert.deepEqual(violations.map((one) => `${name} ${one.id} ${one.nodes[0].html}`), []);
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), page.viewportSize().width, name);
 }

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { readFileSync, readlinkSync } from "node:fs";
 import { connect } from "node:net";
 import tls from "node:tls";
-import { Client, DAY, HOSTILE, PASSWORD, chart, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
+import { Client, DAY, HOSTILE, PASSWORD, chart, code, managersLink, origin, run, seats, software, until, within, world } from "./clinic.js";
 
 // One computer takes more connections than there are, and says nothing. All that follows works meanwhile.
 const silent = [];
@@ -42,6 +42,9 @@ const [[here], [there]] = [seats("centro", []), seats("jardins", ["Paula Nunes"]
 const patient = await desk.register("Ana Prado");
 const [image, booking, prontuario] = [chart(patient), await desk.book(patient, here, "09:00"), `/prontuario?paciente=${patient}`];
 await stranger.book(patient, there, "11:00");
+run("echo '%PDF-1.4 laudo' >laudo.pdf");
+software(`record add --patient ${patient} --unit centro --kind laudo --authored 2020-01-02 --document laudo.pdf`);
+const [note, scan] = software(`record list --patient ${patient}`).records.map((record) => record.id);
 
 run("echo 'laudo sigiloso' >laudo.txt; echo 'termo firmado' >termo.txt; echo 'aluguel da sala' >aluguel.txt");
 const [report, term, contract] = [`laudo.txt --patient ${patient}`, `termo.txt --patient ${patient} --consent c`, "aluguel.txt --unit centro"]
@@ -70,6 +73,10 @@ const table = [
   [`/revogar?paciente=${patient}`, "Termo revogado", "^$"],
   ["/certificado", "Impressão digital", "."],
   ["/raiz.cer", "BEGIN CERTIFICATE", "."],
+  [`/registro?id=${note}&unidade=centro`, "dipirona", "clinician.centro"],
+  [`/registro/arquivo?id=${scan}&versao=1&n=0&unidade=centro`, "%PDF", "clinician.centro"],
+  [`/juntar?id=${patient}`, "Ana Prado", "manager"],
+  [`${prontuario}&ver=imagens`, image, "clinician.centro"],
   [`/imagem?id=${image}&unidade=centro`, "DICM", "clinician.centro"],
   [`/imagem?id=${patient}`, "DICM", "^$"],
   [`/prontuario?paciente=${booking}`, "dipirona", "^$"],

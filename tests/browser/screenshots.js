@@ -200,7 +200,7 @@ await submit(desk, "Entrar", { usuario: "eduardo", senha: DEMO_PASSWORD });
 await desk.goto(agenda);
 await click(desk, "Ana Lúcia Moreira");
 await click(desk, "Prontuário");
-await picture(desk, "prontuario", SIZES.form, ["Registros", "Imagens", "Dipirona", "Documento completo", "Cada leitura fica registrada"]);
+await picture(desk, "prontuario", SIZES.form, ["Nova evolução", "Alergia: Dipirona", "Corrigir"]);
 await desk.goto(`${centro}/prontuario?paciente=${patients["Sérgio Valente"]}`);
 await fill(desk, { motivo: "Reação alérgica, paciente chegou sem agendamento" });
 await picture(desk, "prontuario-fechado", SIZES.form, ["Prontuário fechado", "Motivo da emergência"]);

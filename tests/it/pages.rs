@@ -34,6 +34,16 @@ fn a_browser_adds_photographs_consents_and_documents_and_twenty_phones_fit_in_me
 }
 
 #[test]
+fn a_whole_day_needs_no_terminal_while_the_leader_is_killed_twice() {
+    play("workday.js", "node chromium certutil playwright-core");
+}
+
+#[test]
+fn a_chart_hides_nothing_and_loses_no_typed_text() {
+    play("chart.js", "node chromium certutil playwright-core");
+}
+
+#[test]
 fn each_role_reaches_its_pages_and_nothing_else() {
     play("rights.js", "node");
 }
