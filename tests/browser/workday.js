@@ -132,7 +132,8 @@ async function play(size, name, hora, leader) {
   for (const text of expected) await sees(afar, text);
   await until(() => afar.locator(".thumbnails img").evaluate((image) => /** @type {HTMLImageElement} */ (image).naturalWidth > 0));
   await look(afar, "prontuario");
-  const [download] = await Promise.all([afar.waitForEvent("download"), afar.getByRole("link", { name: "Exames de sangue" }).click()]);
+  await link(afar, "Exames de sangue");
+  const [download] = await Promise.all([afar.waitForEvent("download"), click(afar, "Baixar")]);
   assert(readFileSync(await download.path()).equals(PDF));
 
   // So does a colleague who works there, in an emergency. Only the unit that wrote a note corrects it.

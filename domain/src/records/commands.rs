@@ -156,7 +156,7 @@ impl Withdraw {
 
 impl Rule for Withdraw {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let action = if self.undo { Action::Amend } else { Action::Revoke };
+        let action = if self.undo { Action::Amend } else { Action::Withdraw };
         Ok(Right { action, ..self.amendment().right(view)? })
     }
 

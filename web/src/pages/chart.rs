@@ -1,6 +1,7 @@
 //! *Prontuário*: allergies and medicines from the whole chart, a new note, the records newest first, and emergency access.
 //! Each record shown is an audited read.
 
+use super::chart_cards::Cards;
 use super::notes::{self, Note};
 use super::patient_header::{Header, Tab};
 use super::patient_visits::{Visits, Wanted};
@@ -38,7 +39,6 @@ const AHEAD_MS_MAX: i64 = 5 * 60_000;
 #[derive(Template)]
 #[template(path = "chart.html")]
 struct Chart<'a> {
-    visit: &'a Visit,
     fields: &'a Fields,
     header: Header<'a>,
     patient: &'a Found,
@@ -49,6 +49,7 @@ struct Chart<'a> {
     absences: Vec<&'static str>,
     entries: Vec<Entry>,
     older: String,
+    cards: Cards<'a>,
     visits: Visits,
 }
 
@@ -60,6 +61,10 @@ struct Closed<'a> {
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
+    // The address that photographs had in earlier versions.
+    if visit.call.fields.get("ver") == "imagens" {
+        return super::photos::show(visit).await;
+    }
     visit.call.fields.suggest_new_id()?;
     match open(&visit).await {
         Err(_) if visit.call.problem.is_some() && visit.call.fields.has("texto") => record::unsaved(&visit),
@@ -83,7 +88,10 @@ async fn open(visit: &Visit) -> Answer {
         other => other?,
     };
     let places = Places::of(visit).await?;
-    let mut visits = Visits::of(visit, &places, &patient.stored.id, VISITS).await?;
+    let id = &patient.stored.id;
+    let (visits, cards) =
+        tokio::join!(Box::pin(Visits::of(visit, &places, id, VISITS)), Box::pin(Cards::of(visit, id)));
+    let mut visits = visits?;
     let today = visits.take_today(visit).await;
 
     let entry = |record| Entry::of(visit, &places, record);
@@ -97,7 +105,6 @@ async fn open(visit: &Visit) -> Answer {
         |start: &str| !chart.more_pinned && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start));
     let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
     let page = Chart {
-        visit,
         fields,
         header: Header::new(visit, &patient, Tab::Chart).with_today(&today),
         patient: &patient,
@@ -106,6 +113,7 @@ async fn open(visit: &Visit) -> Answer {
         has_more_alerts: chart.more_pinned,
         entries: chart.records.into_iter().map(entry).collect(),
         older: HEXLOWER.encode(&chart.next_page_token),
+        cards,
         visits,
     };
     visit.page("Pacientes", &page)

@@ -4,6 +4,7 @@ mod agenda;
 mod blocks;
 mod booking;
 mod chart;
+mod chart_cards;
 mod consents;
 mod directory;
 mod documents;

@@ -20,7 +20,7 @@ pub(super) enum Tab {
 const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
     (Tab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
     (Tab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
-    (Tab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception]),
+    (Tab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception, Dpo]),
     (Tab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo]),
     (Tab::Registration, "/paciente?id=", "Cadastro", &[Clinician, Reception, Manager, Dpo]),
 ];

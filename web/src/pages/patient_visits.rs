@@ -146,16 +146,15 @@ async fn in_unit(visit: &Visit, unit: &v1::SessionUnit, patient: &Bytes) -> Resu
 
 async fn service(cluster: &Cluster, booking: &v1::Appointment) -> Result<String, Error> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: booking.id.clone(), content: true };
-    let document = cluster.get_appointment(request).await?.appointment.unwrap_or_default().document;
-    let fhir: serde_json::Value = serde_json::from_slice(&document).unwrap_or_default();
-    Ok(fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str()).unwrap_or_default().to_owned())
+    Ok(cluster.get_appointment(request).await?.appointment.unwrap_or_default().service)
 }
 
 /// "há 6 min". It is a courtesy, so a failure leaves it empty.
 async fn waiting(visit: &Visit, booking: &v1::Appointment) -> String {
     let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
-    let versions = visit.cluster.list_appointment_versions(request).await.unwrap_or_default().versions;
-    let since_arrival = versions.iter().rev().take_while(|version| version.state() == AppointmentState::Arrived);
+    let mut versions = visit.cluster.list_appointment_versions(request).await.unwrap_or_default().versions;
+    versions.sort_by_key(|version| std::cmp::Reverse(version.version));
+    let since_arrival = versions.iter().take_while(|version| version.state() == AppointmentState::Arrived);
     since_arrival.last().map(|arrival| when::ago(arrival.at_ms)).unwrap_or_default()
 }
 

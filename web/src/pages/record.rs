@@ -51,7 +51,7 @@ impl Entry {
         let mut byline = format!("{time} · {} · {}", author(&record.first_author_name), places.name(&head.unit_id));
         let is_by_person = author(&record.first_author_name) == record.first_author_name;
         if is_by_person && head.version == 1 && head.written_ms > head.authored_ms + LATE_MS {
-            byline += &format!(" · transcrito em {}", zone.short_moment(head.written_ms));
+            byline += &format!(" · transcrito em {}", zone.short_day(head.written_ms));
         }
         let mut change = format!("{} por {}", zone.short_moment(head.written_ms), author(&record.author_name));
         if !record.reason.is_empty() {

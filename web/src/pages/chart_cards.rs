@@ -1,0 +1,75 @@
+//! The cards beside a chart: its newest photographs and documents, and what the patient has consented to.
+
+use super::words;
+use crate::fields::id_text;
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use axum::body::Bytes;
+use futures_util::TryStreamExt as _;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::list_files_request::Of;
+use plantao_proto::public::v1::{self, Purpose};
+
+const SHOWN: usize = 3;
+/// A page leaves withdrawn files out after counting them.
+const ASKED: u32 = 8;
+const PURPOSES: [(Purpose, &str); 2] =
+    [(Purpose::ClinicalImages, "Fotos para tratamento"), (Purpose::Marketing, "Fotos para divulgação")];
+
+/// A list that could not be read is `None`. Its card says so, and the chart opens all the same.
+#[derive(Template)]
+#[template(path = "chart_cards.html")]
+pub(super) struct Cards<'a> {
+    visit: &'a Visit,
+    patient: String,
+    photographs: Option<Newest>,
+    documents: Option<Newest>,
+    consents: Option<Vec<v1::Consent>>,
+}
+
+struct Newest {
+    /// Each with whether it may be opened.
+    files: Vec<(v1::Image, bool)>,
+    has_more: bool,
+}
+
+impl<'a> Cards<'a> {
+    pub(super) async fn of(visit: &'a Visit, patient: &Bytes) -> Self {
+        let consents = v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None };
+        let (photographs, documents, consents) = tokio::join!(
+            newest(visit, Of::ImagesOfPatientId(patient.clone())),
+            newest(visit, Of::DocumentsOfPatientId(patient.clone())),
+            visit.cluster.consents(consents).try_collect::<Vec<_>>(),
+        );
+        Self { visit, patient: id_text(patient), photographs, documents, consents: consents.ok() }
+    }
+
+    /// Label, state and tone. `None` if the consents could not be read.
+    fn terms(&self) -> Option<Vec<(&'static str, &'static str, &'static str)>> {
+        let (consents, now) = (self.consents.as_ref()?, when::now_ms());
+        let holds = |one: &v1::Consent| {
+            !one.revoked && one.valid_from_ms <= now && (one.valid_until_ms == 0 || now < one.valid_until_ms)
+        };
+        let term = |(purpose, label): (Purpose, &'static str)| {
+            let given = || consents.iter().filter(move |one| one.purposes.contains(&purpose.into()));
+            if given().any(holds) {
+                (label, "Assinado", "good")
+            } else if given().any(|one| one.revoked) {
+                (label, "Revogado", "bad")
+            } else {
+                (label, "Não autorizado", "mute")
+            }
+        };
+        Some(PURPOSES.map(term).to_vec())
+    }
+}
+
+async fn newest(visit: &Visit, of: Of) -> Option<Newest> {
+    let page = Some(v1::Page { size: ASKED, token: Bytes::new() });
+    let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), newest_first: true, page, withdrawn: false };
+    let list = visit.cluster.list_files(request).await.ok()?;
+    let has_more = list.files.len() > SHOWN || !list.next_page_token.is_empty();
+    let files = list.files.into_iter().take(SHOWN).map(|file| (file.stored.unwrap_or_default(), file.closed_code == 0));
+    Some(Newest { files: files.collect(), has_more })
+}
