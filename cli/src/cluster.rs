@@ -146,6 +146,8 @@ writes! {
     book(BookRequest);
     /// Moves a booking.
     move_appointment(MoveAppointmentRequest);
+    /// Corrects a booking.
+    amend_appointment(AmendAppointmentRequest);
     /// Takes a booking one step on.
     change_appointment_state(ChangeAppointmentStateRequest);
     /// Adds a record.

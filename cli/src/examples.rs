@@ -226,6 +226,12 @@ pub(crate) static EXAMPLES: &[Examples] = &[
         WRITE,
     ),
     of(
+        "agenda amend",
+        "plantao agenda amend consulta-17 --seen-version 1 --service Clareamento",
+        "plantao agenda amend consulta-17 --seen-version 2 --confirmed",
+        WRITE,
+    ),
+    of(
         "agenda no-show",
         "plantao agenda no-show consulta-17 --seen-version 1",
         "plantao agenda no-show consulta-17 --seen-version 1 -q",

@@ -695,6 +695,9 @@ pub enum Command {
     /// Takes time of a professional or room out of the agenda, or gives it back.
     #[n(59)]
     BlockTime(#[n(0)] agenda::BlockTime),
+    /// Corrects a booking's service, or notes that its patient has confirmed.
+    #[n(75)]
+    AmendAppointment(#[n(0)] agenda::AmendAppointment),
     /// Says what happened to a copy of the archive.
     #[n(61)]
     ReportCopy(#[n(0)] archive::ReportCopy),

@@ -229,7 +229,7 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
         end_ms: slot.end_ms,
         reason: "reservada para Botox".to_owned(),
     };
-    software.block_time(wire::BlockTimeRequest { header: None, block: Some(block), remove: false }).await.unwrap();
+    software.block_time(wire::BlockTimeRequest { block: Some(block), ..Default::default() }).await.unwrap();
 
     for (role, may) in [("reception", true), ("finance", false)] {
         let who = world.network.client(&format!("centro/{role}/tabela"), &["centro"]);

@@ -52,6 +52,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Document => "document",
         Word::Email => "e-mail",
         Word::Encaixe => "encaixe",
+        Word::Service => "service",
         Word::End => "end",
         Word::Endpoints => "endpoints",
         Word::Engine => "engine",

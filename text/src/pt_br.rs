@@ -54,6 +54,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Document => "documento",
         Word::Email => "e-mail",
         Word::Encaixe => "encaixe",
+        Word::Service => "serviço",
         Word::End => "término",
         Word::Endpoints => "endereços",
         Word::Engine => "motor",

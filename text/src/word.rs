@@ -42,6 +42,7 @@ pub enum Word {
     Document,
     Email,
     Encaixe,
+    Service,
     End,
     Endpoints,
     Engine,

@@ -1,5 +1,6 @@
-//! `plantao agenda list|get|history|book|move|arrive|close|cancel|no-show|reopen`.
+//! `plantao agenda list|get|history|book|move|amend|arrive|close|cancel|no-show|reopen`.
 
+mod amend;
 pub(crate) mod history;
 
 use crate::cluster::ClusterCalls;
@@ -40,6 +41,8 @@ pub(crate) enum AgendaCommand {
     Book(BookArgs),
     /// Move an appointment
     Move(MoveArgs),
+    /// Correct the service, or note that the patient has confirmed
+    Amend(amend::AmendArgs),
     /// The patient has arrived
     Arrive(StepArgs),
     /// The appointment took place and is over
@@ -209,6 +212,7 @@ pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exi
         AgendaCommand::History(args) => history::run(args, session).await,
         AgendaCommand::Book(args) => book(args, session).await,
         AgendaCommand::Move(args) => shift(args, session).await,
+        AgendaCommand::Amend(args) => amend::run(args, session).await,
         AgendaCommand::Arrive(args) => step(args, AppointmentState::Arrived, "agenda.arrive", session).await,
         AgendaCommand::Close(args) => step(args, AppointmentState::Closed, "agenda.close", session).await,
         AgendaCommand::Cancel(args) => step(args, AppointmentState::Cancelled, "agenda.cancel", session).await,
@@ -467,10 +471,14 @@ fn one_view(people: &People<'_>, at: Option<&AsOf>, one: &Appointment, content: 
         (Word::End, people.zone.of_unit(&slot.unit_id).minute(slot.end_ms, people.lang).into()),
         (Word::State, people.state(one)),
         (Word::Encaixe, people.yes_or_no(one.encaixe)),
+        (Word::Confirmed, people.yes_or_no(one.confirmed)),
         (Word::Version, one.version.to_string().into()),
     ];
+    item["confirmed"] = one.confirmed.into();
     if content {
         let document = String::from_utf8_lossy(&one.document);
+        fields.push((Word::Service, one.service.as_str().into()));
+        item["service"] = one.service.as_str().into();
         fields.push((Word::Document, document.as_ref().into()));
         item["document"] = document.into();
     }

@@ -406,6 +406,8 @@ impl v1::agenda_service_server::AgendaService for Clinic {
     not_here! {
         move_appointment(MoveAppointmentRequest) -> MoveAppointmentResponse;
         change_appointment_state(ChangeAppointmentStateRequest) -> ChangeAppointmentStateResponse;
+        amend_appointment(AmendAppointmentRequest) -> AmendAppointmentResponse;
+        list_blocks(ListBlocksRequest) -> ListBlocksResponse;
         get_appointment(GetAppointmentRequest) -> GetAppointmentResponse;
         list_appointments(ListAppointmentsRequest) -> ListAppointmentsResponse;
     }

@@ -6,7 +6,7 @@ use super::vacancy::first_overlap;
 use crate::bounds::hold;
 use crate::directory;
 use crate::id::{AppointmentId, UnitId};
-use crate::level::LEVEL_PEOPLE;
+use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection, Resource};
 use crate::row::{key, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -46,6 +46,10 @@ pub struct BlockTime {
     /// Gives the time back.
     #[n(2)]
     pub remove: bool,
+    /// With `Some(true)`, bookings in that time do not refuse the block. They stay until somebody moves them: a professional
+    /// who falls ill must get no new patients while reception calls the booked ones.
+    #[n(3)]
+    pub keep_bookings: Option<bool>,
 }
 
 fn blocks_key(resource: Resource) -> Option<Vec<u8>> {
@@ -84,7 +88,7 @@ impl Rule for BlockTime {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        if self.keep_bookings.is_some() { LEVEL_HISTORIES } else { LEVEL_PEOPLE }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -103,7 +107,9 @@ impl Rule for BlockTime {
         let mut all: Vec<Block> = read(case.view, &key)?.unwrap_or_default();
         all.retain(|block| block.id != self.block.id && block.during.end.millis() > case.at.millis() - KEPT_MS);
         if !self.remove {
-            if let Some(holder) = first_overlap(case.view, self.resource, self.block.during, None)? {
+            if self.keep_bookings != Some(true)
+                && let Some(holder) = first_overlap(case.view, self.resource, self.block.during, None)?
+            {
                 return Err(Rejection::SlotTaken { resource: self.resource, holder }.into());
             }
             hold(all.len() < BLOCKS_MAX, Field::Content)?;

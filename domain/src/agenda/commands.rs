@@ -66,6 +66,8 @@ impl Rule for Book<'_> {
             changed_by: case.actor.id,
             content: self.content.clone(),
             state_reason: None,
+            service: None,
+            confirmed_at: None,
         };
         Ok(Done::changed(row.version, rows::write(case.view, id, None, &row)?))
     }
@@ -108,6 +110,7 @@ impl Rule for MoveAppointment<'_> {
         let after = AppointmentRow {
             slot: *self.slot,
             encaixe: self.overlap.reason().cloned(),
+            confirmed_at: before.confirmed_at.filter(|_| before.slot.interval.start == self.slot.interval.start),
             version: before.version.saturating_add(1),
             changed_at: case.at,
             changed_by: case.actor.id,

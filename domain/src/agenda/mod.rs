@@ -12,6 +12,8 @@
 //! share its professional's and its room's time, never its patient's; it holds the slot like any booking, so what
 //! overlaps it later must be an encaixe too. A restore leaves final states, and brings back what shared its time before.
 
+mod amend;
+mod arrival;
 mod blocks;
 mod commands;
 mod restore;
@@ -24,6 +26,8 @@ pub(crate) use commands::{Book, ChangeAppointmentState, MoveAppointment};
 pub(crate) use restore::ReturnAppointments;
 pub(crate) use rights::scope;
 
+pub use amend::{AmendAppointment, Amendment};
+pub use arrival::check_in;
 pub use blocks::{Block, BlockTime, blocks};
 pub use commands::is_step;
 pub use restore::{Earlier, GivenBooking, RETURNED_MAX, Returned};

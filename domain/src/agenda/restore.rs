@@ -128,7 +128,8 @@ impl Rule for ReturnAppointments<'_> {
                 return Err(Rejection::Denied.into());
             }
             let is_as_it_was = (before.slot, before.state, &before.encaixe, &before.state_reason)
-                == (then.slot, then.state, &then.encaixe, &then.reason);
+                == (then.slot, then.state, &then.encaixe, &then.reason)
+                && (&before.service, before.confirmed_at) == (&then.service, then.confirmed_at);
             if !is_as_it_was {
                 after.write(rows::free(&after, id, &before)?);
                 leaving.push(Leaving { id, before, then });
@@ -144,6 +145,8 @@ impl Rule for ReturnAppointments<'_> {
                 encaixe: then.encaixe.clone(),
                 state: then.state,
                 state_reason: then.reason.clone(),
+                service: then.service.clone(),
+                confirmed_at: then.confirmed_at,
                 version: before.version.saturating_add(1),
                 changed_at: case.at,
                 changed_by: case.actor.id,
@@ -205,7 +208,8 @@ fn earlier(
         }
         Earlier::Given(given) => {
             let GivenBooking { version, slot, state, encaixe, reason } = (**given).clone();
-            let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..now.clone() };
+            let unamended = AppointmentRow { service: None, confirmed_at: None, ..now.clone() };
+            let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
             (AppointmentVersionRow::of(&row), Some(version))
         }
         Earlier::Cancelled => {

@@ -6,11 +6,11 @@ use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{ChangeState, Create, Encaixe, Move, Read, Restore};
+    use Action::{Amend, ChangeState, Create, Encaixe, Move, Read, Restore};
     match (role, action) {
         (
             Role::Reception | Role::Clinician | Role::Manager | Role::Integration,
-            Read | Create | Move | ChangeState | Restore | Action::Block,
+            Read | Create | Amend | Move | ChangeState | Restore | Action::Block,
         ) => Scope::OwnUnit,
         (Role::Clinician | Role::Manager, Encaixe) => Scope::OwnUnit,
         (Role::Finance, Read) => Scope::OwnUnit,

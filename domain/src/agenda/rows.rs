@@ -57,7 +57,7 @@ pub struct AppointmentRow {
     /// Where it is in its life.
     #[n(3)]
     pub state: AppointmentState,
-    /// From 1; each move and each change of state adds one.
+    /// From 1; each change adds one.
     #[n(4)]
     pub version: u32,
     /// When it was booked.
@@ -78,6 +78,23 @@ pub struct AppointmentRow {
     /// Reason of the last change of state, sealed under the patient's key; `None` if none was given.
     #[n(10)]
     pub state_reason: Option<Sealed>,
+    /// A corrected service, which overrules that of `content`.
+    #[n(11)]
+    pub service: Option<Service>,
+    /// When the patient promised to come. A move to another time ends the promise.
+    #[n(12)]
+    pub confirmed_at: Option<ClusterTime>,
+}
+
+/// What a patient comes for, as somebody corrected it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Service {
+    /// The version of the booking that wrote the text: its frame is bound to that version.
+    #[n(0)]
+    pub version: u32,
+    /// Sealed under the patient's key.
+    #[n(1)]
+    pub text: Sealed,
 }
 
 /// Whether a booking holds its slot.

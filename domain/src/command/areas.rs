@@ -53,6 +53,7 @@ impl Command {
             Self::MoveAppointment { appointment, seen_version, slot, overlap } => {
                 ask(&agenda::MoveAppointment { appointment, seen_version, slot, overlap })
             }
+            Self::AmendAppointment(command) => ask(command),
             Self::ChangeAppointmentState { appointment, seen_version, state, reason } => {
                 ask(&agenda::ChangeAppointmentState { appointment, seen_version, state, reason })
             }

@@ -2,11 +2,11 @@
 
 use super::manage::check_oversees;
 use super::rows::{self, EmergencyRow, later};
-use crate::agenda::Slot;
 use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
+use crate::agenda::{Slot, check_in};
 use crate::bounds::contents;
 use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
-use crate::level::LEVEL_PEOPLE;
+use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::patients::rows as patients;
 use crate::records::rows as records;
@@ -21,7 +21,8 @@ use minicbor::{Decode, Encode};
 
 const EMERGENCY_MS: i64 = 3_600_000;
 
-/// A unit treats a patient who has a booking or record there within `reach_ms` of now. Nothing that the reader did counts.
+/// A unit treats a patient who has a booking or record there within `reach_ms` of now. Nothing that the reader did counts:
+/// a booking that the reader made or moved opens the chart only when another person checks the patient in.
 pub fn may_open_chart(
     view: &dyn View,
     reader: &Actor,
@@ -43,11 +44,16 @@ pub fn may_open_chart(
 
 fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
     let bookings = agenda::agenda(view, AgendaOf::Patient(patient), window, AgendaShow::All, None, PAGE_ROWS_MAX)?;
-    for (id, row) in bookings.iter().filter(|(_, row)| {
-        row.booked_by != reader.id && row.state != AppointmentState::Cancelled && is_own(reader, row.slot.unit)
-    }) {
-        if chosen_by_others(view, reader, *id, row.version)?
-            .is_some_and(|slot| is_own(reader, slot.unit) && (window.start..window.end).contains(&slot.interval.start))
+    let is_near = |slot: Slot| is_own(reader, slot.unit) && (window.start..window.end).contains(&slot.interval.start);
+    for (id, row) in &bookings {
+        if row.state == AppointmentState::Cancelled || !is_own(reader, row.slot.unit) {
+            continue;
+        }
+        if row.booked_by != reader.id && chosen_by_others(view, reader, *id, row.version)?.is_some_and(is_near) {
+            return Ok(true);
+        }
+        if level(view)? >= LEVEL_HISTORIES
+            && check_in(view, *id, row)?.is_some_and(|arrival| arrival.by != reader.id && is_near(arrival.slot))
         {
             return Ok(true);
         }

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod agenda;
+mod amendments;
 mod archive;
 mod bytes;
 mod certificates;

@@ -35,7 +35,7 @@ fn sign_in(n: u8, factor: Factor) -> Command {
 
 fn block(remove: bool) -> Command {
     let block = agenda::Block { id: appointment(99), during: hours(1, 2), reason: sealed("almoço") };
-    Command::BlockTime(agenda::BlockTime { resource: Resource::Room(room(1)), block, remove })
+    Command::BlockTime(agenda::BlockTime { resource: Resource::Room(room(1)), block, remove, keep_bookings: None })
 }
 
 fn code(outcome: Outcome) -> u16 {

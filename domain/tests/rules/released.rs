@@ -99,6 +99,7 @@ fn items() -> BTreeSet<String> {
         (World::begun_at(5), crate::notices::samples_of_level_5()),
         (World::begun_at(5), crate::chart::samples()),
         (World::newest(), crate::desk::samples()),
+        (World::begun_at(5), crate::amendments::samples()),
         (World::newest(), crate::people::samples()),
         (World::begun_at(5), crate::upkeep::samples()),
     ];

@@ -43,6 +43,8 @@ fn value(one: &AppointmentVersion) -> Value {
     value["at"] = when::rfc3339(one.at_ms).into();
     value["author_id"] = ids::text(&one.author_id).into();
     value["author"] = (!one.author.is_empty()).then_some(one.author.as_str()).into();
+    value["service"] = one.service.as_str().into();
+    value["confirmed"] = one.confirmed.into();
     value["reason"] = one.reason.as_str().into();
     value["restored_version"] = (one.restored_version > 0).then_some(one.restored_version).into();
     value
@@ -64,6 +66,8 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
             people.names.of(&slot.room_id).into(),
             people.state(&booking(one)),
             people.yes_or_no(one.encaixe),
+            people.yes_or_no(one.confirmed),
+            one.service.as_str().into(),
             reason.join(": ").into(),
             author(&one.author, &one.author_id).into(),
         ]
@@ -80,6 +84,8 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
         Column::of(Word::Room),
         Column::of(Word::State),
         Column::of(Word::Encaixe).wide(),
+        Column::of(Word::Confirmed).wide(),
+        Column::of(Word::Service).wide(),
         Column::of(Word::Reason),
         Column::of(Word::Author),
     ];
@@ -120,6 +126,8 @@ pub(crate) mod samples {
             encaixe: false,
             reason: reason.into(),
             restored_version,
+            service: "Retorno".into(),
+            ..AppointmentVersion::default()
         };
         let found = ListAppointmentVersionsResponse {
             as_of: Some(at()),

@@ -226,7 +226,7 @@ fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
     let lang = people.lang;
     let plain = |text: String| Cell { text, tone: Tone::Plain };
     let now = match (&item.now, item.module()) {
-        (Some(now), _) => place(people, now, item.then.as_ref()),
+        (Some(now), _) if !is_only_amended(item) => place(people, now, item.then.as_ref()),
         (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name.clone(),
         _ => told(lang, RestoreSay::Version(item.seen_version)),
     };
@@ -238,12 +238,17 @@ fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
             Cell { text: told(lang, RestoreSay::Left(obstacle(item))), tone }
         }
         RestoreAction::Return => plain(match (&item.then, item.module()) {
-            (Some(then), _) => place(people, then, item.now.as_ref()),
+            (Some(then), _) if !is_only_amended(item) => place(people, then, item.now.as_ref()),
             (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name_then.clone(),
             _ => told(lang, RestoreSay::AsInVersion(item.to_version)),
         }),
     };
     (now, then)
+}
+
+/// Only the service or the confirmation differs, which a plan does not show.
+fn is_only_amended(item: &RestoreItem) -> bool {
+    item.now.as_ref().map(slot_value) == item.then.as_ref().map(slot_value)
 }
 
 /// `23/12/2026 09:00 (-03) agendado`, with professional and room where the other side has another one.

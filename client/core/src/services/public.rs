@@ -96,6 +96,8 @@ writes! {
     book(AgendaServiceClient, BookRequest);
     /// Moves a booking.
     move_appointment(AgendaServiceClient, MoveAppointmentRequest);
+    /// Corrects a booking's service, or notes that its patient has confirmed.
+    amend_appointment(AgendaServiceClient, AmendAppointmentRequest);
     /// Takes a booking one step through its life.
     change_appointment_state(AgendaServiceClient, ChangeAppointmentStateRequest);
     /// Adds a record.
@@ -159,6 +161,10 @@ reads! {
     get_appointment(AgendaServiceClient, GetAppointmentRequest) -> v1::GetAppointmentResponse;
     /// One page of an agenda.
     list_appointments(AgendaServiceClient, ListAppointmentsRequest) -> v1::ListAppointmentsResponse;
+    /// The blocked times of a unit.
+    list_blocks(AgendaServiceClient, ListBlocksRequest) -> v1::ListBlocksResponse;
+    /// What people changed in a unit since a time.
+    list_unit_changes(HistoryServiceClient, ListUnitChangesRequest) -> v1::ListUnitChangesResponse;
     /// The versions of one booking, with reasons; audited.
     list_appointment_versions(HistoryServiceClient, ListAppointmentVersionsRequest)
         -> v1::ListAppointmentVersionsResponse;

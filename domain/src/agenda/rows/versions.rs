@@ -5,9 +5,9 @@
 //! 43 appointment[16] | version u32    AppointmentVersionRow
 //! 44 restore[16]                      RestoreRow
 //! ```
-//! Service and remarks are in the booking alone, because they never change.
+//! The document is in the booking alone, because it never changes.
 
-use super::AppointmentRow;
+use super::{AppointmentRow, Service};
 use crate::agenda::Slot;
 use crate::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::level;
@@ -58,6 +58,12 @@ pub struct AppointmentVersionRow {
     /// The version that it brought back.
     #[n(8)]
     pub from_version: Option<u32>,
+    /// The service, if it was corrected up to this version.
+    #[n(9)]
+    pub service: Option<Service>,
+    /// When the patient promised to come.
+    #[n(10)]
+    pub confirmed_at: Option<ClusterTime>,
 }
 
 impl AppointmentVersionRow {
@@ -76,6 +82,8 @@ impl AppointmentVersionRow {
             reason_version: if is_last { row.version } else { 0 },
             restore: None,
             from_version: None,
+            service: row.service.clone(),
+            confirmed_at: row.confirmed_at,
         }
     }
 }

@@ -3,22 +3,21 @@
 use super::people::or_erased;
 use super::read::{Booking, sees_agenda_texts};
 use super::{Error, Requests};
-use plantao_domain::agenda::{Block, blocks};
+use plantao_domain::agenda::{Block, blocks, check_in};
 use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
+use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AuditFrom, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
-use plantao_node_store::crypto::Kind;
 use std::collections::{BTreeMap, BTreeSet};
 
 const BOOKINGS_MAX: usize = 3 * PAGE_ROWS_MAX;
-const SERVICE_CHARS_MAX: usize = 80;
 const CHANGES_MAX: usize = 256;
 
 #[derive(Default)]
 pub struct Days {
-    /// Each with its service.
-    pub bookings: Vec<(Booking, String)>,
+    /// Each with its service, and with the time of arrival while the patient is in the clinic.
+    pub bookings: Vec<(Booking, String, Option<ClusterTime>)>,
     /// Name and phone numbers.
     pub patients: BTreeMap<PatientId, (String, Vec<String>)>,
     pub blocks: Vec<(Resource, Block, String)>,
@@ -39,21 +38,19 @@ impl Requests {
         if shows_names && !bookings.is_empty() {
             self.note(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
         }
-        let mut open =
-            Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks: self.blocks(unit, days)?, ..Days::default() };
-        if !shows_names {
-            open.blocks.iter_mut().for_each(|(.., reason)| reason.clear());
-        }
+        let blocks = self.blocks(actor, unit, days)?;
+        let mut open = Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks, ..Days::default() };
         for (id, row) in bookings {
-            let mut document = Vec::new();
+            let mut service = String::new();
             if shows_names {
-                document =
-                    or_erased(self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content))?;
+                service = self.service_of(id, &row, row.service.as_ref())?;
                 if let std::collections::btree_map::Entry::Vacant(unknown) = open.patients.entry(row.patient) {
                     unknown.insert(or_erased(self.contact_of(row.patient))?);
                 }
             }
-            open.bookings.push(((id, row), service(&document)));
+            let is_here = row.state == AppointmentState::Arrived;
+            let arrival = if is_here { check_in(&**self.state(), id, &row)? } else { None };
+            open.bookings.push(((id, row), service, arrival.map(|version| version.at)));
             tokio::task::consume_budget().await;
         }
         Ok(open)
@@ -67,7 +64,18 @@ impl Requests {
         Ok((who.called().to_owned(), who.phones))
     }
 
-    fn blocks(&self, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
+    /// The blocks of a unit's professionals and rooms, each with its reason.
+    pub async fn list_blocks(
+        &self,
+        actor: &Actor,
+        unit: UnitId,
+        days: Interval,
+    ) -> Result<Vec<(Resource, Block, String)>, Error> {
+        self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        self.blocks(actor, unit, days)
+    }
+
+    fn blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
         let (view, mut found) = (&**self.state(), Vec::new());
         let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
             .into_iter()
@@ -76,7 +84,11 @@ impl Requests {
             .chain(rows::rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().map(|(id, _)| Resource::Room(id)))
         {
             for block in blocks(view, resource, days)? {
-                let reason = self.directory(unit, block.id.as_bytes(), &block.reason)?.name;
+                let reason = if sees_agenda_texts(actor, unit) {
+                    self.directory(unit, block.id.as_bytes(), &block.reason)?.name
+                } else {
+                    String::new()
+                };
                 found.push((resource, block, reason));
             }
         }
@@ -117,10 +129,4 @@ fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Bookin
         }
     }
     Ok((all, rows::trail_head(view)?.last_time.unwrap_or_default()))
-}
-
-fn service(document: &[u8]) -> String {
-    let fhir: serde_json::Value = serde_json::from_slice(document).unwrap_or_default();
-    let text = fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str());
-    text.unwrap_or_default().chars().take(SERVICE_CHARS_MAX).collect()
 }

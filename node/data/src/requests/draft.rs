@@ -76,6 +76,14 @@ pub enum Draft {
         /// Why; may be empty.
         reason: String,
     },
+    /// Another service for a booking.
+    Service {
+        id: AppointmentId,
+        /// The version that the caller saw.
+        seen_version: u32,
+        /// May be empty.
+        service: String,
+    },
     /// A document about a patient.
     Record {
         id: RecordId,

@@ -31,11 +31,13 @@ mod roles;
 mod same_content;
 mod seal;
 mod search;
+pub mod service;
 pub mod sessions;
 mod settings;
 mod submit;
 mod trail;
 pub mod undo;
+pub mod unit_changes;
 mod write;
 
 pub use caller::Caller;

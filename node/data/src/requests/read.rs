@@ -252,7 +252,7 @@ impl Requests {
         Ok(rows::patients(&**self.state(), after, limit)?)
     }
 
-    /// A booking, with its document when `content`. The document needs the right to read patients.
+    /// A booking, with its document and service when `content`. These need the right to read patients.
     ///
     /// # Errors
     /// See [`Error`].
@@ -261,19 +261,20 @@ impl Requests {
         actor: &Actor,
         id: AppointmentId,
         content: bool,
-    ) -> Result<(rows::AppointmentRow, Vec<u8>), Error> {
+    ) -> Result<(rows::AppointmentRow, Vec<u8>, String), Error> {
         let row = rows::appointment(&**self.state(), id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
         let row = row.ok_or(Error::NotFound(What::Appointment))?;
         if !content {
-            return Ok((row, Vec::new()));
+            return Ok((row, Vec::new(), String::new()));
         }
         // The document names the treatment, and often the patient.
         self.may_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
         self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
-        Ok((row, document))
+        let service = self.service_of(id, &row, row.service.as_ref())?;
+        Ok((row, document, service))
     }
 
     /// A page of an agenda, without content, and its last booking when there may be more: bookings of other units are

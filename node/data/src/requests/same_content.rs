@@ -82,6 +82,7 @@ impl Requests {
             | Draft::WithdrawFile(..)
             | Draft::Move { .. }
             | Draft::State { .. }
+            | Draft::Service { .. }
             | Draft::AmendRecord { .. }
             | Draft::WithdrawRecord { .. }
             | Draft::RevokeConsent { .. } => None,

@@ -263,6 +263,13 @@ impl Requests {
                 let reason = self.seal_text(&key, binding, &reason);
                 Command::ChangeAppointmentState { appointment: id, seen_version, state, reason }
             }
+            Draft::Service { id, seen_version, service } => {
+                let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
+                let amendment = agenda::Amendment::Service(self.seal_text(&key, binding, &service));
+                Command::AmendAppointment(agenda::AmendAppointment { appointment: id, seen_version, amendment })
+            }
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
                 let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Record), &document);

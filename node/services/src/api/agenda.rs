@@ -10,6 +10,7 @@ writes! {
     move_appointment: MoveAppointmentRequest -> MoveAppointmentResponse, "MoveAppointment", convert::move_draft;
     change_appointment_state: ChangeAppointmentStateRequest -> ChangeAppointmentStateResponse,
         "ChangeAppointmentState", convert::state_draft;
+    amend_appointment: AmendAppointmentRequest -> AmendAppointmentResponse, "AmendAppointment", convert::amendment_draft;
     block_time: BlockTimeRequest -> BlockTimeResponse, "BlockTime", convert::block_draft;
     ;
     async fn get_appointment(
@@ -18,8 +19,8 @@ writes! {
     ) -> Result<Response<v1::GetAppointmentResponse>, Status> {
         let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
         let id = convert::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
-        let (row, document) = self.0.appointment(&actor, id, request.get_ref().content).await.map_err(refuse)?;
-        let appointment = Some(convert::appointment(id, &row, document));
+        let (row, document, service) = self.0.appointment(&actor, id, request.get_ref().content).await.map_err(refuse)?;
+        let appointment = Some(v1::Appointment { service, ..convert::appointment(id, &row, document) });
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::GetAppointmentResponse { as_of, appointment }))
     }
@@ -39,6 +40,18 @@ writes! {
         let appointments = found.iter().map(|(id, row)| convert::appointment(*id, row, Vec::new())).collect();
         let as_of = convert::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListAppointmentsResponse { as_of, appointments, next_page_token }))
+    }
+
+    async fn list_blocks(
+        &self,
+        request: Request<v1::ListBlocksRequest>,
+    ) -> Result<Response<v1::ListBlocksResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let message = request.get_ref();
+        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
+        let days = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
+        let blocks = convert::blocks(self.0.list_blocks(&actor, unit, days).await.map_err(refuse)?);
+        Ok(Response::new(v1::ListBlocksResponse { as_of: convert::as_of(&reading, self.0.node()), blocks }))
     }
 
     async fn open_agenda(

@@ -217,6 +217,8 @@ pub(super) struct Booking<'a> {
     pub(super) interval: Interval,
     pub(super) state: AppointmentState,
     pub(super) document: &'a [u8],
+    /// If it was corrected.
+    pub(super) service: Option<&'a [u8]>,
 }
 
 pub(super) fn appointment(id: &str, booking: &Booking<'_>) -> Value {
@@ -241,6 +243,10 @@ pub(super) fn appointment(id: &str, booking: &Booking<'_>) -> Value {
     });
     if !matches!(booking.state, AppointmentState::Cancelled | AppointmentState::NoShow) {
         fields["cancelationReason"] = Value::Null;
+    }
+    if let Some(service) = booking.service.map(String::from_utf8_lossy) {
+        fields["serviceType"] = if service.is_empty() { Value::Null } else { json!([{ "text": service }]) };
+        fields["description"] = service.into();
     }
     if stored("Appointment", booking.document).is_none() {
         fields["comment"] = String::from_utf8_lossy(booking.document).trim().into();

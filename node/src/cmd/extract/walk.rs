@@ -180,16 +180,27 @@ impl<'a> Walk<'a> {
         let (person, _) =
             self.person(patient, rows::patient(view, patient)?.context("the patient is missing")?.version)?;
         let stored = self.plain.of_patient(patient, &id, 1, Kind::Appointment, &row.content)?;
-        let resource = |walk: &Self, slot: Slot, state| {
+        let resource = |walk: &Self, slot: Slot, state, corrected: Option<&rows::Service>| {
+            let open = |service: &rows::Service| {
+                walk.plain.of_patient(patient, &id, service.version, Kind::Appointment, &service.text)
+            };
+            let service = corrected.map(open).transpose()?;
             let practitioner = &walk.named(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
             let room = &walk.named(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
-            let booking =
-                fhir::Booking { patient, practitioner, room, interval: slot.interval, state, document: &stored };
+            let booking = fhir::Booking {
+                patient,
+                practitioner,
+                room,
+                interval: slot.interval,
+                state,
+                document: &stored,
+                service: service.as_deref().map(Vec::as_slice),
+            };
             anyhow::Ok(fhir::appointment(&uuid(id), &booking).to_string())
         };
         let (document, now) = (
             Document { folder: "appointments", id, patient, kind: "Appointment", version: row.version },
-            resource(self, slot, row.state)?,
+            resource(self, slot, row.state, row.service.as_ref())?,
         );
         self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
         self.out.line("appointments.ndjson", now)?;
@@ -218,7 +229,7 @@ impl<'a> Walk<'a> {
             self.version(
                 &Document { version, ..document },
                 &change,
-                resource(self, then.slot, then.state)?.as_bytes(),
+                resource(self, then.slot, then.state, then.service.as_ref())?.as_bytes(),
             )?;
         }
         Ok(())

@@ -40,10 +40,13 @@ pub(super) fn compare(
         Target::Absent { .. } if scope.cancel_new || scope.changed_by.is_some() => (Step::Cancel, None, None),
         Target::Absent { .. } => (Step::Leave(Obstacle::MadeSince), None, None),
         Target::Version { to, later } => {
-            let kept = rows::appointment_version(view, id, to)?.as_ref().map(Place::from);
-            match kept {
+            let kept = rows::appointment_version(view, id, to)?;
+            let is_amended = kept.as_ref().is_some_and(|kept| {
+                kept.service != row.service || kept.confirmed_at.is_some() != row.confirmed_at.is_some()
+            });
+            match kept.as_ref().map(Place::from) {
                 None => (Step::Leave(Obstacle::NotKept), None, None),
-                Some(then) if then == now => return Ok(None),
+                Some(then) if then == now && !is_amended => return Ok(None),
                 then if later => (Step::Leave(Obstacle::ChangedLater), Some(to), then),
                 Some(then) if then.is_held() && is_retired(view, &then.slot)? => {
                     (Step::Leave(Obstacle::Retired), Some(to), Some(then))

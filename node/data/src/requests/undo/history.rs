@@ -21,6 +21,8 @@ pub struct BookingVersion {
     pub row: AppointmentVersionRow,
     /// Of this change. It is empty if none was given, or if the caller may not read patients.
     pub reason: String,
+    /// Empty, too, if the caller may not read patients.
+    pub service: String,
 }
 
 /// The stored versions of a booking.
@@ -57,12 +59,12 @@ impl Requests {
             if decide(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) == Decision::Denied {
                 continue;
             }
-            let reason = if sees_agenda_texts(actor, kept.slot.unit) {
-                self.reason_of_change(row.patient, id, version, &kept)?
-            } else {
-                String::new()
-            };
-            versions.push(BookingVersion { version, row: kept, reason });
+            let (mut reason, mut service) = Default::default();
+            if sees_agenda_texts(actor, kept.slot.unit) {
+                reason = self.reason_of_change(row.patient, id, version, &kept)?;
+                service = self.service_of(id, &row, kept.service.as_ref())?;
+            }
+            versions.push(BookingVersion { version, row: kept, reason, service });
         }
         Ok(BookingHistory { patient: row.patient, versions, older_missing: oldest > 1 })
     }

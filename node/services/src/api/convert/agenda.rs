@@ -1,9 +1,10 @@
 //! Converts bookings and agenda queries.
 
 use super::*;
-use plantao_domain::agenda::{Block, BlockTime};
+use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime};
 use plantao_domain::outcome::Resource;
 use plantao_node_data::requests::days::Days;
+use plantao_node_data::requests::service::SERVICE_CHARS_MAX;
 
 pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
     Ok(place(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
@@ -67,6 +68,22 @@ pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checke
     })
 }
 
+pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<Draft> {
+    use v1::amend_appointment_request::Amendment as Wire;
+    let (id, seen_version) = (appointment_id("appointment_id", &request.appointment_id)?, request.seen_version);
+    match &request.amendment {
+        None => invalid("amendment", "is missing"),
+        Some(Wire::Service(text)) => {
+            Ok(Draft::Service { id, seen_version, service: line("service", text, 0, SERVICE_CHARS_MAX)? })
+        }
+        Some(Wire::Confirmed(is_confirmed)) => {
+            let amend =
+                AmendAppointment { appointment: id, seen_version, amendment: Amendment::Confirmed(*is_confirmed) };
+            Ok(Draft::Plain(Command::AmendAppointment(amend)))
+        }
+    }
+}
+
 pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::AppointmentState {
     use command::AppointmentState as State;
     match state {
@@ -97,6 +114,8 @@ pub(crate) fn appointment(id: AppointmentId, row: &rows::AppointmentRow, documen
         encaixe: row.encaixe.is_some(),
         version: row.version,
         document: document.into(),
+        confirmed: row.confirmed_at.is_some(),
+        service: String::new(),
     }
 }
 
@@ -122,17 +141,29 @@ pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
     let during =
         Interval { start: super::time("block.start_ms", start_ms)?, end: super::time("block.end_ms", end_ms)? };
     let block = Block { id: appointment_id("block.id", &id)?, during, reason: Sealed::default() };
-    Ok(Draft::Block(BlockTime { resource, block, remove: request.remove }, line("block.reason", &reason, 0, 80)?))
+    let blocking =
+        BlockTime { resource, block, remove: request.remove, keep_bookings: request.keep_bookings.then_some(true) };
+    Ok(Draft::Block(blocking, line("block.reason", &reason, 0, 80)?))
 }
 
 pub(crate) fn days(
     Days { bookings, patients, blocks, has_more }: Days,
     as_of: Option<v1::AsOf>,
 ) -> v1::OpenAgendaResponse {
-    let items = bookings.into_iter().map(|((id, row), service)| {
+    let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
         let (patient_name, phones) = patients.get(&row.patient).cloned().unwrap_or_default();
-        v1::AgendaItem { appointment: Some(appointment(id, &row, Vec::new())), patient_name, phones, service }
+        v1::AgendaItem {
+            appointment: Some(appointment(id, &row, Vec::new())),
+            patient_name,
+            phones,
+            service,
+            arrived_ms: arrived_at.map_or(0, ClusterTime::millis),
+        }
     });
+    v1::OpenAgendaResponse { as_of, items: items.collect(), blocks: self::blocks(blocks), more: has_more }
+}
+
+pub(crate) fn blocks(blocks: Vec<(Resource, Block, String)>) -> Vec<v1::Block> {
     let blocks = blocks.into_iter().map(|(resource, Block { id, during, .. }, reason)| v1::Block {
         id: wire(id.as_bytes()),
         resource: Some(super::resource(resource)),
@@ -140,5 +171,5 @@ pub(crate) fn days(
         end_ms: during.end.millis(),
         reason,
     });
-    v1::OpenAgendaResponse { as_of, items: items.collect(), blocks: blocks.collect(), more: has_more }
+    blocks.collect()
 }

@@ -37,6 +37,7 @@ pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
         Draft::Move { encaixe_reason, .. } => (encaixe_reason.into_iter().collect(), Vec::new()),
         Draft::State { reason, .. } | Draft::RevokeConsent { reason, .. } => (vec![reason], Vec::new()),
         Draft::WithdrawFile(_, reason) => (vec![reason], Vec::new()),
+        Draft::Service { service, .. } => (vec![service], Vec::new()),
         Draft::Record { kind, document, .. } => (vec![kind], vec![document]),
         Draft::AmendRecord { reason, document, .. } => (vec![reason], vec![document]),
         Draft::WithdrawRecord { reason, .. } => (vec![reason], Vec::new()),

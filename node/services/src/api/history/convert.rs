@@ -7,6 +7,7 @@ use plantao_domain::{ClusterTime, RestoreId};
 use plantao_node_data::requests::undo::{
     Authors, BookingHistory, Description, Item, Names, Obstacle, Place, Plan, Restore, Restored, Scope, Step, Subject,
 };
+use plantao_node_data::requests::unit_changes::UnitChanges;
 use plantao_proto::public::v1;
 use tonic::Status;
 
@@ -86,7 +87,7 @@ pub(super) fn restore(request: &v1::ApplyRestoreRequest) -> Checked<Restore> {
 pub(super) fn history(
     as_of: Option<v1::AsOf>,
     history: BookingHistory,
-    authors: &Authors,
+    (authors, author_names): (&Authors, &Authors),
 ) -> v1::ListAppointmentVersionsResponse {
     let versions = history.versions.into_iter().map(|one| v1::AppointmentVersion {
         version: one.version,
@@ -96,6 +97,9 @@ pub(super) fn history(
         slot: Some(common::wire_slot(&one.row.slot)),
         state: common::appointment_state(one.row.state).into(),
         encaixe: one.row.encaixe.is_some(),
+        author_name: author_names.get(&one.row.by).cloned().unwrap_or_default(),
+        confirmed: one.row.confirmed_at.is_some(),
+        service: one.service,
         reason: one.reason,
         restored_version: one.row.from_version.unwrap_or(0),
     });
@@ -105,6 +109,15 @@ pub(super) fn history(
         versions: versions.collect(),
         older_missing: history.older_missing,
     }
+}
+
+pub(super) fn unit_changes(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::ListUnitChangesResponse {
+    let changes = found.changes.into_iter().map(|one| v1::UnitChange {
+        last: Some(common::change(&one.entry)),
+        author_name: one.author,
+        version_before: one.version_before,
+    });
+    v1::ListUnitChangesResponse { as_of, changes: changes.collect(), hidden: found.hidden }
 }
 
 /// Items, then the summary.
@@ -218,6 +231,6 @@ fn place(item: &Item, place: &Place, version: u32) -> v1::Appointment {
         state: common::appointment_state(place.state).into(),
         encaixe: place.encaixe,
         version,
-        document: bytes::Bytes::new(),
+        ..v1::Appointment::default()
     }
 }

@@ -1,4 +1,4 @@
-//! The history service. It lists the earlier versions of a booking, and plans and applies an undo.
+//! The history service. It lists the earlier versions of a booking and the changes of a unit, and plans and applies an undo.
 
 mod convert;
 
@@ -28,7 +28,19 @@ impl v1::history_service_server::HistoryService for PublicServices {
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
         let history = self.0.appointment_history(&actor, id).await.map_err(refuse)?;
         let authors = self.0.authors(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
-        Ok(Response::new(convert::history(common::as_of(&reading, self.0.node()), history, &authors)))
+        let names = self.0.author_names(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
+        Ok(Response::new(convert::history(common::as_of(&reading, self.0.node()), history, (&authors, &names))))
+    }
+
+    async fn list_unit_changes(
+        &self,
+        request: Request<v1::ListUnitChangesRequest>,
+    ) -> Result<Response<v1::ListUnitChangesResponse>, Status> {
+        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(refuse)?;
+        let since = common::modern_time("since_ms", request.get_ref().since_ms).map_err(refuse)?;
+        let found = self.0.unit_changes(&actor, unit, since).await.map_err(refuse)?;
+        Ok(Response::new(convert::unit_changes(common::as_of(&reading, self.0.node()), found)))
     }
 
     async fn describe_restore_scope(

@@ -1,0 +1,57 @@
+//! `plantao agenda amend`: the service of a booking, and whether its patient has confirmed.
+
+use super::appointment;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::options::Write;
+use crate::session::{Change, Session};
+use clap::Args;
+use plantao_proto::public::v1::AmendAppointmentRequest;
+use plantao_proto::public::v1::amend_appointment_request::Amendment;
+
+/// Which, and what changes.
+#[derive(Debug, Args)]
+pub(crate) struct AmendArgs {
+    /// The appointment: id or label
+    appointment: String,
+    /// Version that you saw; refused when it is not the current one
+    #[arg(long, value_name = "N")]
+    seen_version: u32,
+    #[command(flatten)]
+    detail: Detail,
+    #[command(flatten)]
+    write: Write,
+}
+
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+struct Detail {
+    /// What the patient comes for, at most 80 characters
+    #[arg(long, value_name = "TEXT")]
+    service: Option<String>,
+    /// The patient has promised to come
+    #[arg(long)]
+    confirmed: bool,
+    /// Take the confirmation back
+    #[arg(long)]
+    unconfirmed: bool,
+}
+
+/// Runs it.
+pub(super) async fn run(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let object = appointment(&args.appointment)?;
+    let header = session.header(&args.write)?;
+    let amendment = match args.detail {
+        Detail { service: Some(service), .. } => Amendment::Service(service),
+        Detail { confirmed, unconfirmed, .. } => Amendment::Confirmed(confirmed && !unconfirmed),
+    };
+    let request = AmendAppointmentRequest {
+        header: None,
+        appointment_id: object.to_wire(),
+        seen_version: args.seen_version,
+        amendment: Some(amendment),
+    };
+    let written = cluster.amend_appointment(&header, request).await;
+    session.written(Change { action: "agenda.amend", object }, &header, written)
+}

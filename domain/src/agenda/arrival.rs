@@ -1,0 +1,27 @@
+//! When the patient of a booking checked in, and who noted it.
+
+use super::rows::{self, AppointmentRow, AppointmentVersionRow};
+use crate::id::AppointmentId;
+use crate::terms::AppointmentState::{Arrived, Closed};
+use crate::view::{View, ViewFault};
+
+/// The version with which the patient arrived. `None` if the patient has not, if the check-in was undone, or if that version
+/// was not kept.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn check_in(
+    view: &dyn View,
+    id: AppointmentId,
+    row: &AppointmentRow,
+) -> Result<Option<AppointmentVersionRow>, ViewFault> {
+    let mut earliest = None;
+    for number in (1..=row.version).rev() {
+        match rows::appointment_version(view, id, number)? {
+            Some(version) if matches!(version.state, Arrived | Closed) => earliest = Some(version),
+            Some(_) => return Ok(earliest),
+            None => break,
+        }
+    }
+    Ok(None)
+}
