@@ -62,18 +62,23 @@ within("a booking appears in another unit", (await Promise.all([sees(desk, "Mari
 // The desk's work needs no JavaScript.
 const bare = await open(agenda("centro"), { javaScriptEnabled: false });
 await submit(bare, "Entrar", { usuario: "julia", senha: PASSWORD });
-/** @type {[string, string, Record<string, string>, string][]} */
+/** @type {[string, string, Record<string, string>, RegExp][]} */
 const steps = [
-  [names[0], "Chegou", {}, "08:00–08:30 · Chegou"],
-  [names[1], "Faltou", {}, "08:30–09:15 · Faltou"],
-  [names[2], "Remarcar", { hora: "13:00" }, "13:00–14:00"],
-  ["Bloquear", "Bloquear", { hora: "12:00", fim: "13:00", motivo: "Almoço" }, "Almoço"],
+  [names[0], "Chegou", {}, /Ana Lúcia Prado\s+Chegou/],
+  [names[1], "Faltou", {}, /João Pedro Ramos\s+Faltou/],
+  [names[2], "Remarcar", { hora: "13:00" }, /13:00–14:00/],
 ];
 for (const [name, button, fields, result] of steps) {
-  await click(bare, name);
+  await bare.locator(".slot", { hasText: name }).click();
+  if (button !== "Remarcar") await click(bare, "Registrar chegada ou falta…");
   await submit(bare, button, fields);
   await sees(desk, result);
 }
+await click(bare, "Mais");
+await click(bare, "Bloquear");
+await bare.selectOption("[name=de]", all[0].profissional);
+await submit(bare, "Bloquear", { hora: "12:00", fim: "13:00", motivo: "Almoço" });
+await sees(desk, "Almoço");
 await inspect(desk, "agenda");
 assert.deepEqual(await desk.locator("header [aria-current]").allInnerTexts(), ["Agenda"]);
 await click(bare, "Almoço");
@@ -138,7 +143,7 @@ for (const [address, expected] of Object.entries({ [agenda("centro")]: 200, [`${
 
 // The leader dies: both desks go on, the leader's own through the other unit.
 run("plantao switchover --to centro --reason teste --yes");
-await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}`);
+await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}&profissional=${all[0].profissional}`);
 process.kill(world.nodes.centro, "SIGKILL");
 await submit(manager, "Agendar", { hora: "15:00" });
 await sees(desk, "15:00–15:30");

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, readlinkSync } from "node:fs";
 import { connect } from "node:net";
@@ -45,6 +46,8 @@ await stranger.book(patient, there, "11:00");
 run("echo '%PDF-1.4 laudo' >laudo.pdf");
 software(`record add --patient ${patient} --unit centro --kind laudo --authored 2020-01-02 --document laudo.pdf`);
 const [note, scan] = software(`record list --patient ${patient}`).records.map((record) => record.id);
+const block = randomUUID();
+await desk.post("/bloqueio", { novo: block, de: here.profissional, dia: DAY, hora: "17:00", fim: "18:00", motivo: "Reunião" });
 
 run("echo 'laudo sigiloso' >laudo.txt; echo 'termo firmado' >termo.txt; echo 'aluguel da sala' >aluguel.txt");
 const [report, term, contract] = [`laudo.txt --patient ${patient}`, `termo.txt --patient ${patient} --consent c`, "aluguel.txt --unit centro"]
@@ -56,6 +59,9 @@ const table = [
   [`/agenda?dia=${DAY}&unidade=centro`, "09:00–09:30", "(reception|clinician|manager|finance).centro"],
   [`/agenda?dia=${DAY}`, "Ana Prado", "reception|clinician|manager"],
   [`/agendamento?id=${booking}&unidade=centro`, "09:00", "(reception|clinician|manager).centro"],
+  [`/desfazer?dia=${DAY}&unidade=centro`, "09:00–09:30", "(reception|clinician|manager).centro"],
+  ["/mudancas?dia=2020-01-01&unidade=centro", "09:00–09:30", "(reception|clinician|manager).centro"],
+  [`/bloqueio?id=${block}&dia=${DAY}&unidade=centro`, "Reunião", "(reception|clinician|manager).centro"],
   ["/pacientes?busca=prado", "Ana Prado", "reception|clinician|manager|dpo"],
   [`/paciente?id=${patient}`, "Ana Prado", "reception|clinician|manager|dpo"],
   [`${prontuario}&unidade=centro`, "dipirona", "clinician.centro"],

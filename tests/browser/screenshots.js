@@ -147,7 +147,7 @@ await submit(desk, "Entrar", { usuario: "julia", senha: DEMO_PASSWORD });
 
 // The morning's patients arrive.
 await click(desk, "Ana Lúcia Moreira");
-await picture(desk, "agendamento", SIZES.form, ["Chegou", "Faltou", "Cancelar…", "Outro horário", "Remarcar"]);
+await picture(desk, "agendamento", SIZES.list, ["Confirmou presença", "Corrigir o serviço…", "Cancelar…", "Outro horário", "Histórico"]);
 for (const [button, names] of Object.entries({
   Chegou: ["Helena Dias", "João Pedro Ramos", "Vera Antunes", "Beatriz Sato", "Otávio Brandão", "Ana Lúcia Moreira", "Fernanda Queiroz", "Gustavo Pires"],
   Atendido: ["Helena Dias", "João Pedro Ramos", "Vera Antunes"],
@@ -156,6 +156,7 @@ for (const [button, names] of Object.entries({
   for (const name of names) {
     await desk.goto(agenda);
     await click(desk, name);
+    if (await find(desk, "Registrar chegada ou falta…").isVisible()) await click(desk, "Registrar chegada ou falta…");
     await submit(desk, button);
   }
 }
@@ -169,6 +170,7 @@ await fill(desk, { servico: "Retorno" });
 await picture(desk, "novo-agendamento", SIZES.form, ["Novo agendamento · Unidade Centro", "Minutos", "Serviço (opcional)"]);
 assert(!(await find(desk, "Motivo do encaixe").isVisible()), "reception makes no encaixe");
 await submit(desk, "Agendar");
+await picture(desk, "agendado", SIZES.agendaTop, [/Agendado: Mariana Lopes/, "Desfazer"]);
 await click(desk, "Pacientes");
 await submit(desk, "Buscar", { busca: "maria" });
 await picture(desk, "busca", SIZES.form, ["Novo paciente", "Maria Silva", "Mariana Lopes"]);
@@ -176,11 +178,25 @@ await click(desk, "Novo paciente");
 await submit(desk, "Salvar", { nome: "Helena Dias" });
 await picture(desk, "cadastro-repetido", SIZES.form, ["Talvez esta pessoa já tenha cadastro", "É outra pessoa: cadastrar"]);
 await desk.goto(agenda);
+await click(desk, "Mais");
 await click(desk, "Bloquear");
 await desk.selectOption("[name=de]", { label: "Rafael Teixeira" });
 await fill(desk, { hora: "12:00", fim: "13:00", motivo: "Almoço" });
-await picture(desk, "bloqueio", SIZES.form, ["Profissional ou sala", "Último dia (se for outro)", "Término"]);
+await picture(desk, "bloqueio", SIZES.form, ["O que bloquear", "Último dia (se for outro)", "O dia inteiro", "Término"]);
 await submit(desk, "Bloquear");
+
+// A cancellation by mistake is undone with the day's plan.
+await click(desk, "Davi Nogueira");
+await click(desk, "Cancelar…");
+const beforeMistake = Date.now();
+await submit(desk, "Cancelar o agendamento");
+await desk.goto(`${centro}/desfazer?dia=${dia}&instante=${beforeMistake}`);
+await fill(desk, { motivo: "Cancelado por engano" });
+await picture(desk, "desfazer-dia", SIZES.form, ["Desfazer mudanças deste dia", "Ver o que muda", "Davi Nogueira", "Volta a ser"]);
+await submit(desk, "Desfazer em 1 agendamento");
+await click(desk, "Mais");
+await click(desk, "O que foi feito aqui");
+await picture(desk, "o-que-foi-feito", SIZES.agendaTop, ["para copiar no sistema da clínica", "Cadastros", "Novo cadastro"]);
 
 // The manager makes an encaixe.
 const slot = new URLSearchParams({ paciente: patients["Maria Silva"], dia, hora: "10:15", ...columns[1] });

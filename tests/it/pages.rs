@@ -44,6 +44,11 @@ fn a_chart_hides_nothing_and_loses_no_typed_text() {
 }
 
 #[test]
+fn each_change_of_the_agenda_is_confirmed_and_can_be_undone() {
+    play("agenda.js", "node chromium certutil playwright-core");
+}
+
+#[test]
 fn each_role_reaches_its_pages_and_nothing_else() {
     play("rights.js", "node");
 }

@@ -49,7 +49,7 @@ async function refresh() {
   const focused = document.activeElement?.getAttribute("data-id");
   [...fresh.children].forEach((child, at) => {
     const old = shown.children[at];
-    if (old.isEqualNode(child)) return;
+    if (old.isEqualNode(child) || old.querySelector(".more[open]")) return;
     const { scrollLeft, scrollTop } = old;
     old.replaceWith(child);
     child.scrollTo(scrollLeft, scrollTop);
@@ -116,6 +116,7 @@ const now = /** @type {HTMLElement | null} */ (document.querySelector(".now"));
 const day = part("content").querySelector("h1")?.textContent;
 const scrolled = sessionStorage.day === day ? Number(sessionStorage.scroll) : (now?.offsetTop ?? 0) - PAST_PIXELS;
 document.querySelector(".grid")?.scrollTo(0, scrolled);
+document.querySelector(".slot.changed")?.scrollIntoView({ block: "nearest", inline: "nearest" });
 addEventListener("pagehide", () => {
   const grid = document.querySelector(".grid");
   if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop });

@@ -6,7 +6,7 @@ use plantao_client::Id;
 use std::str::FromStr;
 
 /// What a click on a free slot chose. It travels through finding or registering the patient.
-const SLOT: [&str; 4] = ["dia", "hora", "profissional", "sala"];
+const SLOT: [&str; 5] = ["dia", "hora", "profissional", "sala", "vista"];
 /// A form is sent to the address of its page. That may say what it is about, but a link must not choose what a button does.
 const SUBJECTS: [&str; 4] = ["id", "paciente", "volta", "unidade"];
 /// The one field that keeps its line breaks.
@@ -71,6 +71,13 @@ impl Fields {
     pub(crate) fn suggest_new_id(&mut self) -> Result<(), Problem> {
         self.suggest("novo", Id::random().map_err(plantao_client::Error::Randomness)?);
         Ok(())
+    }
+
+    /// For a form that creates several things. The first has the form's own id, and the others differ in the last byte.
+    pub(crate) fn nth_new_id(&self, nth: u8) -> Result<Bytes, Problem> {
+        let mut bytes = *self.parsed::<Id>("novo")?.as_bytes();
+        bytes[15] ^= nth;
+        Ok(Id::from_bytes(bytes).to_wire())
     }
 
     pub(crate) fn slot(&self) -> impl Iterator<Item = (&'static str, &str)> {

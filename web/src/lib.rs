@@ -16,6 +16,7 @@ mod options;
 mod other_page;
 mod pages;
 mod problem;
+mod receipts;
 mod standing;
 mod transport;
 mod unit_links;
@@ -40,6 +41,7 @@ struct App {
     attempts: guard::Attempts,
     agendas: Semaphore,
     uploads: upload::Limits,
+    receipts: receipts::Receipts,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
 }
@@ -68,6 +70,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         attempts: guard::Attempts::default(),
         agendas: Semaphore::new(AGENDAS_AT_ONCE),
         uploads: upload::Limits::default(),
+        receipts: receipts::Receipts::default(),
         root_pem: certificate.root_pem(),
         sight,
         options,

@@ -6,6 +6,7 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 use plantao_client::time::{ZONE_DEFAULT, find_zone};
+use std::ops::Range;
 
 const WEEKDAYS: [&str; 7] = ["segunda", "terça", "quarta", "quinta", "sexta", "sábado", "domingo"];
 const MONTHS: [&str; 12] = [
@@ -83,6 +84,16 @@ impl Zone {
         self.0.to_timestamp(day.to_datetime(time)).map(Timestamp::as_millisecond).map_err(|_| Problem::field("dia"))
     }
 
+    /// `count` whole days from `first` on.
+    pub(crate) fn days(&self, first: Date, count: i8) -> Result<Range<i64>, Problem> {
+        Ok(self.instant(first, Time::MIN)?..self.instant(add_days(first, count), Time::MIN)?)
+    }
+
+    /// "terça, 22 de dezembro", with the year unless it is this one.
+    pub(crate) fn spoken(&self, day: Date) -> String {
+        if day.year() == self.today().year() { spoken(day) } else { format!("{} de {}", spoken(day), day.year()) }
+    }
+
     pub(crate) fn typed(&self, fields: &Fields, day: &'static str, time: &'static str) -> Result<i64, Problem> {
         self.instant(fields.parsed(day)?, fields.parsed(time)?)
     }
@@ -94,6 +105,11 @@ pub(crate) fn now_ms() -> i64 {
 
 pub(crate) fn add_days(day: Date, days: i8) -> Date {
     day.saturating_add(Span::new().days(days))
+}
+
+/// "08:30" for a minute of the day.
+pub(crate) fn clock(minute: i64) -> String {
+    format!("{:02}:{:02}", minute / 60, minute % 60)
 }
 
 /// "terça, 22 de dezembro"

@@ -1,7 +1,13 @@
-//! Where the cards of one column stand. Cards that overlap share its width.
+//! Where the cards of one column stand, and which time they leave free. Cards that overlap share the column's width.
 
+use crate::when::{self, Zone};
+use jiff::civil::Date;
 use std::ops::Range;
 
+/// The grid shows at least these hours, and free times lie within them.
+pub(super) const HOURS: Range<i64> = 8..19;
+/// A shorter card has room for one line.
+pub(super) const TWO_LINES_MINUTES: i64 = 30;
 /// A shorter card could not be read or hit.
 const CARD_MINUTES_MIN: i64 = 15;
 
@@ -31,8 +37,33 @@ pub(super) fn places(cards: impl Iterator<Item = Range<i64>>) -> Vec<Place> {
     places
 }
 
+/// The minutes of `day` in which somebody can still be booked. Today they begin with the present quarter of an hour.
+pub(super) fn hours_left(zone: &Zone, day: Date) -> Range<i64> {
+    let now = zone.minute(day, when::now_ms());
+    (HOURS.start * 60).max(now - now % CARD_MINUTES_MIN)..HOURS.end * 60
+}
+
+/// The parts of `open` that nothing of `busy` touches, and that are long enough for a card.
+pub(super) fn gaps(open: Range<i64>, mut busy: Vec<Range<i64>>) -> Vec<Range<i64>> {
+    busy.sort_by_key(|minutes| minutes.start);
+    let (mut gaps, mut free_from) = (Vec::new(), open.start);
+    for minutes in busy {
+        gaps.push(free_from..minutes.start.min(open.end));
+        free_from = free_from.max(minutes.end);
+    }
+    gaps.push(free_from..open.end);
+    gaps.retain(|gap| gap.end - gap.start >= CARD_MINUTES_MIN);
+    gaps
+}
+
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn gaps_lie_between_all_that_is_busy() {
+        let busy = vec![200..300, 0..70, 100..160, 110..120, 165..170];
+        assert_eq!(super::gaps(60..240, busy), [70..100, 170..200]);
+    }
+
     #[test]
     fn no_card_hides_another() {
         let places = super::places([0..60, 10..15, 20..40, 30..50, 60..90].into_iter());

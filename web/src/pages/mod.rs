@@ -1,8 +1,10 @@
 //! One module for each page. `GET` shows and `POST` changes; a handler that takes a `Visit` needs a person.
 
 mod agenda;
+mod agenda_view;
 mod blocks;
 mod booking;
+mod changes;
 mod chart;
 mod chart_cards;
 mod consents;
@@ -11,12 +13,16 @@ mod documents;
 mod fhir;
 mod files;
 mod grid;
+mod history;
 mod images;
 mod invitation;
 mod merge;
 mod notes;
+mod occupancy;
+mod odd_day;
 mod password;
 mod patient_header;
+mod patient_list;
 mod patient_visits;
 mod patients;
 mod people;
@@ -29,6 +35,8 @@ mod sign_in;
 mod status;
 mod trail;
 mod trust;
+mod undo;
+mod undo_day;
 mod unit;
 mod viewer;
 pub(crate) mod words;
@@ -45,6 +53,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/pulso", get(status::pulse))
         .route("/raiz.crt", get(status::root))
         .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
+        .route("/agenda.css", asset("text/css; charset=utf-8", include_str!("../../assets/agenda.css")))
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
         .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
         .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))
@@ -64,9 +73,11 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/senha", get(password::form).post(password::save))
         .route("/presenca", get(status::pulse_of_person))
         .route("/convite/{token}", get(invitation::form).post(invitation::accept))
-        .route("/agenda", get(agenda::show))
+        .route("/agenda", get(agenda::show).post(agenda::take_back))
         .route("/agendamento", get(booking::form).post(booking::save))
         .route("/bloqueio", get(blocks::form).post(blocks::save))
+        .route("/desfazer", get(undo_day::plan).post(undo_day::apply))
+        .route("/mudancas", get(changes::show))
         .route("/pacientes", get(patients::search).post(patients::search))
         .route("/paciente", get(registration::form).post(registration::save))
         .route("/juntar", get(merge::show).post(merge::save))

@@ -1,0 +1,133 @@
+//! Bookings and blocks as the agenda shows them.
+
+use crate::fields::{id_text, visible};
+use crate::pages::agenda_view::View;
+use crate::pages::directory::{Directory, Entry};
+use crate::pages::words;
+use crate::visit::Visit;
+use crate::when;
+use axum::body::Bytes;
+use jiff::civil::Date;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, NoShow};
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+#[derive(Default)]
+pub(super) struct Card {
+    pub(super) id: String,
+    pub(super) href: String,
+    pub(super) during: Range<i64>,
+    pub(super) time: String,
+    pub(super) day: String,
+    pub(super) title: String,
+    pub(super) service: String,
+    /// Each as it is dialled and as it is read.
+    pub(super) phones: Vec<(String, String)>,
+    /// The names of the professional and the room.
+    pub(super) place: String,
+    pub(super) room: Bytes,
+    /// Empty for a booking that simply waits for its day.
+    pub(super) state: String,
+    pub(super) tone: &'static str,
+    pub(super) is_block: bool,
+    pub(super) is_cancelled: bool,
+    pub(super) is_held: bool,
+    professional: Bytes,
+    is_of_whole_unit: bool,
+}
+
+pub(super) struct Context<'a> {
+    pub(super) visit: &'a Visit,
+    pub(super) directory: &'a Directory,
+    pub(super) view: View,
+}
+
+/// In the order of their start. `closures` are the ids of the blocks of the whole unit, which get one card each.
+pub(super) fn of(open: v1::OpenAgendaResponse, closures: &BTreeSet<Bytes>, context: &Context<'_>) -> Vec<Card> {
+    let mut cards: Vec<Card> = open.items.into_iter().map(|item| Card::of_booking(item, context)).collect();
+    let mut shown = BTreeSet::new();
+    for block in open.blocks {
+        if !closures.contains(&block.id) {
+            cards.push(Card::of_block(block, context));
+        } else if shown.insert(block.id.clone()) {
+            let place = "Toda a unidade".to_owned();
+            cards.push(Card { is_of_whole_unit: true, place, ..Card::of_block(block, context) });
+        }
+    }
+    cards.sort_by_key(|card| card.during.start);
+    cards
+}
+
+impl Card {
+    pub(super) fn is_of(&self, entry: &Entry) -> bool {
+        self.is_of_whole_unit || [&self.professional, &self.room].contains(&&entry.resource.id)
+    }
+
+    /// Its part of that day.
+    pub(super) fn minutes(&self, day: Date, visit: &Visit) -> Range<i64> {
+        visit.zone.minute(day, self.during.start)..visit.zone.minute(day, self.during.end)
+    }
+
+    fn of_booking(item: v1::AgendaItem, Context { visit, directory, view }: &Context<'_>) -> Self {
+        let booking = item.appointment.unwrap_or_default();
+        let (id, slot) = (id_text(&booking.id), booking.slot.clone().unwrap_or_default());
+        let (word, tone) = words::state(booking.state());
+        let (state, tone) = match booking.state() {
+            Booked if booking.encaixe => ("Encaixe".to_owned(), "warn"),
+            Booked if booking.confirmed => ("Confirmou".to_owned(), "confirmed"),
+            Booked => (String::new(), tone),
+            Arrived if item.arrived_ms > 0 => (format!("{word} {}", visit.zone.clock(item.arrived_ms)), tone),
+            _ => (word.to_owned(), tone),
+        };
+        let has_name = !item.patient_name.is_empty();
+        Self {
+            href: if has_name { format!("/agendamento?id={id}&vista={}", view.token()) } else { String::new() },
+            title: if has_name { item.patient_name } else { "Paciente".to_owned() },
+            service: item.service.chars().filter_map(visible).collect(),
+            phones: item
+                .phones
+                .iter()
+                .map(|phone| (phone.clone(), words::phones(std::slice::from_ref(phone))))
+                .collect(),
+            place: [directory.name(&slot.practitioner_id), directory.name(&slot.room_id)].join(" · "),
+            professional: slot.practitioner_id,
+            room: slot.room_id,
+            state,
+            tone,
+            is_cancelled: booking.state() == Cancelled,
+            is_held: !matches!(booking.state(), Cancelled | NoShow),
+            ..Self::at(id, slot.start_ms..slot.end_ms, visit)
+        }
+    }
+
+    fn of_block(block: v1::Block, Context { visit, directory, view }: &Context<'_>) -> Self {
+        let (id, resource) = (id_text(&block.id), block.resource.unwrap_or_default());
+        let href = format!("/bloqueio?id={id}&dia={}&vista={}", view.day, view.token());
+        let place = directory.name(&resource.id).to_owned();
+        let is_room = resource.kind() == v1::ResourceKind::Room;
+        let (professional, room) = if is_room { (Bytes::new(), resource.id) } else { (resource.id, Bytes::new()) };
+        Self {
+            href: if visit.can_book() { href } else { String::new() },
+            title: if block.reason.is_empty() { "Bloqueio".to_owned() } else { block.reason },
+            place,
+            professional,
+            room,
+            state: "Bloqueado".to_owned(),
+            tone: "blocked",
+            is_block: true,
+            is_held: true,
+            ..Self::at(id, block.start_ms..block.end_ms, visit)
+        }
+    }
+
+    fn at(id: String, during: Range<i64>, visit: &Visit) -> Self {
+        let day = |ms| visit.zone.day(ms).strftime("%d/%m").to_string();
+        let time = match (during.end - during.start) / 60_000 {
+            ..when::DAY_MINUTES => visit.zone.span(during.start, during.end),
+            when::DAY_MINUTES if day(during.start) == day(during.end - 1) => "Dia inteiro".to_owned(),
+            _ => format!("Até {}", day(during.end - 1)),
+        };
+        Self { id, time, day: day(during.start), during, ..Self::default() }
+    }
+}

@@ -1,0 +1,220 @@
+//! A day of all professionals or rooms, or a day or week of one. Screens show a grid; phones and paper show the same as a list.
+
+mod cards;
+
+use super::agenda_view::{self, View};
+use super::directory::{Directory, Entry};
+use super::grid::{self, HOURS, Place};
+use super::undo;
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Undo};
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use axum::http::StatusCode;
+use cards::Card;
+use jiff::civil::Date;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::ops::Range;
+use std::sync::Arc;
+
+struct Column<'a> {
+    title: String,
+    /// Of this column alone.
+    href: String,
+    /// The fields of a new booking here, without its time.
+    slot: [(&'static str, String); 4],
+    cards: Vec<(&'a Card, Place)>,
+    /// The present minute, if the column shows today.
+    now: Option<i64>,
+}
+
+/// A row of the list.
+enum Row<'a> {
+    Card(&'a Card),
+    Free { from: String, to: String, href: String },
+}
+
+#[derive(Template)]
+#[template(path = "agenda.html")]
+struct Agenda<'a> {
+    visit: &'a Visit,
+    view: View,
+    entries: &'a [Entry],
+    chosen: Option<&'a Entry>,
+    cards: &'a [Card],
+    columns: Vec<Column<'a>>,
+    hours: Range<i64>,
+    has_more: bool,
+    receipt: Option<Arc<Receipt>>,
+    /// Id and patient of the receipt's booking.
+    changed: (String, String),
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    if visit.units.is_empty() {
+        return Err(Problem::new(
+            StatusCode::NOT_FOUND,
+            "A rede ainda não tem unidades.",
+            "Peça à TI: plantao unit add.",
+        ));
+    }
+    let _turn = visit.call.app.agendas.acquire().await;
+    let fields = &visit.call.fields;
+    let day = if fields.has("dia") { fields.parsed("dia")? } else { visit.zone.today() };
+    let mut view = View::of_agenda(fields, day);
+    let open = open(&visit, view).await?;
+    let mut directory = Directory::of(&visit).await?;
+    let closures = super::blocks::of_whole_unit(&open.blocks, &directory);
+    let slots: Vec<_> = open.items.iter().filter_map(|item| item.appointment.as_ref()?.slot.as_ref()).collect();
+    directory.add_guests(&visit, &slots).await?;
+    // A professional's own column comes first.
+    directory.professionals.sort_by_key(|entry| entry.resource.id != visit.person.practitioner_id);
+
+    let entries = if view.by_room { &directory.rooms } else { &directory.professionals };
+    let chosen = entries.iter().find(|entry| entry.id == view.only_text()).or(entries.first().filter(|_| view.is_week));
+    view = view.narrowed(chosen.map_or("", |entry| &entry.id));
+    let has_more = open.more;
+    let mut cards = cards::of(open, &closures, &cards::Context { visit: &visit, directory: &directory, view });
+    let receipt = agenda_view::receipt(&visit).filter(|_| visit.call.problem.is_none());
+    let changed_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
+    let changed = cards.iter().find(|card| card.id == changed_id).map(|card| (card.id.clone(), card.title.clone()));
+    cards.retain(|card| chosen.is_none_or(|entry| card.is_of(entry)));
+
+    let column = |entry, day| Column::of(entry, View { day, ..view }, &cards, &visit);
+    let columns: Vec<Column<'_>> = match chosen {
+        Some(entry) if view.is_week => (0..7).map(|nth| column(entry, when::add_days(view.first(), nth))).collect(),
+        Some(entry) => vec![column(entry, day)],
+        None => entries.iter().map(|entry| column(entry, day)).collect(),
+    };
+    let (hours, changed) = (hours_of(&columns), changed.unwrap_or_default());
+    let agenda =
+        Agenda { visit: &visit, view, entries, chosen, cards: &cards, columns, hours, has_more, receipt, changed };
+    visit.page("Agenda", &agenda)
+}
+
+/// The button *Desfazer* of a receipt.
+pub(super) async fn take_back(visit: Visit) -> Answer {
+    match visit.change(undo::last_change(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+/// One audited read.
+async fn open(visit: &Visit, view: View) -> Result<v1::OpenAgendaResponse, Problem> {
+    let Range { start: from_ms, end: to_ms } = visit.zone.days(view.first(), view.length())?;
+    let request = v1::OpenAgendaRequest { read: Some(LOCAL), unit_id: visit.unit.id.clone(), from_ms, to_ms };
+    Ok(visit.cluster.open_agenda(request).await?)
+}
+
+fn hours_of(columns: &[Column<'_>]) -> Range<i64> {
+    // A holiday must not stretch the grid over the night.
+    let shown = columns.iter().flat_map(|column| &column.cards).filter(|(card, Place { minutes, .. })| {
+        !card.is_block || minutes.end <= HOURS.start * 60 || minutes.start >= HOURS.end * 60
+    });
+    shown.fold(HOURS, |hours, (_, place)| {
+        hours.start.min(place.minutes.start / 60)..hours.end.max((place.minutes.end + 59) / 60).min(24)
+    })
+}
+
+impl<'a> Agenda<'a> {
+    fn title(&self) -> String {
+        let day = self.visit.zone.spoken(self.view.first());
+        if self.view.is_week { format!("Semana de {day}") } else { day }
+    }
+
+    fn chosen_id(&self) -> &'a str {
+        self.chosen.map_or("", |entry| &entry.id)
+    }
+
+    fn count(&self) -> usize {
+        self.cards.iter().filter(|card| !card.is_block && !card.is_cancelled).count()
+    }
+
+    fn cancelled(&self) -> Vec<&'a Card> {
+        self.cards.iter().filter(|card| card.is_cancelled).collect()
+    }
+
+    /// Where the search for the patient of a new booking begins.
+    fn new_booking(&self) -> String {
+        match self.columns.as_slice() {
+            [column] => column.href_of_slot(),
+            _ => format!("/pacientes?dia={}&vista={}", self.view.day, self.view.token()),
+        }
+    }
+
+    fn chip(&self, entry: &'a Entry) -> &'a str {
+        if entry.resource.id == self.visit.person.practitioner_id { "Meus pacientes" } else { &entry.name }
+    }
+
+    /// The day's undo has a page of its own, because the person must read its plan.
+    fn undo_href(&self) -> Option<String> {
+        match self.receipt.as_ref()?.undo {
+            Some(Undo::Day { at_ms }) => Some(format!("/desfazer?dia={}&instante={at_ms}", self.view.day)),
+            _ => None,
+        }
+    }
+
+    /// The cards, and between them the free times if the list is of one professional or room.
+    fn rows(&self) -> Vec<Row<'a>> {
+        let minute = |card: &Card| self.visit.zone.minute(self.view.day, card.during.start);
+        let mut rows: Vec<(i64, Row<'a>)> = self.cards.iter().map(|card| (minute(card), Row::Card(card))).collect();
+        if let [column] = self.columns.as_slice()
+            && self.visit.can_book()
+        {
+            let busy = column
+                .cards
+                .iter()
+                .filter(|(card, _)| card.is_held)
+                .map(|(card, _)| card.minutes(self.view.day, self.visit));
+            for gap in grid::gaps(grid::hours_left(&self.visit.zone, self.view.day), busy.collect()) {
+                let (from, to) = (when::clock(gap.start), when::clock(gap.end));
+                let href = format!("{}&hora={from}", column.href_of_slot());
+                rows.push((gap.start, Row::Free { from, to, href }));
+            }
+            rows.sort_by_key(|(minute, _)| *minute);
+        }
+        rows.into_iter().map(|(_, row)| row).collect()
+    }
+
+    fn class(&self, card: &Card, place: &Place) -> String {
+        let is_short = place.minutes.end - place.minutes.start < grid::TWO_LINES_MINUTES;
+        let marks = [(true, card.tone), (is_short, "short"), (card.id == self.changed.0, "changed")];
+        marks.iter().filter(|(holds, _)| *holds).map(|(_, class)| *class).collect::<Vec<_>>().join(" ")
+    }
+
+    fn style(&self, Place { minutes, lane, lanes }: &Place) -> String {
+        let (start, end) = (minutes.start.max(self.hours.start * 60), minutes.end.min(self.hours.end * 60));
+        format!("--at:{};--long:{};--lane:{lane};--lanes:{lanes}", start - self.hours.start * 60, end - start)
+    }
+}
+
+impl<'a> Column<'a> {
+    fn of(entry: &Entry, view: View, all: &'a [Card], visit: &Visit) -> Self {
+        let day: Date = view.day;
+        let is_shown = |card: &&Card| card.is_of(entry) && !card.is_cancelled && !card.minutes(day, visit).is_empty();
+        let cards: Vec<&Card> = all.iter().filter(is_shown).collect();
+        // A professional tends to stay in one room. For a room, the form asks who attends.
+        let (professional, room) = if view.by_room {
+            (String::new(), entry.id.clone())
+        } else {
+            let usual = cards.iter().find(|card| !card.is_block).map(|card| id_text(&card.room));
+            (entry.id.clone(), usual.unwrap_or_default())
+        };
+        Self {
+            title: if view.is_week { when::in_week(day) } else { entry.name.clone() },
+            href: view.as_day().narrowed(&entry.id).href(),
+            slot: [("dia", day.to_string()), ("profissional", professional), ("sala", room), ("vista", view.token())],
+            cards: cards.iter().copied().zip(grid::places(cards.iter().map(|card| card.minutes(day, visit)))).collect(),
+            now: (day == visit.zone.today()).then(|| visit.zone.minute(day, when::now_ms())),
+        }
+    }
+
+    fn href_of_slot(&self) -> String {
+        format!("/pacientes?{}", form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.slot).finish())
+    }
+}

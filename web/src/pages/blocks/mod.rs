@@ -1,0 +1,270 @@
+//! Blocking time of a professional, a room or the whole unit, and giving it back.
+//!
+//! The network knows only single blocks of one professional or room, and their ids hold a group together:
+//! ```text
+//! the whole unit    the same id in every room; each booking needs a room, and the professionals stay free for other units
+//! each day          ids that differ in their last byte
+//! ```
+
+mod periods;
+mod write;
+
+pub(super) use write::{Bookings, add, remove};
+
+use super::agenda_view::View;
+use super::directory::Directory;
+use super::odd_day::{self, OddDay};
+use super::patient_list::PatientList;
+use super::{history, occupancy, words};
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Undo};
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use jiff::civil::Date;
+use plantao_proto::public::v1;
+use std::collections::BTreeSet;
+
+/// The value of the field `de` for the whole unit.
+const WHOLE_UNIT: &str = "unidade";
+/// Half a year of lunches in ten rooms.
+const BLOCKS_MAX: usize = 2_000;
+/// Each name is an audited read.
+const NAMES_MAX: usize = 100;
+const WEEKDAYS: [&str; 7] = ["seg", "ter", "qua", "qui", "sex", "sáb", "dom"];
+
+#[derive(Template)]
+#[template(path = "block.html")]
+struct Form<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    directory: Directory,
+    existing: Option<Existing>,
+    odd_day: Option<OddDay>,
+    in_the_way: Vec<InTheWay>,
+    /// Bookings have refused the block, also some that this person cannot see.
+    offers_to_keep: bool,
+    back: String,
+}
+
+struct Existing {
+    reason: String,
+    summary: String,
+    /// Of its series.
+    days: usize,
+}
+
+struct InTheWay {
+    id: String,
+    patient: String,
+    phones: String,
+    place: String,
+}
+
+pub(super) async fn form(mut visit: Visit) -> Answer {
+    let fields = &mut visit.call.fields;
+    if !fields.has("novo") {
+        fields.suggest("dia", visit.zone.today());
+        fields.suggest("modo", "horas");
+        (0..WEEKDAYS.len()).for_each(|weekday| fields.suggest("semana", weekday));
+    }
+    fields.suggest_new_id()?;
+    let (fields, directory) = (&visit.call.fields, Directory::of(&visit).await?);
+    let (mut existing, mut in_the_way) = (None, Vec::new());
+    if fields.has("id") {
+        let (blocks, series) = find(&visit).await?;
+        let (reason, summary) = (blocks[0].reason.clone(), describe(&visit, &directory, &blocks));
+        existing = Some(Existing { reason, summary, days: count_days(&series) });
+    }
+    let is_conflict = visit.call.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
+    let odd_day = odd_day_of(&visit).and_then(|day| odd_day::of(&visit, day)).filter(|_| visit.call.problem.is_some());
+    let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
+    if offers_to_keep {
+        in_the_way = name_bookings(&visit, &bookings_under(&visit, &typed(&visit, &directory)?).await?).await?;
+    }
+    let back = View::of(fields, fields.parsed("dia").unwrap_or_else(|_| visit.zone.today())).href();
+    visit
+        .page("Agenda", &Form { visit: &visit, fields, directory, existing, odd_day, in_the_way, offers_to_keep, back })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    let change = async { if visit.call.fields.has("id") { release(&visit).await } else { block(&visit).await } };
+    match visit.change(change).await {
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+/// The ids of the blocks that close every room.
+pub(super) fn of_whole_unit(blocks: &[v1::Block], directory: &Directory) -> BTreeSet<Bytes> {
+    let pairs: BTreeSet<(&Bytes, &Bytes)> =
+        blocks.iter().filter_map(|block| Some((&block.id, &block.resource.as_ref()?.id))).collect();
+    let is_everywhere = |id: &&Bytes| directory.rooms.iter().all(|room| pairs.contains(&(*id, &room.resource.id)));
+    pairs.iter().map(|(id, _)| *id).filter(|_| !directory.rooms.is_empty()).filter(is_everywhere).cloned().collect()
+}
+
+async fn block(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    periods::days(fields)?;
+    if let Some(day) = odd_day_of(visit) {
+        odd_day::check(visit, day)?;
+    }
+    let directory = Directory::of(visit).await?;
+    let blocks = typed(visit, &directory)?;
+    let count = bookings_under(visit, &blocks).await?.len();
+    let bookings = if fields.has("manter") { Bookings::Keep } else { Bookings::Refuse };
+    if count > 0 && bookings == Bookings::Refuse {
+        return Err(Problem::new(
+            StatusCode::CONFLICT,
+            &format!("Há {} nesse período", bookings_text(count)),
+            "Nada foi alterado. Remarque esses pacientes antes, ou bloqueie agora e remarque depois.",
+        ));
+    }
+    add(visit, &blocks, bookings).await?;
+
+    let mut view = View::of(fields, visit.zone.day(blocks[0].start_ms));
+    let is_one_room = directory.rooms.iter().any(|room| room.has_id(fields.get("de")));
+    if fields.get("de") != WHOLE_UNIT && is_one_room != view.by_room {
+        view = view.turned();
+    }
+    let mut receipt = Receipt { deed: "Bloqueado", detail: describe(visit, &directory, &blocks), ..Receipt::default() };
+    if count > 0 {
+        receipt.caveat = format!("Falta remarcar ou cancelar {} nesse período.", bookings_text(count));
+    }
+    view.confirm(visit, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
+}
+
+async fn release(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let (one_day, series) = find(visit).await?;
+    let blocks = if fields.has("todos") { series } else { one_day };
+    let detail = describe(visit, &Directory::of(visit).await?, &blocks);
+    remove(visit, &blocks).await?;
+    let receipt = Receipt { deed: "Liberado", detail, undo: Some(Undo::AddBlocks(blocks)), ..Receipt::default() };
+    View::of(fields, fields.parsed("dia")?).confirm(visit, receipt)
+}
+
+/// The first or the last day, if it is probably a slip.
+fn odd_day_of(visit: &Visit) -> Option<Date> {
+    let (first, last) = periods::days(&visit.call.fields).ok()?;
+    [first, last].into_iter().find(|day| odd_day::of(visit, *day).is_some() || odd_day::check(visit, *day).is_err())
+}
+
+/// The blocks that the form asks for, in the order of time. There is at least one.
+fn typed(visit: &Visit, directory: &Directory) -> Result<Vec<v1::Block>, Problem> {
+    let fields = &visit.call.fields;
+    let entries = match fields.get("de") {
+        WHOLE_UNIT => directory.rooms.iter().collect(),
+        _ => Vec::from_iter(directory.find(&fields.id("de")?)),
+    };
+    let periods = periods::typed(fields, &visit.zone)?;
+    if entries.is_empty() {
+        return Err(Problem::field("de"));
+    }
+    if entries.len() * periods.len() > BLOCKS_MAX {
+        return Err(Problem::invalid("São horários demais de uma vez. Escolha um período mais curto."));
+    }
+    let mut blocks = Vec::new();
+    for (nth, period) in (0..=u8::MAX).zip(periods) {
+        let (id, reason) = (fields.nth_new_id(nth)?, fields.get("motivo").to_owned());
+        let block = v1::Block { id, resource: None, start_ms: period.start, end_ms: period.end, reason };
+        blocks
+            .extend(entries.iter().map(|entry| v1::Block { resource: Some(entry.resource.clone()), ..block.clone() }));
+    }
+    Ok(blocks)
+}
+
+/// The blocks with the id that the address names, of which there is at least one, and those of their whole series.
+async fn find(visit: &Visit) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
+    let (id, day) = (visit.call.fields.id("id")?, visit.zone.days(visit.call.fields.parsed("dia")?, 1)?);
+    // The address may name any day of the week in which the block was shown.
+    let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
+    let mut series = occupancy::blocks(visit, day.start - reach_ms..day.end + reach_ms).await?;
+    let blocks: Vec<v1::Block> = series.iter().filter(|block| block.id == id).cloned().collect();
+    let reason = &blocks.first().ok_or_else(Problem::not_found)?.reason;
+    series.retain(|block| block.id.starts_with(&id[..id.len() - 1]) && block.reason == *reason);
+    series.sort_by_key(|block| block.start_ms);
+    Ok((blocks, series))
+}
+
+/// `blocks` are in the order of time.
+async fn bookings_under(visit: &Visit, blocks: &[v1::Block]) -> Result<Vec<v1::Appointment>, Problem> {
+    let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return Ok(Vec::new()) };
+    let mut bookings = occupancy::bookings(visit, first.start_ms..last.end_ms).await?;
+    bookings.retain(|booking| booking.slot.as_ref().is_some_and(|slot| blocks.iter().any(|block| covers(block, slot))));
+    Ok(bookings)
+}
+
+fn covers(block: &v1::Block, slot: &v1::Slot) -> bool {
+    block.start_ms < slot.end_ms
+        && slot.start_ms < block.end_ms
+        && block.resource.as_ref().is_some_and(|of| of.id == slot.practitioner_id || of.id == slot.room_id)
+}
+
+async fn name_bookings(visit: &Visit, bookings: &[v1::Appointment]) -> Result<Vec<InTheWay>, Problem> {
+    let mut directory = Directory::of(visit).await?;
+    let slots: Vec<&v1::Slot> = bookings.iter().filter_map(|booking| booking.slot.as_ref()).collect();
+    directory.add_guests(visit, &slots).await?;
+    let shown = &bookings[..bookings.len().min(NAMES_MAX)];
+    let patient_ids = shown.iter().map(|booking| booking.patient_id.clone()).collect();
+    let patients = PatientList::read(visit, patient_ids).await?;
+    let named = shown.iter().map(|booking| InTheWay {
+        id: id_text(&booking.id),
+        patient: patients.name(&booking.patient_id),
+        phones: patients.get(&booking.patient_id).map(|one| words::phones(&one.who.phones)).unwrap_or_default(),
+        place: history::place(visit, &directory, &booking.slot.clone().unwrap_or_default()),
+    });
+    Ok(named.collect())
+}
+
+/// "Camila Duarte, 12:00–13:00 em 5 dias, de 21/12/2026 a 25/12/2026"
+fn describe(visit: &Visit, directory: &Directory, blocks: &[v1::Block]) -> String {
+    let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return String::new() };
+    let whose = if of_whole_unit(blocks, directory).contains(&first.id) {
+        "Toda a unidade"
+    } else {
+        directory.name(&first.resource.clone().unwrap_or_default().id)
+    };
+    let zone = &visit.zone;
+    let (from, to) = (zone.day(first.start_ms), zone.day(last.end_ms - 1));
+    let (hours, dates) =
+        (zone.span(first.start_ms, first.end_ms), [from, to].map(|day| day.strftime("%d/%m/%Y").to_string()));
+    let is_whole = [first.start_ms, last.end_ms].iter().all(|ms| zone.clock(*ms) == "00:00");
+    let time = match (count_days(blocks), is_whole, from == to) {
+        (1, true, true) => format!("{}, o dia inteiro", zone.spoken(from)),
+        (1, true, false) => format!("dias inteiros, de {} a {}", dates[0], dates[1]),
+        (1, false, true) => format!("{}, {hours}", zone.spoken(from)),
+        (1, false, false) => format!("sem parar, de {} a {}", zone.moment(first.start_ms), zone.moment(last.end_ms)),
+        (days, ..) => format!("{hours} em {days} dias, de {} a {}", dates[0], dates[1]),
+    };
+    format!("{whose}, {time}")
+}
+
+fn count_days(blocks: &[v1::Block]) -> usize {
+    blocks.iter().map(|block| &block.id).collect::<BTreeSet<_>>().len()
+}
+
+fn bookings_text(count: usize) -> String {
+    format!("{count} agendamento{}", if count == 1 { "" } else { "s" })
+}
+
+impl Form<'_> {
+    /// Value, name, and whether it is ticked.
+    fn weekdays(&self) -> Vec<(usize, &'static str, bool)> {
+        let is_ticked = |nth: usize| self.fields.all("semana").any(|chosen| chosen.parse() == Ok(nth));
+        WEEKDAYS.into_iter().enumerate().map(|(nth, name)| (nth, name, is_ticked(nth))).collect()
+    }
+
+    /// Value, caption, and whether it is chosen.
+    fn modes(&self) -> [(&'static str, &'static str, bool); 3] {
+        let modes = [
+            ("horas", "Algumas horas, em cada dia"),
+            ("inteiro", "O dia inteiro"),
+            ("continuo", "Sem parar, do início no primeiro dia ao término no último"),
+        ];
+        modes.map(|(value, caption)| (value, caption, self.fields.get("modo") == value))
+    }
+}

@@ -1,0 +1,77 @@
+//! Adds and removes several blocks as one change. The network takes them one by one.
+
+use crate::pages::occupancy;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use axum::http::StatusCode;
+use futures_util::future::join_all;
+use plantao_client::Error;
+use plantao_proto::public::v1;
+use std::ops::Range;
+
+const WRITES_AT_ONCE: usize = 16;
+
+/// What bookings in the time of a new block mean.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::pages) enum Bookings {
+    Refuse,
+    Keep,
+}
+
+/// After a refusal, it removes the blocks that it has added.
+pub(in crate::pages) async fn add(visit: &Visit, blocks: &[v1::Block], bookings: Bookings) -> Result<(), Problem> {
+    let request = v1::BlockTimeRequest { keep_bookings: bookings == Bookings::Keep, ..Default::default() };
+    let (added, failure) = send(visit, blocks, &request).await;
+    let Some((error, during)) = failure else { return Ok(()) };
+    if remove(visit, &added).await.is_err() {
+        return Err(half_done());
+    }
+    Err(occupancy::explain(visit, error, during).await)
+}
+
+pub(in crate::pages) async fn remove(visit: &Visit, blocks: &[v1::Block]) -> Result<(), Problem> {
+    match send(visit, blocks, &v1::BlockTimeRequest { remove: true, ..Default::default() }).await {
+        (_, None) => Ok(()),
+        (removed, Some((error, _))) if removed.is_empty() => Err(error.into()),
+        _ => Err(half_done()),
+    }
+}
+
+/// Stops at the first failure. Returns the blocks that were written, and that failure with its block's time.
+async fn send(
+    visit: &Visit,
+    blocks: &[v1::Block],
+    request: &v1::BlockTimeRequest,
+) -> (Vec<v1::Block>, Option<(Error, Range<i64>)>) {
+    let (mut written, mut failure) = (Vec::new(), None);
+    for some in blocks.chunks(WRITES_AT_ONCE) {
+        let mut writes = Vec::new();
+        for block in some {
+            writes
+                .push(visit.cluster.block_time(v1::BlockTimeRequest { block: Some(block.clone()), ..request.clone() }));
+        }
+        let answers = join_all(writes).await;
+        for (block, answer) in some.iter().zip(answers) {
+            match answer {
+                Ok(_) => written.push(block.clone()),
+                // An unknown outcome must not hide behind a refusal, which says that nothing changed.
+                Err(error) if failure.is_none() || matches!(error, Error::Unknown { .. }) => {
+                    failure = Some((error, block.start_ms..block.end_ms));
+                }
+                Err(_) => {}
+            }
+        }
+        if failure.is_some() {
+            break;
+        }
+    }
+    (written, failure)
+}
+
+fn half_done() -> Problem {
+    Problem::new(
+        StatusCode::SERVICE_UNAVAILABLE,
+        "Só uma parte dos horários foi alterada.",
+        "Confira a agenda e tente de novo.",
+    )
+}

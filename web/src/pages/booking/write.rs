@@ -1,0 +1,161 @@
+//! The changes that the page of a booking makes. Each ends at the agenda, with a receipt.
+
+use crate::pages::agenda_view::View;
+use crate::pages::{history, occupancy, odd_day, undo, words};
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Step, Undo};
+use crate::visit::Visit;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use jiff::Span;
+use jiff::civil::Date;
+use plantao_client::Error;
+use plantao_client::error::CODE_SLOT_TAKEN;
+use plantao_client::services::{LOCAL, Written};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::amend_appointment_request::Amendment;
+
+/// A year of weekly sessions.
+const SESSIONS_MAX: u8 = 52;
+const WEEKS_APART_MAX: u8 = 26;
+
+/// The button that was pressed decides what is done.
+pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    if !fields.has("id") {
+        return book(visit).await;
+    }
+    let (appointment_id, seen_version) = (fields.id("id")?, fields.parsed("versao")?);
+    if fields.has("voltar") {
+        let step = Step { booking: appointment_id, seen: seen_version, to: fields.parsed("voltar")? };
+        return undo::bookings(visit, &[step]).await;
+    }
+    let request =
+        v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: appointment_id.clone(), content: false };
+    let mut slot =
+        visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default().slot.unwrap_or_default();
+    let id = appointment_id.clone();
+    let (deed, written) = if fields.has("passo") {
+        let (state, reason) = (fields.parsed("passo")?, fields.get("motivo").to_owned());
+        let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
+        (words::state(request.state()).0, visit.cluster.change_appointment_state(request).await)
+    } else if let Some((deed, amendment)) = amendment(visit) {
+        let request =
+            v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
+        (deed, visit.cluster.amend_appointment(request).await)
+    } else {
+        let day: Date = fields.parsed("dia")?;
+        if day != visit.zone.day(slot.start_ms) {
+            odd_day::check(visit, day)?;
+        }
+        slot = typed_slot(visit, day)?;
+        let (slot, encaixe_reason) = (Some(slot.clone()), fields.get("encaixe").to_owned());
+        let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
+        ("Remarcado", visit.cluster.move_appointment(request).await)
+    };
+    let Written { version, changed, .. } = match written {
+        Ok(written) => written,
+        Err(error) => return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await),
+    };
+    let receipt = Receipt {
+        deed: if changed { deed } else { "Já estava assim" },
+        booking: id.clone(),
+        detail: history::time(visit, &slot),
+        undo: changed.then(|| Undo::Bookings(vec![Step { booking: id, seen: version, to: seen_version }])),
+        ..Receipt::default()
+    };
+    View::of(fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
+}
+
+fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {
+    let fields = &visit.call.fields;
+    match fields.get("corrigir") {
+        "servico" => Some(("Serviço corrigido", Amendment::Service(fields.get("servico").to_owned()))),
+        "confirmou" => Some(("Presença confirmada", Amendment::Confirmed(true))),
+        "nao-confirmou" => Some(("Confirmação retirada", Amendment::Confirmed(false))),
+        _ => None,
+    }
+}
+
+/// Books each session whose time is free. The ids follow from the form's, so sending it again books nothing twice.
+async fn book(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let days = session_days(visit)?;
+    let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
+    let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
+    let (mut booked, mut taken) = (Vec::new(), Vec::new());
+    for (nth, day) in (0..=u8::MAX).zip(days) {
+        let (id, slot) = (fields.nth_new_id(nth)?, typed_slot(visit, day)?);
+        let request = v1::BookRequest {
+            header: None,
+            appointment_id: id.clone(),
+            patient_id: fields.id("paciente")?,
+            slot: Some(slot.clone()),
+            encaixe_reason: fields.get("encaixe").to_owned(),
+            document: document.clone(),
+        };
+        match visit.cluster.book(request).await {
+            Ok(_) => booked.push((id, slot)),
+            Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => taken.push((error, slot)),
+            Err(error) if booked.is_empty() => return Err(error.into()),
+            Err(error) => return Err(interrupted(booked.len(), &error)),
+        }
+    }
+    let Some((first_id, first)) = booked.first() else {
+        let (error, slot) = taken.into_iter().next().ok_or_else(|| Problem::field("vezes"))?;
+        return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await);
+    };
+    let date = |slot: &v1::Slot| visit.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string();
+    let mut receipt = Receipt {
+        deed: "Agendado",
+        booking: first_id.clone(),
+        detail: history::time(visit, first),
+        undo: Some(Undo::Bookings(booked.iter().map(|(id, _)| Step { booking: id.clone(), seen: 1, to: 0 }).collect())),
+        ..Receipt::default()
+    };
+    if let [_, .., (_, last)] = booked.as_slice() {
+        receipt.detail = format!("{} · {} sessões, até {}", receipt.detail, booked.len(), date(last));
+    }
+    if !taken.is_empty() {
+        let dates: Vec<String> = taken.iter().map(|(_, slot)| date(slot)).collect();
+        receipt.caveat = format!("Sem agendamento, porque o horário está ocupado: {}.", dates.join(", "));
+    }
+    View::of(fields, visit.zone.day(first.start_ms)).confirm(visit, receipt)
+}
+
+fn session_days(visit: &Visit) -> Result<Vec<Date>, Problem> {
+    let fields = &visit.call.fields;
+    let first: Date = fields.parsed("dia")?;
+    odd_day::check(visit, first)?;
+    if !fields.has("vezes") {
+        return Ok(vec![first]);
+    }
+    let within =
+        |name: &'static str, most: u8| fields.parsed::<u8>(name).ok().filter(|number| (1..=most).contains(number));
+    let (Some(sessions), Some(weeks)) = (within("vezes", SESSIONS_MAX), within("cada", WEEKS_APART_MAX)) else {
+        let limits = format!("Repita até {SESSIONS_MAX} sessões, a cada 1 a {WEEKS_APART_MAX} semanas");
+        return Err(Problem::invalid(&limits));
+    };
+    Ok((0..i64::from(sessions)).map(|nth| first.saturating_add(Span::new().weeks(nth * i64::from(weeks)))).collect())
+}
+
+fn interrupted(booked: usize, error: &Error) -> Problem {
+    let problem = Problem::new(
+        StatusCode::SERVICE_UNAVAILABLE,
+        &format!("A repetição parou no meio. Sessões já agendadas: {booked}"),
+        "Clique de novo em Agendar para continuar. Nenhuma sessão é agendada duas vezes.",
+    );
+    Problem { code: error.code(), ..problem }
+}
+
+fn typed_slot(visit: &Visit, day: Date) -> Result<v1::Slot, Problem> {
+    let fields = &visit.call.fields;
+    let start_ms = visit.zone.instant(day, fields.parsed("hora")?)?;
+    Ok(v1::Slot {
+        unit_id: visit.unit.id.clone(),
+        practitioner_id: fields.id("profissional")?,
+        room_id: fields.id("sala")?,
+        start_ms,
+        end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos")?) * 60_000,
+    })
+}

@@ -1,0 +1,160 @@
+//! *O que foi feito aqui*: all that people changed in this unit since a time, as a list to print and to copy back into the
+//! clinic's own software.
+
+use super::directory::Directory;
+use super::history::{self, History};
+use super::patient_list::{PatientList, READS_AT_ONCE};
+use super::{patients, words};
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use futures_util::future::join_all;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::collections::BTreeMap;
+
+/// In the order in which they must be copied: a booking needs its patient.
+const SECTIONS: [&str; 3] = ["Cadastros", "Agenda", "Prontuários"];
+
+#[derive(Template)]
+#[template(path = "changes.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    list: Option<List>,
+}
+
+struct List {
+    since: String,
+    /// Only those that have something.
+    sections: Vec<(&'static str, Vec<Row>)>,
+    hidden: u32,
+}
+
+#[derive(Default)]
+struct Row {
+    name: String,
+    href: String,
+    deed: String,
+    details: Vec<String>,
+    /// When, and by whom.
+    signature: String,
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    visit.call.fields.suggest("dia", visit.zone.today());
+    visit.call.fields.suggest("hora", "00:00");
+    let mut list = None;
+    match read(&visit).await {
+        Ok(found) => list = Some(found),
+        Err(problem) if problem.status == StatusCode::UNPROCESSABLE_ENTITY => visit = visit.with(problem),
+        Err(problem) => return Err(problem),
+    }
+    visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, list })
+}
+
+async fn read(visit: &Visit) -> Result<List, Problem> {
+    let since_ms = visit.zone.typed(&visit.call.fields, "dia", "hora")?;
+    if since_ms > when::now_ms() {
+        return Err(Problem::invalid("Essa hora ainda não chegou."));
+    }
+    let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id: visit.unit.id.clone(), since_ms };
+    let found = visit.cluster.list_unit_changes(request).await?;
+    let lasts: Vec<v1::Change> = found.changes.iter().map(|change| change.last.clone().unwrap_or_default()).collect();
+    let patient_ids = lasts.iter().map(|last| last.patient_id.clone()).collect();
+    let patients = PatientList::read(visit, patient_ids).await?;
+    let histories = histories_of(visit, &lasts).await?;
+    let mut directory = Directory::of(visit).await?;
+    let slots: Vec<&v1::Slot> = histories.values().flat_map(History::slots).collect();
+    directory.add_guests(visit, &slots).await?;
+
+    let mut sections = SECTIONS.map(|title| (title, Vec::new()));
+    for (change, last) in found.changes.iter().zip(&lasts) {
+        let patient = patients.get(&last.patient_id);
+        let (section, mut row) = match last.module() {
+            v1::Module::Patients => (0, of_registration(change, last, patient)),
+            v1::Module::Agenda if last.object_kind == "appointment" => {
+                (1, of_booking(change, histories.get(&last.object_id), visit, &directory))
+            }
+            v1::Module::Agenda => (1, of_blocks(directory.name(&last.object_id))),
+            _ => (2, of_chart(last, visit)),
+        };
+        if row.name.is_empty() {
+            row.name = patients.name(&last.patient_id);
+        }
+        if section == 1 && !row.details.is_empty() {
+            row.href = format!("/agendamento?id={}", id_text(&last.object_id));
+        }
+        row.signature = history::joined(&[&visit.zone.moment(last.at_ms), &change.author_name]);
+        sections[section].1.push(row);
+    }
+    let sections = sections.into_iter().filter(|(_, rows)| !rows.is_empty()).collect();
+    Ok(List { since: visit.zone.moment(since_ms), sections, hidden: found.hidden })
+}
+
+/// Leaves out a booking that went to a unit which this person cannot read.
+async fn histories_of(visit: &Visit, changes: &[v1::Change]) -> Result<BTreeMap<Bytes, History>, Problem> {
+    let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
+    let (ids, mut found) = (Vec::from_iter(of_bookings.map(|one| one.object_id.clone())), BTreeMap::new());
+    for some in ids.chunks(READS_AT_ONCE) {
+        let answers = join_all(some.iter().map(|id| History::read(visit, id.clone(), LOCAL))).await;
+        for (id, answer) in some.iter().zip(answers) {
+            if !matches!(answer, Err(Error::Denied(_))) {
+                found.insert(id.clone(), answer?);
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::Found>) -> Row {
+    let deed = match last.action.as_str() {
+        "merge" => "Cadastros unidos",
+        "separate" => "Cadastros separados",
+        _ if change.version_before == 0 => "Novo cadastro",
+        _ => "Cadastro alterado",
+    };
+    let details = patient.map(|patients::Found { who, name, .. }| {
+        let civil_name = if who.name == *name { String::new() } else { format!("Nome civil: {}", who.name) };
+        let cpf = if who.cpf.is_empty() { String::new() } else { format!("CPF {}", who.cpf) };
+        history::joined(&[&civil_name, &words::about(who), &cpf, &who.email])
+    });
+    let href = format!("/paciente?id={}", id_text(&last.patient_id));
+    Row { href, deed: deed.to_owned(), details: Vec::from_iter(details), ..Row::default() }
+}
+
+fn of_booking(change: &v1::UnitChange, found: Option<&History>, visit: &Visit, directory: &Directory) -> Row {
+    let Some(found) = found else {
+        return Row { deed: "Agendamento transferido para outra unidade".to_owned(), ..Row::default() };
+    };
+    let now = history::summary(visit, directory, &found.now);
+    let before = found.earlier.iter().find(|version| version.version == change.version_before);
+    let (deed, mut details) = match before.map(|version| history::summary(visit, directory, version)) {
+        None if change.version_before == 0 => ("Novo agendamento", vec![now]),
+        None => ("Agendamento alterado", vec![now]),
+        Some(before) if before == now => ("Mudou e voltou ao que era", vec![now]),
+        Some(before) => ("Agendamento alterado", vec![format!("Antes: {before}"), format!("Agora: {now}")]),
+    };
+    if !found.now.reason.is_empty() {
+        details.push(format!("Motivo: {}", found.now.reason));
+    }
+    Row { deed: deed.to_owned(), details, ..Row::default() }
+}
+
+fn of_blocks(name: &str) -> Row {
+    Row { name: name.to_owned(), deed: "Bloqueios alterados: confira na agenda".to_owned(), ..Row::default() }
+}
+
+/// The list holds no clinical text, because it is printed and lies on a desk.
+fn of_chart(last: &v1::Change, visit: &Visit) -> Row {
+    let action = if last.action == "commit" { "criou" } else { words::told(&last.action) };
+    let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
+    let href = if visit.is_clinician() { chart } else { String::new() };
+    Row { href, deed: format!("{action}: {}", words::told(&last.object_kind)), ..Row::default() }
+}

@@ -1,0 +1,73 @@
+//! What occupies the unit's time, and the words for a conflict with it.
+
+use super::directory::Directory;
+use super::{history, patients};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client::Error;
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
+use std::ops::Range;
+
+/// Months of a busy unit. Beyond them, the node still refuses a conflict.
+const BOOKINGS_MAX: usize = 20_000;
+
+/// A conflict names what holds the slot, as far as this person may see it. `during` is the time that was asked for.
+pub(super) async fn explain(visit: &Visit, error: Error, during: Range<i64>) -> Problem {
+    let Some(held) = (if let Error::Refused(refusal) = &error { refusal.held } else { None }) else {
+        return error.into();
+    };
+    let busy = match held.kind {
+        v1::ResourceKind::Room => "A sala",
+        v1::ResourceKind::Patient => "O paciente",
+        _ => "O profissional",
+    };
+    let blocks = blocks(visit, during).await.unwrap_or_default();
+    let holder = match blocks.iter().find(|block| block.id == held.holder.to_wire()) {
+        Some(block) => format!("bloqueio “{}” até {}", block.reason, visit.zone.moment(block.end_ms)),
+        None => holder(visit, held.holder.to_wire()).await,
+    };
+    Problem::new(
+        StatusCode::CONFLICT,
+        &format!("{busy} já tem neste horário: {holder}"),
+        "Nada foi alterado. Escolha outro horário.",
+    )
+}
+
+/// The patient, time and place of a booking that stands in the way.
+pub(super) async fn holder(visit: &Visit, appointment_id: Bytes) -> String {
+    let described = async {
+        let request = v1::GetAppointmentRequest { read: Some(LINEARIZABLE), appointment_id, content: false };
+        let booking = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
+        let (slot, mut directory) = (booking.slot.unwrap_or_default(), Directory::of(visit).await?);
+        directory.add_guests(visit, &[&slot]).await?;
+        let patient = patients::get(visit, booking.patient_id).await?;
+        Ok::<_, Problem>(format!("{}, {}", patient.name, history::place(visit, &directory, &slot)))
+    };
+    described.await.unwrap_or_else(|_| "outro compromisso, talvez em outra unidade".to_owned())
+}
+
+/// The unit's blocks that share an instant with `during`.
+pub(super) async fn blocks(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
+    let unit_id = visit.unit.id.clone();
+    let request = v1::ListBlocksRequest { read: Some(LOCAL), unit_id, from_ms: during.start, to_ms: during.end };
+    Ok(visit.cluster.list_blocks(request).await?.blocks)
+}
+
+/// The unit's bookings that hold an instant of `during`, without names.
+pub(super) async fn bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+    let request = v1::ListAppointmentsRequest {
+        read: Some(LOCAL),
+        of: Some(v1::list_appointments_request::Of::UnitId(visit.unit.id.clone())),
+        from_ms: during.start,
+        to_ms: during.end,
+        page: None,
+    };
+    let mut all: Vec<v1::Appointment> = visit.cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await?;
+    all.retain(|booking| !matches!(booking.state(), Cancelled | NoShow));
+    Ok(all)
+}

@@ -1,0 +1,42 @@
+//! A day that is past or far ahead is probably a slip in the year, so a form asks before it takes one.
+
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when;
+use axum::http::StatusCode;
+use jiff::Span;
+use jiff::civil::Date;
+
+/// The network takes no earlier time.
+const YEAR_MIN: i16 = 1900;
+
+/// What a form adds for an odd day: the button that confirms it, or the confirmation that was given already.
+pub(super) struct OddDay {
+    pub(super) value: String,
+    pub(super) spoken: String,
+    pub(super) is_confirmed: bool,
+}
+
+/// Refuses an odd day, unless the field `confirmado` repeats it.
+pub(super) fn check(visit: &Visit, day: Date) -> Result<(), Problem> {
+    if day.year() < YEAR_MIN {
+        return Err(Problem::invalid(&format!("O ano {} não pode estar certo.", day.year())));
+    }
+    let Some(OddDay { spoken, is_confirmed: false, .. }) = of(visit, day) else { return Ok(()) };
+    let why = if day < visit.zone.today() { "já passou" } else { "é daqui a mais de um ano" };
+    Err(Problem::new(
+        StatusCode::CONFLICT,
+        &format!("A data {spoken} {why}: confira o ano"),
+        "Nada foi alterado. Corrija a data, ou confirme-a no fim do formulário.",
+    ))
+}
+
+pub(super) fn of(visit: &Visit, day: Date) -> Option<OddDay> {
+    let today = visit.zone.today();
+    let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
+    (!is_usual && day.year() >= YEAR_MIN).then(|| OddDay {
+        value: day.to_string(),
+        spoken: format!("{} de {}", when::spoken(day), day.year()),
+        is_confirmed: visit.call.fields.parsed::<Date>("confirmado").is_ok_and(|confirmed| confirmed == day),
+    })
+}

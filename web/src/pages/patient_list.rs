@@ -1,0 +1,39 @@
+//! The patients that a list names, read together.
+
+use super::patients::{self, Found};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use axum::body::Bytes;
+use futures_util::future::join_all;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Each audited read waits for a disk, and those that wait together are written together.
+pub(super) const READS_AT_ONCE: usize = 32;
+
+pub(super) struct PatientList(BTreeMap<Bytes, Found>);
+
+impl PatientList {
+    /// An empty id stands for no patient.
+    pub(super) async fn read(visit: &Visit, ids: BTreeSet<Bytes>) -> Result<Self, Problem> {
+        let ids: Vec<Bytes> = ids.into_iter().filter(|id| !id.is_empty()).collect();
+        let mut found = BTreeMap::new();
+        for some in ids.chunks(READS_AT_ONCE) {
+            let answers = join_all(some.iter().map(|id| patients::get(visit, id.clone()))).await;
+            for (id, answer) in some.iter().zip(answers) {
+                // One erased patient must not hide the whole list.
+                if !answer.as_ref().is_err_and(|problem| problem.status.is_client_error()) {
+                    found.insert(id.clone(), answer?);
+                }
+            }
+        }
+        Ok(Self(found))
+    }
+
+    pub(super) fn get(&self, id: &Bytes) -> Option<&Found> {
+        self.0.get(id)
+    }
+
+    pub(super) fn name(&self, id: &Bytes) -> String {
+        self.get(id).map_or("Paciente", |patient| &patient.name).to_owned()
+    }
+}

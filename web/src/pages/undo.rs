@@ -1,0 +1,171 @@
+//! Taking one change back: the button *Desfazer* of a receipt, and *Voltar a esta versão* in a booking's history.
+
+use super::agenda_view::{self, View};
+use super::history::{self, History};
+use super::{blocks, occupancy, words};
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Step, Undo};
+use crate::visit::Visit;
+use axum::http::StatusCode;
+use plantao_client::services::{LINEARIZABLE, RestorePlan};
+use plantao_client::{Error, Id};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::RestoreObstacle;
+
+const REASON: &str = "Desfeito na página";
+const OTHER_PLAN: u32 = 2654;
+
+pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
+    let receipt = agenda_view::receipt(visit);
+    let (deed, undo) = match receipt.as_ref().and_then(|receipt| receipt.undo.as_ref()) {
+        Some(Undo::Bookings(steps)) => return bookings(visit, steps).await,
+        Some(Undo::RemoveBlocks(list)) => {
+            blocks::remove(visit, list).await?;
+            ("Bloqueio desfeito", Undo::AddBlocks(list.clone()))
+        }
+        Some(Undo::AddBlocks(list)) => {
+            blocks::add(visit, list, blocks::Bookings::Refuse).await?;
+            ("Bloqueado de novo", Undo::RemoveBlocks(list.clone()))
+        }
+        Some(Undo::Day { .. }) | None => {
+            let fix = "Nada foi alterado. Abra o agendamento e use “Voltar a esta versão”, no histórico.";
+            return Err(Problem::new(StatusCode::GONE, "Este aviso já expirou", fix));
+        }
+    };
+    let detail = receipt.map(|receipt| receipt.detail.clone()).unwrap_or_default();
+    let view = View::of(&visit.call.fields, visit.call.fields.parsed("dia")?);
+    view.confirm(visit, Receipt { deed, detail, undo: Some(undo), ..Receipt::default() })
+}
+
+/// Takes each step that is still possible. The receipt says how many were not.
+pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Problem> {
+    let (mut done, mut refusals) = (Vec::new(), Vec::new());
+    for step in steps {
+        match take(visit, step).await {
+            Ok(now) => done.push((step, now)),
+            Err(problem) if problem.status.is_client_error() => refusals.push(problem),
+            Err(problem) if done.is_empty() => return Err(problem),
+            Err(_) => {
+                let what = "Só uma parte das sessões foi desfeita";
+                return Err(Problem::new(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    what,
+                    "Confira as outras no cadastro do paciente.",
+                ));
+            }
+        }
+    }
+    let Some((first, now)) = done.first() else {
+        return Err(refusals.into_iter().next().unwrap_or_else(Problem::not_found));
+    };
+    let slot = now.slot.clone().unwrap_or_default();
+    let state = words::state(now.state()).0;
+    let outcome = if done.len() > 1 { format!("{state}: {} sessões", done.len()) } else { state.to_owned() };
+    let redo = done.iter().map(|(step, now)| Step { booking: step.booking.clone(), seen: now.version, to: step.seen });
+    let mut receipt = Receipt {
+        deed: "Desfeito",
+        booking: first.booking.clone(),
+        detail: history::joined(&[&history::time(visit, &slot), &outcome]),
+        undo: Some(Undo::Bookings(redo.collect())),
+        ..Receipt::default()
+    };
+    if !refusals.is_empty() {
+        receipt.caveat = format!("Sessões que ficaram como estavam, porque algo mudou depois: {}.", refusals.len());
+    }
+    View::of(&visit.call.fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
+}
+
+/// Returns the booking as it is afterwards.
+async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Problem> {
+    let found = History::read(visit, step.booking.clone(), LINEARIZABLE).await?;
+    if found.now.version != step.seen {
+        return if is_repetition(visit, &found.now, step) { Ok(found.now) } else { Err(changed_later(&found.now)) };
+    }
+    if step.to == 0 {
+        let state = v1::AppointmentState::Cancelled.into();
+        let (appointment_id, reason) = (step.booking.clone(), REASON.to_owned());
+        let request =
+            v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version: step.seen, state, reason };
+        let version = visit.cluster.change_appointment_state(request).await?.version;
+        return Ok(v1::AppointmentVersion { version, state, ..found.now });
+    }
+    let at_ms = found.earlier.iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?.at_ms;
+    let scope = Some(v1::RestoreScope { appointment_id: step.booking.clone(), ..Default::default() });
+    let plan = visit.cluster.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
+    check_nothing_stays(visit, &plan).await?;
+    match plan.items.first() {
+        // It is as it was already.
+        None => return Ok(found.now),
+        Some(item) if (item.seen_version, item.to_version) != (step.seen, step.to) => return Err(other_plan()),
+        Some(_) => {}
+    }
+    let restore_id = Id::random().map_err(Error::Randomness)?.to_wire();
+    let plan_digest = plan.summary.plan_digest;
+    let request = v1::ApplyRestoreRequest { scope, at_ms, reason: REASON.to_owned(), restore_id, plan_digest };
+    let (_, left) = apply(visit, request).await?;
+    check_nothing_stays(visit, &left).await?;
+    let then = found.earlier.into_iter().find(|one| one.version == step.to).unwrap_or_default();
+    Ok(v1::AppointmentVersion { version: step.seen + 1, ..then })
+}
+
+/// A second click finds the work of the first.
+fn is_repetition(visit: &Visit, now: &v1::AppointmentVersion, step: &Step) -> bool {
+    now.version.checked_sub(1) == Some(step.seen)
+        && now.author_id == visit.person.id
+        && now.restored_version == step.to
+        && now.reason == REASON
+}
+
+/// Returns how many bookings went back, and what is left.
+pub(super) async fn apply(visit: &Visit, request: v1::ApplyRestoreRequest) -> Result<(usize, RestorePlan), Problem> {
+    let mut count = 0;
+    match visit.cluster.apply_restore(request, |done| count += done.ids.len()).await {
+        Ok(left) => Ok((count, left)),
+        Err(error) if error.code() == Some(OTHER_PLAN) => Err(other_plan()),
+        // The stream may have broken after a write.
+        Err(Error::Unavailable(_)) => Err(Problem::new(
+            StatusCode::GATEWAY_TIMEOUT,
+            "A confirmação não chegou.",
+            "Pode ter sido desfeito: confira a agenda antes de repetir.",
+        )),
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn check_nothing_stays(visit: &Visit, plan: &RestorePlan) -> Result<(), Problem> {
+    if !plan.summary.denied.is_empty() {
+        return Err(Problem::denied());
+    }
+    let Some(item) = plan.items.iter().find(|item| item.action() == v1::RestoreAction::Leave) else { return Ok(()) };
+    let mut why = obstacle(item).to_owned();
+    if item.obstacle() == RestoreObstacle::SlotTaken {
+        why = format!("{why} por {}", occupancy::holder(visit, item.holder_appointment_id.clone()).await);
+    }
+    let what = format!("Não dá para desfazer: {why}");
+    Err(Problem::new(StatusCode::CONFLICT, &what, "Nada foi alterado. Se precisar, agende em outro horário."))
+}
+
+/// Why a booking stays as it is.
+pub(super) fn obstacle(item: &v1::RestoreItem) -> &'static str {
+    match item.obstacle() {
+        RestoreObstacle::SlotTaken | RestoreObstacle::WaitsForAnother => "o horário antigo está ocupado",
+        RestoreObstacle::ChangedLater => "outra pessoa mudou depois",
+        RestoreObstacle::MadeSince => "foi criado depois",
+        RestoreObstacle::NotKept => "a versão antiga não foi guardada",
+        RestoreObstacle::Retired => "a sala ou o profissional foi desativado",
+        _ => "só a TI consegue trazer de volta",
+    }
+}
+
+fn changed_later(now: &v1::AppointmentVersion) -> Problem {
+    let what = format!("{} mudou este agendamento depois", history::author(now));
+    Problem::new(StatusCode::CONFLICT, &what, "Nada foi desfeito. Abra o agendamento e veja o histórico.")
+}
+
+fn other_plan() -> Problem {
+    Problem::new(
+        StatusCode::CONFLICT,
+        "Alguém mudou a agenda agora há pouco",
+        "Nada foi desfeito. Confira e tente de novo.",
+    )
+}

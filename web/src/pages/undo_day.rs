@@ -1,0 +1,182 @@
+//! *Desfazer mudanças deste dia*: the person chooses a time, reads the plan, and confirms exactly that plan.
+
+use super::agenda_view::View;
+use super::directory::Directory;
+use super::patient_list::PatientList;
+use super::{history, undo, words};
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Undo};
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use data_encoding::HEXLOWER;
+use jiff::civil::Date;
+use plantao_client::services::RestorePlan;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::RestoreAction;
+
+/// Most mistakes are noticed within the hour, so the page opens with that plan.
+const LOOK_BACK_MINUTES: i64 = 60;
+
+#[derive(Template)]
+#[template(path = "undo_day.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    day: Date,
+    at_ms: i64,
+    /// `None` if the time cannot be used.
+    plan: Option<Plan>,
+}
+
+struct Plan {
+    items: Vec<Item>,
+    to_do: u64,
+    denied: u64,
+    digest: String,
+}
+
+struct Item {
+    id: String,
+    patient: String,
+    now: String,
+    /// What it goes back to, or why it stays.
+    outcome: String,
+    stays: bool,
+    changed: String,
+    /// The instant before its last change.
+    before_ms: i64,
+}
+
+pub(super) async fn plan(mut visit: Visit) -> Answer {
+    if !visit.can_book() {
+        return Err(if visit.call.sight.can_write() { Problem::denied() } else { Problem::unavailable() });
+    }
+    visit.call.fields.suggest("dia", visit.zone.today());
+    visit.call.fields.suggest_new_id()?;
+    let day = visit.call.fields.parsed("dia")?;
+    let (mut at_ms, mut plan) = (0, None);
+    match read_plan(&visit, day).await {
+        Ok((at, found)) => (at_ms, plan) = (at, Some(found)),
+        Err(problem) => visit = visit.with(problem),
+    }
+    if plan.is_some() {
+        visit.call.fields.suggest("quando", visit.zone.day(at_ms));
+        visit.call.fields.suggest("momento", visit.zone.clock(at_ms));
+    }
+    visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, day, at_ms, plan })
+}
+
+pub(super) async fn apply(visit: Visit) -> Answer {
+    match visit.change(write(&visit)).await {
+        Err(problem) => plan(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let (day, at_ms) = (fields.parsed("dia")?, fields.parsed("instante")?);
+    // Without a digest, the node would accept any plan.
+    let digest = HEXLOWER.decode(fields.get("plano").as_bytes()).ok().filter(|digest| !digest.is_empty());
+    let plan_digest = digest.ok_or_else(|| Problem::field("plano"))?.into();
+    let reason = Some(fields.get("motivo")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::field("motivo"))?;
+    let before_ms = ask_plan(visit, day, at_ms).await?.summary.as_of.unwrap_or_default().time_ms;
+    let (scope, restore_id) = (Some(scope(visit, day)?), fields.id("novo")?);
+    let request = v1::ApplyRestoreRequest { scope, at_ms, reason: reason.to_owned(), restore_id, plan_digest };
+    let (count, left) = undo::apply(visit, request).await?;
+
+    let subject = if count == 1 { "agendamento voltou" } else { "agendamentos voltaram" };
+    let mut receipt = Receipt {
+        deed: "Desfeito",
+        detail: format!("{count} {subject} a {}", visit.zone.moment(at_ms)),
+        undo: (count > 0).then_some(Undo::Day { at_ms: before_ms }),
+        ..Receipt::default()
+    };
+    let stuck = left.items.iter().filter(|item| item.obstacle() != v1::RestoreObstacle::MadeSince).count();
+    if stuck > 0 {
+        receipt.caveat = format!("Não puderam voltar: {stuck}. Veja quais em “Desfazer mudanças deste dia”.");
+    }
+    View::of(fields, day).confirm(visit, receipt)
+}
+
+async fn read_plan(visit: &Visit, day: Date) -> Result<(i64, Plan), Problem> {
+    let fields = &visit.call.fields;
+    let at_ms = if fields.has("instante") {
+        fields.parsed("instante")?
+    } else if fields.has("quando") || fields.has("momento") {
+        visit.zone.typed(fields, "quando", "momento")?
+    } else {
+        (when::now_ms() / 60_000 - LOOK_BACK_MINUTES) * 60_000
+    };
+    let RestorePlan { items, summary } = ask_plan(visit, day, at_ms).await?;
+    let mut directory = Directory::of(visit).await?;
+    let bookings = items.iter().flat_map(|item| [&item.now, &item.then]).flatten();
+    let slots: Vec<&v1::Slot> = bookings.filter_map(|booking| booking.slot.as_ref()).collect();
+    directory.add_guests(visit, &slots).await?;
+    let patient_ids = items.iter().map(|item| item.patient_id.clone()).collect();
+    let patients = PatientList::read(visit, patient_ids).await?;
+    let plan = Plan {
+        items: items.iter().map(|item| Item::of(item, visit, &directory, &patients)).collect(),
+        to_do: summary.returns + summary.cancels,
+        denied: summary.denied.iter().map(|denied| denied.count).sum(),
+        digest: HEXLOWER.encode(&summary.plan_digest),
+    };
+    Ok((at_ms, plan))
+}
+
+async fn ask_plan(visit: &Visit, day: Date, at_ms: i64) -> Result<RestorePlan, Problem> {
+    if at_ms > when::now_ms() {
+        return Err(Problem::invalid("Essa hora ainda não chegou."));
+    }
+    Ok(visit.cluster.plan_restore(v1::PlanRestoreRequest { scope: Some(scope(visit, day)?), at_ms }).await?)
+}
+
+fn scope(visit: &Visit, day: Date) -> Result<v1::RestoreScope, Problem> {
+    let during = visit.zone.days(day, 1)?;
+    Ok(v1::RestoreScope {
+        unit_id: visit.unit.id.clone(),
+        day_from_ms: during.start,
+        day_to_ms: during.end,
+        cancel_new: visit.call.fields.has("novos"),
+        ..Default::default()
+    })
+}
+
+impl Item {
+    fn of(item: &v1::RestoreItem, visit: &Visit, directory: &Directory, patients: &PatientList) -> Self {
+        let described = |booking: &Option<v1::Appointment>| {
+            let booking = booking.clone().unwrap_or_default();
+            let place = history::place(visit, directory, &booking.slot.clone().unwrap_or_default());
+            history::joined(&[&place, words::state(booking.state()).0])
+        };
+        let (now, then) = (described(&item.now), described(&item.then));
+        let outcome = match item.action() {
+            RestoreAction::Return if now == then => "Volta a ter o serviço e a confirmação de antes".to_owned(),
+            RestoreAction::Return => format!("Volta a ser: {then}"),
+            RestoreAction::Cancel => "Será cancelado".to_owned(),
+            RestoreAction::Leave | RestoreAction::Unspecified => format!("Fica como está: {}", undo::obstacle(item)),
+        };
+        Self {
+            id: id_text(&item.id),
+            patient: patients.name(&item.patient_id),
+            now,
+            outcome,
+            stays: item.action() == RestoreAction::Leave,
+            changed: history::joined(&[&visit.zone.moment(item.changed_ms), &item.changed_by]),
+            before_ms: item.changed_ms - 1,
+        }
+    }
+}
+
+impl Page<'_> {
+    fn title(&self) -> String {
+        self.visit.zone.spoken(self.day)
+    }
+
+    fn moment(&self) -> String {
+        self.visit.zone.moment(self.at_ms)
+    }
+}

@@ -1,0 +1,108 @@
+//! What people changed in the agenda a moment ago, and how to take it back. The agenda shows a receipt as one line.
+//!
+//! Receipts live in this process, and an address names only a random id. So no link can make the page confirm a change that
+//! did not happen. A receipt names no patient: the agenda takes the name from the booking's card.
+
+use axum::body::Bytes;
+use plantao_client::Id;
+use plantao_proto::public::v1;
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+/// Later, the booking's history is the way back.
+const LIFETIME: Duration = Duration::from_secs(15 * 60);
+/// Of all receipts with their steps and blocks together; a few megabytes.
+const ITEMS_MAX: usize = 10_000;
+
+#[derive(Default)]
+pub(crate) struct Receipt {
+    /// "Agendado"
+    pub(crate) deed: &'static str,
+    /// The booking whose patient the line names; empty for none.
+    pub(crate) booking: Bytes,
+    /// "terça, 22 de dezembro, 11:00–11:30"
+    pub(crate) detail: String,
+    /// What was not done, or is left to do.
+    pub(crate) caveat: String,
+    pub(crate) undo: Option<Undo>,
+}
+
+pub(crate) enum Undo {
+    Bookings(Vec<Step>),
+    RemoveBlocks(Vec<v1::Block>),
+    AddBlocks(Vec<v1::Block>),
+    /// The day goes back to this time, after the person has read the plan.
+    Day {
+        at_ms: i64,
+    },
+}
+
+/// A booking goes from the version that the person saw to an earlier one. Version 0 cancels it.
+pub(crate) struct Step {
+    pub(crate) booking: Bytes,
+    pub(crate) seen: u32,
+    pub(crate) to: u32,
+}
+
+struct Kept {
+    id: Id,
+    person: Bytes,
+    since: Instant,
+    receipt: Arc<Receipt>,
+}
+
+/// The oldest first.
+#[derive(Default)]
+pub(crate) struct Receipts(Mutex<VecDeque<Kept>>);
+
+impl Receipts {
+    pub(crate) fn add(&self, id: Id, person: Bytes, receipt: Receipt) {
+        let mut all = self.all();
+        all.push_back(Kept { id, person, since: Instant::now(), receipt: Arc::new(receipt) });
+        let mut items: usize = all.iter().map(|kept| kept.receipt.items()).sum();
+        while items > ITEMS_MAX
+            && let Some(oldest) = all.pop_front()
+        {
+            items -= oldest.receipt.items();
+        }
+    }
+
+    /// Only for the person who made the change.
+    pub(crate) fn get(&self, id: Id, person: &[u8]) -> Option<Arc<Receipt>> {
+        self.all().iter().find(|kept| kept.id == id && kept.person == person).map(|kept| Arc::clone(&kept.receipt))
+    }
+
+    fn all(&self) -> MutexGuard<'_, VecDeque<Kept>> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|kept| kept.since.elapsed() < LIFETIME);
+        all
+    }
+}
+
+impl Receipt {
+    fn items(&self) -> usize {
+        1 + match &self.undo {
+            Some(Undo::Bookings(steps)) => steps.len(),
+            Some(Undo::RemoveBlocks(blocks) | Undo::AddBlocks(blocks)) => blocks.len(),
+            Some(Undo::Day { .. }) | None => 0,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_receipt_is_for_its_person_and_the_oldest_makes_room() {
+        let (receipts, julia) = (Receipts::default(), Bytes::from_static(b"julia"));
+        let ids = [1, 2, 3].map(|byte| Id::from_bytes([byte; 16]));
+        for id in ids {
+            let undo = Some(Undo::AddBlocks(vec![v1::Block::default(); ITEMS_MAX / 3]));
+            receipts.add(id, julia.clone(), Receipt { undo, ..Receipt::default() });
+        }
+        assert_eq!(ids.map(|id| receipts.get(id, &julia).is_some()), [false, true, true]);
+        assert!(receipts.get(ids[2], b"eduardo").is_none());
+    }
+}
