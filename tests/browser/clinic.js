@@ -79,8 +79,11 @@ export class Client {
     const cookie = Object.values(this.cookies).join("; ");
     const headers = { cookie, origin: this.base, "content-length": body.length, ...extra };
     const options = { method, headers, localAddress: this.localAddress, ca: this.ca };
-    const answer = await new Promise((done, fail) =>
-      (url.protocol === "https:" ? https : http).request(url, options, done).on("error", fail).end(body));
+    const answer = await new Promise(function ask(done, fail) {
+      const request = (url.protocol === "https:" ? https : http).request(url, options, done);
+      // While `run` blocks, the server may close an idle connection unnoticed. A browser then asks again, too.
+      request.on("error", (error) => (request.reusedSocket ? ask(done, fail) : fail(error))).end(body);
+    });
     for (const line of answer.headers["set-cookie"] ?? []) this.cookies[line.split("=")[0]] = line.split(";")[0];
     const bytes = await buffer(answer);
     return { status: answer.statusCode, bytes, text: String(bytes), location: answer.headers.location, headers: answer.headers };
