@@ -149,7 +149,8 @@ await blocked.undo();
 
 // A day goes back to the plan that the person has read, and only to that.
 await julia.post(`/agendamento?id=${joaos}`, { versao: 1, passo: 4 });
-const instante = Date.parse(JSON.parse(run(`${world.software} agenda history ${joaos} -o json`)).versions[0].at) - 1;
+const latest = (await julia.get(`/desfazer?dia=${DAY}`)).text;
+const [, instante] = latest.match(/instante=(\d+)[^>]*>[^<]*João Pedro Ramos · Cancelado · Júlia Prado/);
 async function readPlan() {
   const { text } = await julia.get(`/desfazer?dia=${DAY}&instante=${instante}&novos=1`);
   assert.match(words(text), /João Pedro Ramos Agora: .*Cancelado Volta a ser: .*Agendado/);

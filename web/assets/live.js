@@ -116,7 +116,9 @@ const now = /** @type {HTMLElement | null} */ (document.querySelector(".now"));
 const day = part("content").querySelector("h1")?.textContent;
 const scrolled = sessionStorage.day === day ? Number(sessionStorage.scroll) : (now?.offsetTop ?? 0) - PAST_PIXELS;
 document.querySelector(".grid")?.scrollTo(0, scrolled);
-document.querySelector(".slot.changed")?.scrollIntoView({ block: "nearest", inline: "nearest" });
+for (const chosen of document.querySelectorAll(".slot.changed, .chips [aria-current]")) {
+  chosen.scrollIntoView({ block: "nearest", inline: "nearest" });
+}
 addEventListener("pagehide", () => {
   const grid = document.querySelector(".grid");
   if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop });

@@ -136,6 +136,9 @@ fn of_booking(change: &v1::UnitChange, found: Option<&History>, visit: &Visit, d
     let now = history::summary(visit, directory, &found.now);
     let before = found.earlier.iter().find(|version| version.version == change.version_before);
     let (deed, mut details) = match before.map(|version| history::summary(visit, directory, version)) {
+        None if change.version_before == 0 && found.now.state() == v1::AppointmentState::Cancelled => {
+            ("Criado e cancelado: não precisa copiar", vec![now])
+        }
         None if change.version_before == 0 => ("Novo agendamento", vec![now]),
         None => ("Agendamento alterado", vec![now]),
         Some(before) if before == now => ("Mudou e voltou ao que era", vec![now]),

@@ -60,6 +60,13 @@ pub(super) async fn blocks(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::
 
 /// The unit's bookings that hold an instant of `during`, without names.
 pub(super) async fn bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+    let mut all = all_bookings(visit, during).await?;
+    all.retain(|booking| !matches!(booking.state(), Cancelled | NoShow));
+    Ok(all)
+}
+
+/// Also those that have freed their time.
+pub(super) async fn all_bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
         of: Some(v1::list_appointments_request::Of::UnitId(visit.unit.id.clone())),
@@ -67,7 +74,5 @@ pub(super) async fn bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1
         to_ms: during.end,
         page: None,
     };
-    let mut all: Vec<v1::Appointment> = visit.cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await?;
-    all.retain(|booking| !matches!(booking.state(), Cancelled | NoShow));
-    Ok(all)
+    visit.cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await
 }

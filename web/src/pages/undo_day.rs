@@ -3,7 +3,7 @@
 use super::agenda_view::View;
 use super::directory::Directory;
 use super::patient_list::PatientList;
-use super::{history, undo, words};
+use super::{history, occupancy, undo, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
@@ -13,12 +13,15 @@ use crate::when;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use jiff::civil::Date;
-use plantao_client::services::RestorePlan;
+use plantao_client::services::{LOCAL, RestorePlan};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::RestoreAction;
 
 /// Most mistakes are noticed within the hour, so the page opens with that plan.
 const LOOK_BACK_MINUTES: i64 = 60;
+/// The page offers the changes of the last 24 hours as times to go back to.
+const LATEST_MS: i64 = 86_400_000;
+const LATEST_MAX: usize = 50;
 
 #[derive(Template)]
 #[template(path = "undo_day.html")]
@@ -29,6 +32,14 @@ struct Page<'a> {
     at_ms: i64,
     /// `None` if the time cannot be used.
     plan: Option<Plan>,
+    latest: Vec<Latest>,
+}
+
+/// The last change of one booking.
+struct Latest {
+    text: String,
+    /// The instant before it.
+    before_ms: i64,
 }
 
 struct Plan {
@@ -46,8 +57,6 @@ struct Item {
     outcome: String,
     stays: bool,
     changed: String,
-    /// The instant before its last change.
-    before_ms: i64,
 }
 
 pub(super) async fn plan(mut visit: Visit) -> Answer {
@@ -66,7 +75,9 @@ pub(super) async fn plan(mut visit: Visit) -> Answer {
         visit.call.fields.suggest("quando", visit.zone.day(at_ms));
         visit.call.fields.suggest("momento", visit.zone.clock(at_ms));
     }
-    visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, day, at_ms, plan })
+    // The person can still type a time, also when there are too many changes to list.
+    let latest = latest(&visit, day).await.unwrap_or_default();
+    visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, day, at_ms, plan, latest })
 }
 
 pub(super) async fn apply(visit: Visit) -> Answer {
@@ -127,6 +138,30 @@ async fn read_plan(visit: &Visit, day: Date) -> Result<(i64, Plan), Problem> {
     Ok((at_ms, plan))
 }
 
+/// The newest first. Few people know the minute of a mistake, but they recognise it in this list.
+async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
+    let (unit_id, since_ms) = (visit.unit.id.clone(), when::now_ms() - LATEST_MS);
+    let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
+    let changes = visit.cluster.list_unit_changes(request).await?.changes;
+    let bookings = occupancy::all_bookings(visit, visit.zone.days(day, 1)?).await?;
+    let mut of_day = Vec::new();
+    for v1::UnitChange { last, author_name, .. } in changes.into_iter().rev() {
+        let last = last.unwrap_or_default();
+        if let Some(booking) = bookings.iter().find(|booking| booking.id == last.object_id) {
+            of_day.push((last.at_ms, author_name, booking));
+        }
+    }
+    of_day.truncate(LATEST_MAX);
+    let patient_ids = of_day.iter().map(|(.., booking)| booking.patient_id.clone()).collect();
+    let patients = PatientList::read(visit, patient_ids).await?;
+    let latest = of_day.iter().map(|(at_ms, author, booking)| {
+        let (moment, patient) = (visit.zone.short_moment(*at_ms), patients.name(&booking.patient_id));
+        let text = history::joined(&[&moment, &patient, words::state(booking.state()).0, author]);
+        Latest { text, before_ms: at_ms - 1 }
+    });
+    Ok(latest.collect())
+}
+
 async fn ask_plan(visit: &Visit, day: Date, at_ms: i64) -> Result<RestorePlan, Problem> {
     if at_ms > when::now_ms() {
         return Err(Problem::invalid("Essa hora ainda não chegou."));
@@ -166,7 +201,6 @@ impl Item {
             outcome,
             stays: item.action() == RestoreAction::Leave,
             changed: history::joined(&[&visit.zone.moment(item.changed_ms), &item.changed_by]),
-            before_ms: item.changed_ms - 1,
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::when;
 use axum::body::Bytes;
 use jiff::civil::Date;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, NoShow};
+use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -28,7 +28,9 @@ pub(super) struct Card {
     pub(super) place: String,
     pub(super) room: Bytes,
     /// Empty for a booking that simply waits for its day.
-    pub(super) state: String,
+    pub(super) state: &'static str,
+    /// When the patient checked in, while they are in the clinic.
+    pub(super) arrival: Option<String>,
     pub(super) tone: &'static str,
     pub(super) is_block: bool,
     pub(super) is_cancelled: bool,
@@ -72,13 +74,11 @@ impl Card {
     fn of_booking(item: v1::AgendaItem, Context { visit, directory, view }: &Context<'_>) -> Self {
         let booking = item.appointment.unwrap_or_default();
         let (id, slot) = (id_text(&booking.id), booking.slot.clone().unwrap_or_default());
-        let (word, tone) = words::state(booking.state());
         let (state, tone) = match booking.state() {
-            Booked if booking.encaixe => ("Encaixe".to_owned(), "warn"),
-            Booked if booking.confirmed => ("Confirmou".to_owned(), "confirmed"),
-            Booked => (String::new(), tone),
-            Arrived if item.arrived_ms > 0 => (format!("{word} {}", visit.zone.clock(item.arrived_ms)), tone),
-            _ => (word.to_owned(), tone),
+            Booked if booking.encaixe => ("Encaixe", "warn"),
+            Booked if booking.confirmed => ("Confirmou", "confirmed"),
+            Booked => ("", "booked"),
+            state => words::state(state),
         };
         let has_name = !item.patient_name.is_empty();
         Self {
@@ -95,6 +95,7 @@ impl Card {
             room: slot.room_id,
             state,
             tone,
+            arrival: (item.arrived_ms > 0).then(|| visit.zone.clock(item.arrived_ms)),
             is_cancelled: booking.state() == Cancelled,
             is_held: !matches!(booking.state(), Cancelled | NoShow),
             ..Self::at(id, slot.start_ms..slot.end_ms, visit)
@@ -113,7 +114,7 @@ impl Card {
             place,
             professional,
             room,
-            state: "Bloqueado".to_owned(),
+            state: "Bloqueado",
             tone: "blocked",
             is_block: true,
             is_held: true,

@@ -124,7 +124,10 @@ fn hours_of(columns: &[Column<'_>]) -> Range<i64> {
 impl<'a> Agenda<'a> {
     fn title(&self) -> String {
         let day = self.visit.zone.spoken(self.view.first());
-        if self.view.is_week { format!("Semana de {day}") } else { day }
+        match day.split_once(", ") {
+            Some((_, date)) if self.view.is_week => format!("Semana de {date}"),
+            _ => day,
+        }
     }
 
     fn chosen_id(&self) -> &'a str {
