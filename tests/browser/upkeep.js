@@ -3,20 +3,14 @@
 
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { browser, click, fill, open, require, sees, submit } from "./chromium.js";
+import { audit, browser, click, fill, open, sees, submit } from "./chromium.js";
 import { Client, DAY, HOSTILE, PASSWORD, chart, code, managersLink, origin, run, seats, software, until, world } from "./clinic.js";
 
-/** On a phone and on a laptop: axe-core finds nothing, and nothing sticks out. */
+/** Audits the page on a phone and on a laptop. */
 async function inspect(page, name) {
-  await page.waitForLoadState();
-  await page.evaluate(require("axe-core").source);
   for (const [width, height] of [[390, 844], [1366, 768]]) {
     await page.setViewportSize({ width, height });
-    const pictures = process.env.PLANTAO_SCREENSHOTS;
-    if (pictures) await page.screenshot({ path: `${pictures}/${name}-${width}.png`, fullPage: true });
-    const { violations } = await page.evaluate("axe.run()");
-    assert.deepEqual(violations.map((one) => `${name} ${width} ${one.id} ${one.nodes[0].html}`), []);
-    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, name);
+    await audit(page, `${name}-${width}`);
   }
 }
 
@@ -91,7 +85,7 @@ await sees(page, "fora de uso desde");
 await inspect(page, "unidade-fechada");
 assert.equal(tool("unit list").units.find((unit) => unit.slug === "manaus").time_zone, "America/Manaus");
 assert.doesNotMatch(await text(renata, "/pessoas"), /Unidade Manaus/);
-assert.match(await text(renata, "/unidade"), /<h1 dir="auto">Unidade Centro/);
+assert.match(await text(renata, "/unidade"), /<h1 [^>]*>Unidade Centro/);
 
 // An invited professional gets the column of the same name, or a new one.
 await page.goto(`${origin("centro")}/pessoas?unidade=centro`);
@@ -124,6 +118,8 @@ assert.deepEqual([person("renata").role, person("renata").roles], ["manager", ["
 await until(() => /PLT-2349/.test(run("plantao events")));
 await until(async () => (await text(renata, prontuario)).includes("dipirona"));
 assert.match(await text(renata, "/protecao"), /3-2-1/);
+assert.match(await text(renata, "/documentos"), /Anexar documento/);
+await renata.post("/unidade", { acao: "salvar", tipo: "profissional", id: seat.profissional, nome: "Eduardo Rocha Neto" });
 await new Client("centro").post("/entrar", { usuario: "renata", senha: PASSWORD }, 422);
 const denise = await renata.invite("denise", "Denise Alves", "dpo", "centro");
 

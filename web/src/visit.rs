@@ -22,12 +22,11 @@ use std::sync::Arc;
 /// `live.js` sends it: a page that refreshes itself does not keep a desk unlocked.
 const BACKGROUND: &str = "plantao-background";
 
-const MENU: [(&str, &str, &[Kind]); 7] = [
+const MENU: [(&str, &str, &[Kind]); 6] = [
     ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
     ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
     ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
     ("/pessoas", "Pessoas", &[Manager, Operator, Dpo]),
-    ("/documentos", "Documentos", &[Manager]),
     ("/unidade", "Unidade", &[Manager, Operator]),
     ("/acessos", "Acessos", &[Auditor]),
 ];

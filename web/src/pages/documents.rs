@@ -63,7 +63,7 @@ async fn page(visit: &Visit) -> Answer {
         ("Pacientes", header, address, Of::DocumentsOfPatientId(fields.id("paciente")?))
     } else {
         let address = format!("/documentos?unidade={}", visit.unit.slug);
-        ("Documentos", String::new(), address, Of::DocumentsOfUnitId(visit.unit.id.clone()))
+        ("Unidade", String::new(), address, Of::DocumentsOfUnitId(visit.unit.id.clone()))
     };
     let shows_form = fields.has("adicionar") && may_add(visit);
     let list = if shows_form { None } else { Some(List::read(visit, of).await?) };

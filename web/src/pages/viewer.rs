@@ -68,6 +68,6 @@ pub(super) async fn show(visit: Visit) -> Answer {
     if files.len() != opened.len() {
         return Err(Problem::not_found());
     }
-    let title = if header.is_empty() { "Documentos" } else { "Pacientes" };
+    let title = if header.is_empty() { "Unidade" } else { "Pacientes" };
     visit.page(title, &Viewer { header, list, files, earlier, later })
 }

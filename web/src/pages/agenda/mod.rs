@@ -59,7 +59,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
         return Err(Problem::new(
             StatusCode::NOT_FOUND,
             "A rede ainda não tem unidades.",
-            "Peça à TI: plantao unit add.",
+            "A gerência cria a primeira na página Unidade.",
         ));
     }
     let _turn = visit.call.app.agendas.acquire().await;
