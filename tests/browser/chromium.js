@@ -29,7 +29,8 @@ export async function open(address, options = {}) {
 /** @param {Page} page @param {string | RegExp} text */
 export const find = (page, text) => page.getByText(text).filter({ visible: true }).first();
 /** @param {Page} page @param {string | RegExp} text */
-export const sees = (page, text) => until(() => find(page, text).isVisible());
+export const sees = (page, text) =>
+  until(() => find(page, text).isVisible()).catch(async () => assert.fail(`no "${text}" in: ${await page.innerText("body")}`));
 /** @param {Page} page @param {string} text */
 export const click = (page, text) => page.getByText(text, { exact: true }).filter({ visible: true }).last().click();
 

@@ -84,6 +84,7 @@ async function play(size, name, hora, leader) {
   const photograph = await room.screenshot({ type: "jpeg" });
   await room.setInputFiles("[name=arquivo]", { name: "face.jpg", mimeType: "image/jpeg", buffer: photograph });
   await room.check("[name=assinado]");
+  await room.getByLabel("Antes").check();
   await look(room, "foto");
   await click(room, "Salvar fotos");
   await sees(room, "Foto guardada em dois locais");
