@@ -135,8 +135,8 @@ assert(!(await find(manager, "inconsciente").isVisible()));
 await tour({ hoje: "/agenda?ver=semana" });
 assert.deepEqual([await manager.locator(".now").count(), await desk.locator(".now").count()], [1, 0]);
 await manager.goto(agenda("centro"));
-await manager.evaluate("document.querySelector('.grid').scrollTop = 200");
-for (const [address, expected] of Object.entries({ [agenda("centro")]: 200, [`${origin("centro")}/agenda?dia=2020-01-06`]: 0 })) {
+await manager.evaluate("document.querySelector('.grid').scrollTop = 100");
+for (const [address, expected] of Object.entries({ [agenda("centro")]: 100, [`${origin("centro")}/agenda?dia=2020-01-06`]: 0 })) {
   await manager.goto(address);
   assert.equal(await manager.evaluate("document.querySelector('.grid').scrollTop"), expected, "only the same day keeps its position");
 }
