@@ -243,8 +243,9 @@ impl ArchiveCopy {
         for path in std::mem::take(&mut self.damaged_lists) {
             self.place.remove(&path).await?;
         }
-        let mut wanted = Vec::new();
-        for id in ids {
+        // Two images may share a chunk, and two transfers of one chunk would share their temporary file.
+        let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
+        for id in ids.iter().filter(|id| seen.insert(**id)) {
             match self.chunks.get(id).and_then(|lengths| self.trusted_bytes(*lengths)) {
                 Some(bytes) if self.place.is_bucket() || !self.sample.has(id) => self.progress.held_bytes += bytes,
                 _ => wanted.push(*id),

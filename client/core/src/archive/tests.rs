@@ -193,6 +193,16 @@ async fn a_whole_copy_of_an_older_tool_needs_no_count_of_its_chunks() {
 }
 
 #[tokio::test]
+async fn a_chunk_that_many_images_share_is_copied_once() {
+    let ((_, node), directory) = (archive(1, 1, 1), tempfile::tempdir().unwrap());
+    let mut copy = ArchiveCopy::open(Place::private(directory.path()).unwrap(), Recheck::Names).await.unwrap();
+    let shared = node.0.keys().find_map(|path| parse_chunk_path(path)).unwrap();
+    let transfers = AtomicI64::new(0);
+    copy.add_chunks(&[shared; 20], &node, &|_| _ = transfers.fetch_add(1, Ordering::Relaxed)).await.unwrap();
+    assert_eq!(transfers.into_inner(), 1);
+}
+
+#[tokio::test]
 async fn files_of_other_systems_are_no_damage_and_stay() {
     let archive = archive(1, 1, 2);
     let (_directory, place) = disk_with(&archive).await;
