@@ -70,14 +70,14 @@ impl Internet {
             machine,
             &format!(
                 "ip link add wan type veth peer name to{host} netns {internet}; ip -n {internet} link set to{host} master br0 up
-                 ip address add {address}{device}; ip link set wan up"
+                 ip address add {address}{device}; ip link set wan gso_max_segs 1 up"
             ),
         );
         self.addresses.insert(machine.to_owned(), address);
     }
 
-    /// A machine behind a router with the address 203.0.113.`host`, which forgets a connection after 30 s of silence and has no
-    /// NAT loopback.
+    /// A machine behind a router with the address 203.0.113.`host`, which forgets a connection after 30 s of silence, has no
+    /// NAT loopback, and drops large packets without a word.
     pub(crate) fn behind_nat(&mut self, machine: &str, host: u8, address: &str) {
         let (router, inside) = (format!("{machine}-router"), self.namespace(machine));
         self.public(&router, host);
@@ -86,11 +86,12 @@ impl Internet {
             &router,
             &format!(
                 "ip link add lan type veth peer name eth0 netns {inside}; ip address add 192.168.0.1/24 dev lan; ip link set lan up
-                 ip -n {inside} address add {address}/24 dev eth0; ip -n {inside} link set eth0 up
+                 ip -n {inside} address add {address}/24 dev eth0; ip -n {inside} link set eth0 gso_max_segs 1 up
                  ip -n {inside} route add default via 192.168.0.1
                  nft 'table ip router {{
                      chain leaving {{ type nat hook postrouting priority srcnat; oifname wan masquerade fully-random; }}
                      chain forwarded {{ type nat hook prerouting priority dstnat; }}
+                     chain narrow {{ type filter hook forward priority 0; meta length > 1400 drop; }}
                      chain own {{ type filter hook input priority 0; meta l4proto tcp drop; }}
                  }}'
                  echo 1 >/proc/sys/net/ipv4/ip_forward

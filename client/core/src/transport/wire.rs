@@ -16,6 +16,10 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 /// How long one address of a name is tried alone: the value that RFC 8305 recommends.
 const ADDRESS_HEAD_START: Duration = Duration::from_millis(250);
 
+/// The largest TCP segment that fits the 1,280 bytes which every path must carry. Some routers, often those with PPPoE, drop
+/// larger packets without a word. Heartbeats would pass and entries would not, so a leader would stay and commit nothing.
+const SEGMENT_BYTES_MAX: u32 = 1_220;
+
 /// A future on the heap, for what is behind a trait object.
 pub type Later<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
@@ -103,6 +107,10 @@ async fn connect_tcp(address: SocketAddr, send_buffer_bytes: Option<u32>) -> io:
     if let Some(bytes) = send_buffer_bytes {
         // Before connecting: the system makes its windows by it.
         socket.set_send_buffer_size(bytes)?;
+    }
+    if !address.ip().to_canonical().is_loopback() {
+        // The handshake announces it, so it holds in both directions.
+        socket2::SockRef::from(&socket).set_tcp_mss(SEGMENT_BYTES_MAX)?;
     }
     let tcp = socket.connect(address).await?;
     tcp.set_nodelay(true)?;

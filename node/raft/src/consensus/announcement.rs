@@ -184,7 +184,7 @@ mod tests {
 
     /// Of a member that has saved the start, hears a leader, and reaches these nodes.
     fn answer(by: u64, reaches: &[u64]) -> HelloResponse {
-        let peer = |node_id| link_report::Peer { node_id, reachable: reaches.contains(&node_id), lasting_ms: 0 };
+        let peer = |node_id| link_report::Peer { node_id, reachable: reaches.contains(&node_id), ..Default::default() };
         let links = vec![LinkReport { node_id: by, peers: (1..=6).map(peer).collect(), ..LinkReport::default() }];
         HelloResponse { standing: Some(Standing { led: true, ..Standing::default() }), links, ..Default::default() }
     }

@@ -137,10 +137,10 @@ mod tests {
         let mut listens_at = |text, seconds| {
             Vec::from_iter(surveyor.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)
         };
-        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 0), []);
+        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 0), [0_u64; 0]);
         assert_eq!(listens_at("1x2 1>3 3x1 3<2 3>4", 1), [3, 4]);
         assert_eq!(listens_at("1>2 1>3 2>1 3>1", 60), [2, 3], "the direct way may fail again");
-        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 61), []);
+        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 61), [0_u64; 0]);
         assert_eq!(listens_at("1x2 1x3", 62), [2, 3, 4], "it is cut off");
     }
 
@@ -149,8 +149,8 @@ mod tests {
         let relays_to_two = |text| relays(1, &members(), &links(text)).remove(&2).unwrap_or_default();
         assert_eq!(relays_to_two("1>3 3<2 1x2"), [3]);
         assert_eq!(relays_to_two("1<3 3>2 1>4 4<2"), [4, 3]);
-        assert_eq!(relays_to_two("1>3 3x2 1~4 4>2"), [], "node 2 is down for 3, and 4 is behind a relay");
-        assert_eq!(relays_to_two("1>4 4~2"), []);
+        assert_eq!(relays_to_two("1>3 3x2 1~4 4>2"), [0_u64; 0], "node 2 is down for 3, and 4 is behind a relay");
+        assert_eq!(relays_to_two("1>4 4~2"), [0_u64; 0]);
         assert_eq!(relays_to_two("1>3 1x2"), [3], "node 3 answers and reports nothing");
     }
 }

@@ -4,8 +4,8 @@
 //! ```text
 //! every second: Hello, from a voter to every member, from a learner to every voter
 //!     question and answer carry all that either side knows: its own report, and those of others with their age
-//! cut:          one end has not reached the other for 5 s, the other has told something since, and the reports at hand
-//!               are those of a majority of the voters
+//! cut:          one end has not reached the other for 5 s, the other has told something since and has reached somebody
+//!               for as long, and the reports at hand are those of a majority of the voters
 //! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
 //! ```
 //! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
@@ -50,6 +50,12 @@ struct Report {
 }
 
 impl Report {
+    /// The age of its oldest link that works.
+    fn connected_for(&self, now: Instant) -> Duration {
+        let working = self.peers.values().filter(|reach| reach.way.is_some());
+        working.map(|reach| now.saturating_duration_since(reach.since)).max().unwrap_or_default()
+    }
+
     fn new(made: Instant) -> Self {
         Self { made, address: None, peers: BTreeMap::new(), elsewhere: BTreeMap::new(), last_relays: BTreeMap::new() }
     }
@@ -264,7 +270,10 @@ impl Reachability {
                             && [*from, *to].into_iter().any(|end| way(relay, end) == Some(Way::Direct))
                     }
                 };
-                let (reachable, cut) = (reach.way.is_some(), is_lost && lasting >= CUT_AFTER);
+                // A node that has just come back was off, and no link to it was cut meanwhile.
+                let lost_for = lasting.min(young.get(to).map_or(Duration::ZERO, |theirs| theirs.connected_for(now)));
+                let (reachable, cut) = (reach.way.is_some(), is_lost && lost_for >= CUT_AFTER);
+                let lasting = if cut { lost_for } else { lasting };
                 links.push(Link { from: *from, to: *to, reachable, way: reach.way.unwrap_or_default(), lasting, cut });
             }
         }
@@ -392,6 +401,18 @@ mod tests {
         assert!(nodes[0].links(&VOTERS, start + seconds(59)).iter().any(|link| link.to == 3 && !link.reachable));
     }
 
+    #[test]
+    fn a_node_that_has_just_come_back_has_no_cut_link_yet() {
+        let (links, failed) = (Reachability::new(1), start());
+        links.note(2, false, failed);
+        for (running, expected) in [(0, None), (4, None), (5, Some(5))] {
+            let now = failed + seconds(80 + running);
+            links.learn(vec![said(2, seconds(0), vec![(3, true, seconds(running))])], now);
+            let cut = links.links(&VOTERS, now).into_iter().find(|link| link.cut);
+            assert_eq!(cut.map(|link| link.lasting.as_secs()), expected);
+        }
+    }
+
     // Cut off from both others: it knows that it reaches nobody, and not why.
     #[test]
     fn a_node_that_is_cut_off_blames_nobody() {
@@ -410,7 +431,7 @@ mod tests {
         let (links, failed) = (Reachability::new(1), start());
         let now = failed + seconds(6);
         links.note(2, false, failed);
-        let told = |age| vec![said(2, seconds(age), Vec::new())];
+        let told = |age| vec![said(2, seconds(age), vec![(3, true, seconds(60))])];
         // Its age may be too low by the time of a call: it may have been said just before.
         links.learn(told(5), now);
         assert_eq!(cut(&links, now), []);
