@@ -4,7 +4,8 @@ use super::content::ImageContent;
 use super::images::{REASON_VERSION, binding};
 use super::read::of_person;
 use super::{Error, Requests};
-use plantao_domain::audit::{Module, Object};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::images::{self, Shelf, Withdraw};
 use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, ImageCursor, ImageRow};
@@ -46,6 +47,19 @@ pub struct ListedFile {
     pub reason: String,
 }
 
+impl ListedFile {
+    /// Says that the file exists, and nothing that is sealed.
+    fn unopened(id: ImageId, row: ImageRow) -> Self {
+        let (sender, withdrawer, reason) = Default::default();
+        Self { id, row, content: None, closed: Some(Rejection::Denied), sender, withdrawer, reason }
+    }
+}
+
+/// A chart opens whole to a person. A certificate of one unit opens no file of another.
+fn is_closed_to_program(actor: &Actor, row: &ImageRow) -> bool {
+    actor.through.is_none() && decide(actor, row.shelf().module(), Action::Read, Some(row.unit)) != Decision::Allowed
+}
+
 pub struct FilesPage {
     pub files: Vec<ListedFile>,
     /// Where the next page begins, if there may be one.
@@ -74,7 +88,9 @@ impl Requests {
         };
         let mut files = Vec::new();
         for (id, row) in found.into_iter().filter(|(_, row)| is_wanted(row)) {
-            if !sees_terms_only || images::opens_term(actor, &row) {
+            if !sees_terms_only && is_closed_to_program(actor, &row) {
+                files.push(ListedFile::unopened(id, row));
+            } else if !sees_terms_only || images::opens_term(actor, &row) {
                 let closed = images::read_block(&**self.state(), &row, now)?;
                 files.push(self.listed(id, row, closed).await?);
             } else if row.sent_by == actor.id {

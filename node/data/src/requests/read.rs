@@ -146,16 +146,7 @@ impl Requests {
             && actor.role == Role::Clinician
             && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
         let is_allowed = match patient.filter(|_| is_chart) {
-            Some(patient) => {
-                let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
-                plantao_domain::people::may_open_chart(
-                    &**self.state(),
-                    actor,
-                    patient,
-                    self.consensus().time(),
-                    reach_ms,
-                )?
-            }
+            Some(patient) => self.treats(actor, patient)?,
             None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
         };
         // A clinician's right depends on the patient, so it is never a fallback.
@@ -171,6 +162,13 @@ impl Requests {
             self.note(actor, Object::Many, patient, Some(0)).await?;
         }
         Ok(())
+    }
+
+    /// Whether the chart is open to this professional today.
+    pub(super) fn treats(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
+        let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
+        let now = self.consensus().time();
+        Ok(plantao_domain::people::may_open_chart(&**self.state(), actor, patient, now, reach_ms)?)
     }
 
     /// `shown` is the version that the answer opens; `None`: the read is refused.

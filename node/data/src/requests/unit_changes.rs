@@ -7,7 +7,7 @@ use super::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
-use plantao_domain::{Actor, ClusterTime, Role, UnitId, View};
+use plantao_domain::{Actor, ClusterTime, PatientId, Role, UnitId, View};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// More than a busy unit changes in two days, and still a list that somebody can work through.
@@ -51,10 +51,13 @@ impl Requests {
         let count = found.len();
         found.retain(|(entry, _)| decide(actor, entry.module, Action::Read, Some(unit)) == Decision::Allowed);
         // That a chart has changed tells something already.
-        let of_charts = found.iter().filter(|(entry, _)| !matches!(entry.module, Module::Agenda | Module::Patients));
-        let patients: BTreeSet<_> = of_charts.filter_map(|(entry, _)| entry.patient).collect();
-        for patient in patients {
-            self.note(actor, Object::Many, Some(patient), Some(0)).await?;
+        let is_professional = actor.through.is_some() && actor.role == Role::Clinician;
+        for patient in found.iter().filter_map(|(entry, _)| chart_of(entry)).collect::<BTreeSet<_>>() {
+            if is_professional && !self.treats(actor, patient)? {
+                found.retain(|(entry, _)| chart_of(entry) != Some(patient));
+            } else {
+                self.note(actor, Object::Many, Some(patient), Some(0)).await?;
+            }
         }
         let authors = self.author_names(found.iter().map(|(entry, _)| entry.actor.id))?;
         let hidden = u32::try_from(count - found.len()).unwrap_or(u32::MAX);
@@ -95,6 +98,10 @@ fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(Aud
         }
     }
     Err(Error::Invalid { field: "since_ms", why: "has too many changes since: take a later time" })
+}
+
+fn chart_of(entry: &AuditEntry) -> Option<PatientId> {
+    entry.patient.filter(|_| !matches!(entry.module, Module::Agenda | Module::Patients))
 }
 
 fn is_by_person_in(entry: &AuditEntry, unit: UnitId) -> bool {
