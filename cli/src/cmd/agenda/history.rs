@@ -66,10 +66,10 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
             people.names.of(&slot.room_id).into(),
             people.state(&booking(one)),
             people.yes_or_no(one.encaixe),
-            people.yes_or_no(one.confirmed),
-            one.service.as_str().into(),
             reason.join(": ").into(),
             author(&one.author, &one.author_id).into(),
+            people.yes_or_no(one.confirmed),
+            one.service.as_str().into(),
         ]
     };
     let mut head = list_head(found.as_of.as_ref());
@@ -84,10 +84,10 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
         Column::of(Word::Room),
         Column::of(Word::State),
         Column::of(Word::Encaixe).wide(),
-        Column::of(Word::Confirmed).wide(),
-        Column::of(Word::Service).wide(),
         Column::of(Word::Reason),
         Column::of(Word::Author),
+        Column::of(Word::Confirmed).wide(),
+        Column::of(Word::Service).wide(),
     ];
     let zones: BTreeSet<String> = found.versions.iter().map(|one| zone_of(one).names_at(one.at_ms)).collect();
     let zones = (!zones.is_empty()).then(|| remarks::time_zones(people.lang, Vec::from_iter(zones).join(", ")));
