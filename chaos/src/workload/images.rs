@@ -369,6 +369,8 @@ impl<W: World> Photographer<W> {
         let is_odd = match error {
             PutError::Waiting { .. } | PutError::Call(Error::Unavailable(_) | Error::Unknown { .. }) => false,
             PutError::Call(Error::Denied(answer)) => answer.code.is_some(),
+            // Simulated time begins in 1970. A node whose clock is years ahead takes such a time limit for seconds.
+            PutError::Call(Error::Invalid(answer)) => !answer.message.starts_with("header.not_after_ms: lies in 1970"),
             _ => true,
         };
         if is_odd {
