@@ -42,6 +42,8 @@ const HASTE: [Duration; 2] = [Duration::from_millis(60), Duration::from_millis(2
 /// Chunks that nobody names are condemned ten to thirteen seconds after they came, and unlinked four to six later, where seconds
 /// stand for days; in this span the same content comes again for the same patient, which needs the very chunks.
 const RETURN: [Duration; 2] = [Duration::from_millis(11_500), Duration::from_millis(17_500)];
+/// An upload that returns is interrupted once, for so long. Its chunks have receipts meanwhile, and no part names them yet.
+const INTERRUPTION: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
 /// How long consents may take: a network that was just made.
 const CONSENT_TRIES: u32 = 60;
 /// Yesterday, for every clock that a run may have.
@@ -334,8 +336,9 @@ impl<W: World> Photographer<W> {
         let stored = Stored { content: number, acknowledged_ns: None };
         self.album.with(|pages| pages.stored.insert(new.image_id, stored));
         let bytes = content(self.seed, number);
+        let mut is_interrupted = self.is_careless && returning.is_some();
         loop {
-            let [least, most] = if is_hasty { HASTE } else { PATIENCE };
+            let [least, most] = if is_hasty || is_interrupted { HASTE } else { PATIENCE };
             let patience = self.chance.between(least, most);
             let options = PutOptions { patience, ..PutOptions::default() };
             let source = Arc::new(bytes.clone());
@@ -349,6 +352,10 @@ impl<W: World> Photographer<W> {
                 Ok(Ok(_)) => return self.album.acknowledged(new.image_id, self.world.now_ns()),
                 Ok(Err(error)) => self.judge(new.image_id, &error),
                 Err(_) => {}
+            }
+            if std::mem::take(&mut is_interrupted) {
+                tokio::time::sleep(self.chance.between(INTERRUPTION[0], INTERRUPTION[1])).await;
+                continue;
             }
             match self.chance.below(100) {
                 // The same ids again, as a program does that was started anew; whoever is told to stop leaves it.

@@ -133,7 +133,7 @@ fn due(
         let is_last = page.len() < PAGE_ROWS_MAX;
         let is_due = |row: &TombstoneRow| {
             let is_over = row.at.millis().saturating_add(delete_after_ms) <= now.millis();
-            row.waiting.contains(&us) && (is_over || planted(Bug::EpochIgnored))
+            row.waiting.contains(&us) && is_over
         };
         found.extend(page.into_iter().filter(|(_, row)| is_due(row)));
         if is_last || found.len() >= UNLINKS_MAX {
