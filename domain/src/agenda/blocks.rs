@@ -5,7 +5,7 @@ use super::rows::prefix;
 use super::vacancy::first_overlap;
 use crate::bounds::hold;
 use crate::directory;
-use crate::id::{AppointmentId, UnitId};
+use crate::id::{AppointmentId, RoomId, UnitId};
 use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection, Resource};
 use crate::row::{key, read};
@@ -16,7 +16,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-const BLOCKS_MAX: usize = 400;
+pub(super) const BLOCKS_MAX: usize = 400;
 const REASON_BYTES_MAX: usize = 1_024;
 const KEPT_MS: i64 = 31 * 86_400_000;
 
@@ -55,9 +55,13 @@ pub struct BlockTime {
 fn blocks_key(resource: Resource) -> Option<Vec<u8>> {
     match resource {
         Resource::Practitioner(id) => Some(key(prefix::BLOCKS, &[&[0], id.as_bytes()])),
-        Resource::Room(id) => Some(key(prefix::BLOCKS, &[&[1], id.as_bytes()])),
+        Resource::Room(id) => Some(room_blocks_key(id)),
         Resource::Patient(_) => None,
     }
+}
+
+pub(super) fn room_blocks_key(id: RoomId) -> Vec<u8> {
+    key(prefix::BLOCKS, &[&[1], id.as_bytes()])
 }
 
 /// The blocks that overlap `during`.

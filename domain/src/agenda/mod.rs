@@ -20,11 +20,13 @@ mod restore;
 mod rights;
 pub(crate) mod rows;
 mod slot;
+mod unit_blocks;
 mod vacancy;
 
 pub(crate) use commands::{Book, ChangeAppointmentState, MoveAppointment};
 pub(crate) use restore::ReturnAppointments;
 pub(crate) use rights::scope;
+pub(crate) use unit_blocks::{OpenRoom, join_unit_blocks};
 
 pub use amend::{AmendAppointment, Amendment};
 pub use arrival::check_in;

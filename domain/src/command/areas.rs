@@ -40,7 +40,9 @@ impl Command {
             Self::RegisterPractitioner { practitioner, unit, content } => {
                 ask(&directory::RegisterPractitioner { practitioner, unit, content })
             }
-            Self::RegisterRoom { room, unit, content } => ask(&directory::RegisterRoom { room, unit, content }),
+            Self::RegisterRoom { room, unit, content } => {
+                ask(&agenda::OpenRoom(directory::RegisterRoom { room, unit, content }))
+            }
             Self::RegisterPatient { patient, unit, key, tokens, content } => {
                 ask(&patients::RegisterPatient { patient, unit, key, tokens, content })
             }

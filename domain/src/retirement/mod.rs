@@ -3,6 +3,7 @@
 //!
 //! A retired entry keeps its past. Only bookings that end after the retirement are refused (`agenda::is_retired`).
 
+use crate::agenda::join_unit_blocks;
 use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
 use crate::directory::{Entry, EntryId};
 use crate::id::AppointmentId;
@@ -51,7 +52,14 @@ impl Rule for Retire {
         {
             return Err(Rejection::StillBooked { first }.into());
         }
-        self.entry.write(case.view, Entry { retired_at, ..entry })
+        let unit = entry.unit;
+        let mut done = self.entry.write(case.view, Entry { retired_at, ..entry })?;
+        if self.undo
+            && let EntryId::Room(room) = self.entry
+        {
+            join_unit_blocks(case, unit, room, &mut done.changes)?;
+        }
+        Ok(done)
     }
 }
 

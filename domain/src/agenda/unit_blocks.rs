@@ -1,0 +1,65 @@
+//! A block of the whole unit, such as a holiday, is the same block in every room that is in use. A room that comes into use
+//! gets those blocks too, because otherwise it would open the unit on that day.
+
+use super::blocks::{BLOCKS_MAX, Block, blocks, room_blocks_key};
+use crate::directory::{self, rows::rooms};
+use crate::id::{RoomId, UnitId};
+use crate::level::{LEVEL_HISTORIES, level};
+use crate::outcome::{Rejection, Resource};
+use crate::row::{PAGE_ROWS_MAX, put, read};
+use crate::rule::{Case, Right, Rule, Ruling};
+use crate::time::{ClusterTime, Interval};
+use crate::view::{Changes, View, ViewFault};
+
+/// The directory's rule, and the unit's blocks for the new room.
+pub(crate) struct OpenRoom<'a>(pub(crate) directory::RegisterRoom<'a>);
+
+impl Rule for OpenRoom<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.0.right(view)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        self.0.check_limits()
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut done = self.0.decide(case)?;
+        if done.changed && level(case.view)? >= LEVEL_HISTORIES {
+            join_unit_blocks(case, *self.0.unit, *self.0.room, &mut done.changes)?;
+        }
+        Ok(done)
+    }
+}
+
+/// Gives `room`, which is not in use yet, the coming blocks that all other rooms have.
+pub(crate) fn join_unit_blocks(
+    case: &Case<'_>,
+    unit: UnitId,
+    room: RoomId,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    let shared = in_every_room(case.view, unit, Interval { start: case.at, end: ClusterTime::MAX })?;
+    if !shared.is_empty() {
+        let mut own: Vec<Block> = read(case.view, &room_blocks_key(room))?.unwrap_or_default();
+        own.retain(|block| shared.iter().all(|other| other.id != block.id));
+        let all: Vec<Block> = shared.into_iter().chain(own).take(BLOCKS_MAX).collect();
+        put(changes, room_blocks_key(room), &all);
+    }
+    Ok(())
+}
+
+fn in_every_room(view: &dyn View, unit: UnitId, during: Interval) -> Result<Vec<Block>, ViewFault> {
+    let mut in_use =
+        rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().filter(|(_, row)| row.retired_at.is_none());
+    let Some((first, _)) = in_use.next() else { return Ok(Vec::new()) };
+    let mut shared = blocks(view, Resource::Room(first), during)?;
+    for (room, _) in in_use {
+        if shared.is_empty() {
+            break;
+        }
+        let here = blocks(view, Resource::Room(room), during)?;
+        shared.retain(|block| here.iter().any(|other| other.id == block.id));
+    }
+    Ok(shared)
+}
