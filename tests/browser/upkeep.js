@@ -118,6 +118,13 @@ assert.deepEqual([person("renata").role, person("renata").roles], ["manager", ["
 await until(() => /PLT-2349/.test(run("plantao events")));
 await until(async () => (await text(renata, prontuario)).includes("dipirona"));
 assert.match(await text(renata, "/protecao"), /3-2-1/);
+
+// She cannot open a stranger's chart by merging it with that of her patient. An empty duplicate hides nothing.
+const [stranger, duplicate] = [await julia.register("Vera Cunha"), await julia.register("Ana Prato")];
+software(`record add --patient ${stranger} --unit centro --kind nota --authored 2020-01-01 --document nota.txt`);
+for (const [id, outro] of [[patient, stranger], [stranger, patient]])
+  assert.match((await renata.post("/juntar", { acao: "juntar", id, outro }, 403)).text, /Quem também atende/);
+await renata.post("/juntar", { acao: "juntar", id: patient, outro: duplicate });
 assert.match(await text(renata, "/documentos"), /Anexar documento/);
 await renata.post("/unidade", { acao: "salvar", tipo: "profissional", id: seat.profissional, nome: "Eduardo Rocha Neto" });
 await new Client("centro").post("/entrar", { usuario: "renata", senha: PASSWORD }, 422);
@@ -168,6 +175,7 @@ await submit(page, "Sim, encerrar");
 assert.equal((await julia.get("/agenda")).status, 303);
 const namesake = { acao: "convidar", usuario: "julia", nome: "Júlia Reis", perfil: "manager" };
 assert.match((await renata.post("/pessoas", namesake, 422)).text, /já foi de Júlia Lima/);
+assert.throws(() => run("plantao person invite julia --name 'Júlia Reis' --role reception --unit centro"), /PLT-1202/);
 const back = await renata.post("/pessoas", { acao: "redefinir", id: person("julia").id }, 200);
 await julia.accept(linkIn(back.text), "julia", false);
 

@@ -9,11 +9,12 @@ use crate::id::{ActorId, UnitId};
 use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
+use crate::row::put;
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
-use crate::view::{View, ViewFault};
+use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// Long enough for a weekend.
@@ -148,6 +149,9 @@ impl Rule for Manage {
             Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },
         };
         let mut done = Done::row(rows::person_key(row.id), &row);
+        if self.1 == Change::End {
+            drop_proposals_by(case.view, row.id, &mut done.changes)?;
+        }
         match (row.role, &self.1) {
             (Role::Manager, Change::End) => announce(case, &mut done.changes, Sensitive::ManagerEnded)?,
             (Role::Manager, Change::Reset(_)) => announce(case, &mut done.changes, Sensitive::ManagerReset)?,
@@ -155,6 +159,16 @@ impl Rule for Manage {
         }
         Ok(done)
     }
+}
+
+/// The person who proposes a promotion holds its link, which would let them back in once somebody confirms it.
+fn drop_proposals_by(view: &dyn View, leaving: ActorId, changes: &mut Changes) -> Result<(), ViewFault> {
+    for row in rows::people(view)? {
+        if row.id != leaving && row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == leaving) {
+            put(changes, rows::person_key(row.id), &PersonRow { proposal: None, ..row });
+        }
+    }
+    Ok(())
 }
 
 /// The name of a person whom a program named. The first one stays, so that a program cannot rewrite the trail.

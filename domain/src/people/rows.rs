@@ -120,7 +120,7 @@ pub struct EmergencyRow {
     /// Sealed under the patient's key.
     #[n(3)]
     pub reason: Sealed,
-    /// Never the clinician.
+    /// Not the clinician, if anybody else may review.
     #[n(4)]
     pub reviewed_by: Option<ActorId>,
 }

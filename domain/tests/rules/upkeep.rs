@@ -1,10 +1,11 @@
 //! Renaming and retiring entries of the directory, and changing people.
 
 use crate::world::*;
+use plantao_domain::agenda::{Block, BlockTime};
 use plantao_domain::command::{AppointmentState, Overlap, Tag};
 use plantao_domain::directory::{EntryId, Rename};
 use plantao_domain::notices::Sensitive;
-use plantao_domain::outcome::What;
+use plantao_domain::outcome::{Resource, What};
 use plantao_domain::people::*;
 use plantao_domain::retirement::Retire;
 use plantao_domain::rows::PersonRow;
@@ -335,4 +336,67 @@ fn a_restore_gives_back_no_role_or_unit_that_was_taken_away() {
     let wider = row(&world, 2);
     assert_eq!(first.clone().restored(wider.clone()), first);
     assert_eq!(wider.restored(first).access, Default::default());
+}
+
+#[test]
+fn a_room_that_comes_into_use_is_closed_on_the_units_holidays() {
+    let open_room = |n| Command::RegisterRoom { room: room(n), unit: unit(1), content: sealed("sala") };
+    let block = |id, place, hour| {
+        let block = Block { id: appointment(id), during: hours(hour, hour + 1), reason: sealed("feriado") };
+        Command::BlockTime(BlockTime {
+            resource: Resource::Room(room(place)),
+            block,
+            remove: false,
+            keep_bookings: None,
+        })
+    };
+    let is_free = |world: &World, place, hour| {
+        agenda::blocks(&world.rows, Resource::Room(room(place)), hours(hour, hour + 1)).unwrap().is_empty()
+    };
+    for level in [4, 5] {
+        let mut world = World::begun_at(level);
+        assert_eq!(code(world.send(open_room(10))), 0);
+        let mut commands = vec![block(91, 10, 20)];
+        for (id, _) in rows::rooms(&world.rows, Some(unit(1)), None, 100).unwrap() {
+            let place = (1..=10).find(|n| room(*n) == id).unwrap();
+            commands.push(block(90, place, 10));
+        }
+        for command in commands.into_iter().chain([open_room(11)]) {
+            assert_eq!(code(world.send(command)), 0);
+        }
+        assert_eq!([is_free(&world, 11, 10), is_free(&world, 11, 20)], [level < 5, true], "at level {level}");
+    }
+
+    let mut world = World::begun_at(5);
+    let others = rows::rooms(&world.rows, Some(unit(1)), None, 100).unwrap();
+    let mut commands = vec![open_room(10), retire(EntryId::Room(room(10)))];
+    commands.extend((1..10).filter(|n| others.iter().any(|(id, _)| *id == room(*n))).map(|n| block(90, n, 10)));
+    for command in commands.into_iter().chain([bring_back(EntryId::Room(room(10)))]) {
+        assert_eq!(code(world.send(command)), 0);
+    }
+    assert!(!is_free(&world, 10, 10));
+}
+
+#[test]
+fn nobody_reviews_the_own_emergency_access_while_somebody_else_can() {
+    let (mut world, operator) = (World::begun_at(5), who(Operator, None));
+    play(&mut world, [(operator, invite(1, &[Manager, Clinician], &[]), 0)]);
+    let review_own = |world: &mut World| {
+        let glass = Command::BreakGlass(BreakGlass(patient(1), sealed("motivo")));
+        assert_eq!(code(world.send_as(signed_in(1, Clinician), glass)), 0);
+        let at = rows::emergencies(&world.rows, time(0)).unwrap()[0].at;
+        code(world.send_as(signed_in(1, Manager), Command::ReviewEmergency(ReviewEmergency(at, person(1)))))
+    };
+    assert_eq!(review_own(&mut world), 0);
+    play(&mut world, [(operator, invite(2, &[Dpo], &[]), 0)]);
+    assert_eq!(review_own(&mut world), Rejection::NeedsSecondPerson.code());
+}
+
+#[test]
+fn a_person_who_leaves_takes_their_proposals_along() {
+    let (mut world, operator) = (clinic(), who(Operator, None));
+    play(&mut world, [(signed_in(1, Manager), assign(2, &[Manager], &[1]), 0)]);
+    assert!(row(&world, 2).proposal.is_some());
+    let confirm = (operator, settle(2, &[Manager], &[1], false), Rejection::OtherProposal.code());
+    play(&mut world, [(operator, manage(1, Change::End), 0), confirm]);
 }

@@ -99,11 +99,19 @@ async fn merge(visit: &Visit) -> Result<String, Problem> {
             Err(refused("Os dois cadastros têm o mesmo CPF.", "Apague o CPF do cadastro errado e separe de novo."))
         }
         Err(error) => Err(match Problem::from(error) {
-            denied if denied.status == StatusCode::FORBIDDEN => Problem {
-                fix: "Cadastros de outra unidade só são juntados pelo gestor de toda a rede.".to_owned(),
-                ..denied
-            },
+            denied if denied.status == StatusCode::FORBIDDEN => Problem { fix: why_denied(visit), ..denied },
             other => other,
         }),
+    }
+}
+
+fn why_denied(visit: &Visit) -> String {
+    let of_unit = "Cadastros de outra unidade só são juntados pelo gestor de toda a rede.";
+    let of_chart = "Quem também atende só junta prontuários que estão abertos para si, ou vazios. \
+        Peça a outro gestor ou à TI, ou abra antes o prontuário fechado pelo acesso de emergência.";
+    match (visit.is_clinician(), visit.person.unit_ids.is_empty()) {
+        (false, _) => of_unit.to_owned(),
+        (true, true) => of_chart.to_owned(),
+        (true, false) => format!("{of_unit} {of_chart}"),
     }
 }

@@ -74,7 +74,12 @@ impl Requests {
     /// See [`Error`].
     pub async fn files(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
         let is_chart = matches!(query.of, FilesOf::Documents(_));
-        let fits = |role| !is_chart || role == Role::Clinician || images::is_limited_to_terms(role);
+        // A professional who also works at the desk keeps the desk's view of a chart that is closed to them.
+        let is_closed = match query.of {
+            FilesOf::Documents(patient) if actor.through.is_some() => !self.treats(actor, patient)?,
+            _ => false,
+        };
+        let fits = |role| !is_chart || (role == Role::Clinician && !is_closed) || images::is_limited_to_terms(role);
         let actor = &self.in_role(actor, fits)?;
         let sees_terms_only = is_chart && images::is_limited_to_terms(actor.role);
         self.begin_list(actor, query.of, sees_terms_only).await?;

@@ -21,6 +21,7 @@ pub mod former_names;
 mod images;
 mod keys;
 mod late;
+mod merges;
 mod names;
 mod patient_labels;
 pub mod people;

@@ -4,11 +4,13 @@ use super::former_names::{FormerNames, rename};
 use super::seal::Binding;
 use super::{Error, Requests, content};
 use minicbor::{Decode, Encode};
+use plantao_client_core::words::fold;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::outcome::What;
 use plantao_domain::people::{Amend, Invite, oversees};
 use plantao_domain::rows::{self, EmergencyRow, PersonRow};
-use plantao_domain::{Actor, ActorId, ClusterTime, Command, Sealed};
+use plantao_domain::{Actor, ActorId, ClusterTime, Command, Rejection, Sealed};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind, Owner};
 use zeroize::Zeroizing;
 
@@ -46,9 +48,7 @@ impl Requests {
                 found.push((row, profile));
             }
         }
-        found.sort_by_cached_key(|(row, profile)| {
-            (row.ended_at.is_some(), plantao_client_core::words::fold(&profile.name))
-        });
+        found.sort_by_cached_key(|(row, profile)| (row.ended_at.is_some(), fold(&profile.name)));
         Ok(found)
     }
 
@@ -93,12 +93,17 @@ impl Requests {
         self.open_person(row.id, PROFILE, &row.profile)
     }
 
-    /// A person who comes back keeps the names that they had.
+    /// Only the same person may get an ended login back. A namesake would appear as the author of its old notes.
     pub(super) async fn invite_command(&self, invite: Invite, mut profile: Profile) -> Result<Command, Error> {
         let id = self.person_id("login", &profile.login)?;
         self.catch_up().await?;
-        if let Some(row) = rows::person(&**self.state(), id)? {
-            profile = self.renamed(self.profile(&row)?, profile.name);
+        if let Some(row) = rows::person(&**self.state(), id)?.filter(|row| row.ended_at.is_some()) {
+            let former = self.profile(&row)?;
+            if fold(&former.name) != fold(&profile.name) {
+                let taken = Rejection::Exists { what: What::Person };
+                return Err(Error::Rejected(taken, self.consensus().progress().index));
+            }
+            profile = former;
         }
         Ok(Command::InvitePerson(Invite { id, profile: self.seal_person(id, PROFILE, &profile)?, ..invite }))
     }

@@ -85,7 +85,9 @@ fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(Aud
             }
             if is_by_person_in(&entry, unit) && is_worth_copying(&entry) {
                 let version_before = entry.version.saturating_sub(1);
-                objects.entry((entry.module, entry.object)).or_insert((entry, 0)).1 = version_before;
+                // A merge must not hide that one of its registrations is new.
+                let is_merge = matches!(entry.action, Action::Merge | Action::Separate);
+                objects.entry((entry.module, entry.object, is_merge)).or_insert((entry, 0)).1 = version_before;
             }
         }
         if objects.len() > OBJECTS_MAX {

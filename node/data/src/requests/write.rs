@@ -86,6 +86,9 @@ impl Requests {
     ) -> Result<Written, Error> {
         let content_tag = self.with_keys(|| tag(self.keyring(), &actor, method, canonical))?;
         let command = self.command(draft).await?;
+        if let Command::MergePatients(merge) = &command {
+            Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
+        }
         self.propose(envelope(self.node(), header, content_tag, actor, command)).await
     }
 

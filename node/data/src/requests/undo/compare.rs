@@ -153,10 +153,12 @@ fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, 
     let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {
         return Ok(false);
     };
+    // As in the rules: from level 5 on, a person's CPF may stand in each of their merged registrations.
+    let own = if upgrade::level(view)? >= upgrade::LEVEL_HISTORIES { rows::same_person(view, id)? } else { vec![id] };
     let mut after = None;
     loop {
         let page = rows::patients_by_token(view, &cpf, after, rows::PAGE_ROWS_MAX)?;
-        if page.iter().any(|(holder, row)| row.unique && *holder != id) {
+        if page.iter().any(|(holder, row)| row.unique && !own.contains(holder)) {
             return Ok(true);
         }
         match page.last() {
