@@ -61,9 +61,18 @@ pub fn thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, ThumbnailEr
     }
     let small = match kind {
         ContentType::Jpeg => from_jpeg(image)?,
-        ContentType::Png => from_png(image)?,
+        ContentType::Png => from_png(image).map(|(small, orientation)| small.upright(orientation))?,
         _ => return Err(ThumbnailError::ContentType(kind)),
     };
+    encode(&small)
+}
+
+/// For the output of a HEIC decoder, which turns the pixels and still copies the photograph's EXIF orientation.
+fn thumbnail_of_upright_png(image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
+    encode(&from_png(image)?.0)
+}
+
+fn encode(small: &Small) -> Result<Vec<u8>, ThumbnailError> {
     let side = |pixels: u32| u16::try_from(pixels).map_err(|_| ThumbnailError::Encode);
     let mut out = Vec::new();
     jpeg_encoder::Encoder::new(&mut out, QUALITY)
@@ -162,7 +171,8 @@ impl JpegFrame {
     }
 }
 
-fn from_png(image: &[u8]) -> Result<Small, ThumbnailError> {
+/// The pixels as they are stored, and their EXIF orientation.
+fn from_png(image: &[u8]) -> Result<(Small, u8), ThumbnailError> {
     let limits = png::Limits { bytes: usize::try_from(DECODED_BYTES_MAX).unwrap_or(usize::MAX) };
     let mut decoder = png::Decoder::new_with_limits(std::io::Cursor::new(image), limits);
     decoder.set_transformations(png::Transformations::normalize_to_color8());
@@ -199,7 +209,7 @@ fn from_png(image: &[u8]) -> Result<Small, ThumbnailError> {
     // How it is turned may stand behind the pixels. What is damaged there costs no more than that.
     let _ = reader.finish();
     let orientation = reader.info().exif_metadata.as_deref().and_then(exif_orientation).unwrap_or(1);
-    shrink.finish().map(|small| small.upright(orientation)).ok_or(ThumbnailError::Decode)
+    shrink.finish().map(|small| (small, orientation)).ok_or(ThumbnailError::Decode)
 }
 
 /// Grey, grey with alpha, colour or colour with alpha, on white.

@@ -121,6 +121,8 @@ fn a_png_is_turned_upright_wherever_it_says_how() {
         drop(writer);
         let seen = Seen::of(&thumbnail(ContentType::Png, &image).unwrap());
         assert_eq!((seen.0, seen.1, seen.at(8, 1)), (160, 320, "white"), "behind the pixels: {is_behind}");
+        let of_heic = Seen::of(&thumbnail_of_upright_png(&image).unwrap());
+        assert_eq!((of_heic.0, of_heic.1, of_heic.at(1, 1)), (320, 160, "white"), "a HEIC is not turned twice");
     }
 }
 

@@ -6,7 +6,7 @@
 //! ```
 //! The child gets no key and no environment. It limits its own memory and CPU time before it reads a byte.
 
-use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail};
+use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail, thumbnail_of_upright_png};
 use plantao_domain::images::THUMBNAIL_BYTES_MAX;
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::process::{Resource, Rlimit, setrlimit};
@@ -116,7 +116,7 @@ pub fn serve() -> io::Result<()> {
     let mut image = Vec::with_capacity(SOURCE_BYTES_MAX + 1);
     io::stdin().take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut image)?;
     let made = match ContentType::sniff(&image) {
-        Some(ContentType::Heic) => thumbnail(ContentType::Png, &small_png_of_heic(&image)?),
+        Some(ContentType::Heic) => thumbnail_of_upright_png(&small_png_of_heic(&image)?),
         Some(kind) => thumbnail(kind, &image),
         None => Err(ThumbnailError::Decode),
     };
