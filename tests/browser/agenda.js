@@ -115,6 +115,12 @@ assert.deepEqual(sessions().appointments.map((one) => one.state), ["booked", "bo
 await series.undo();
 assert.deepEqual(sessions().appointments.map((one) => one.state), ["cancelled", "cancelled", "cancelled"]);
 
+// The reason of an encaixe holds for the first session, whose conflict the person has seen.
+await julia.book(carlos, first, "14:00", { dia: later(DAY, 7) });
+const squeezed = await change("/agendamento", booking(helena, { dia: later(DAY, 7), hora: "14:00", vezes: 2, cada: 1, encaixe: "Dor" }), eduardo);
+assert(squeezed.line.includes(`ocupado: ${written(later(DAY, 14))}`), squeezed.line);
+await squeezed.undo();
+
 // Lunch blocks one hour of each chosen day, and a holiday the whole unit.
 const monday = later(DAY, 28 - ((new Date(DAY).getUTCDay() + 6) % 7));
 /** @param {string} dia @param {string} hora */
@@ -138,6 +144,10 @@ assert.match(holiday.line, /Toda a unidade, .* o dia inteiro/);
 assert(!(await isFree(later(monday, 2), "08:00", visiting)));
 await holiday.undo();
 assert(await isFree(later(monday, 2), "08:00", visiting));
+await julia.post("/bloqueio", { novo: randomUUID(), de: "unidade", dia: later(monday, 3), modo: "inteiro", motivo: "Feriado" });
+const laser = { ...first, sala: randomUUID() };
+await renata.post("/unidade", { acao: "adicionar", tipo: "sala", novo: laser.sala, nome: "Sala de laser" });
+assert.deepEqual([await isFree(later(monday, 2), "08:00", laser), await isFree(later(monday, 3), "08:00", laser)], [true, false]);
 
 // A professional falls ill: the page lists all her patients, and blocks her all the same.
 await julia.book(carlos, first, "15:00");
@@ -162,6 +172,10 @@ await julia.post("/desfazer", outdated, 409);
 assert.match((await change("/desfazer", await readPlan())).line, /2 agendamentos voltaram/);
 assert.deepEqual([stored(joaos).state, stored(since).state], ["booked", "cancelled"]);
 
+const moved = await julia.book(helena, second, "07:00", { dia: later(DAY, 2) });
+await julia.post(`/agendamento?id=${moved}`, { versao: 1, ...second, dia: later(DAY, 3), hora: "07:00", minutos: 30 });
+assert.match(await read(`/desfazer?dia=${later(DAY, 2)}`), /Helena Dias · Foi para outro dia/);
+
 // The professional's own encaixe opens the chart once reception checks the patient in.
 const walkIn = await julia.register("Otávio Brandão");
 const encaixe = await eduardo.book(walkIn, first, "11:15", { encaixe: "Dor forte" });
@@ -174,7 +188,9 @@ assert(!(await opens()));
 
 // The list to copy back has what people did, and not what the clinic's software did itself.
 software("patient register --unit centro --name 'Veio do Sistema'");
+await renata.post("/juntar", { acao: "juntar", id: walkIn, outro: await julia.register("Otavio Brandao Neto") });
 const done = await read(`/mudancas?dia=${later(today, -1)}`);
+assert.equal(done.match(/Cadastros unidos/g).length, 1);
 assert.match(done, /Cadastros.*Otávio Brandão · Novo cadastro.*Agenda.*João Pedro Ramos · Novo agendamento .* 11:00–11:30.*Júlia Prado/);
 assert.doesNotMatch(done, /Veio do Sistema/);
 

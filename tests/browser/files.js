@@ -120,7 +120,14 @@ await sees(page, "por Eduardo Rocha: paciente errado <script>");
 await submit(page, "Restaurar");
 
 // A revoked consent closes the photographs and says so, and its term stays.
+run("echo termo >termo.txt");
+software(`consent grant --id antigo --patient ${patient} --unit centro --purpose clinical-images --from 2020-01-01 --document termo.txt`);
+await until(async () => (await eduardo.get(termos)).text.includes("01/01/2020"));
 await page.goto(origin("centro") + termos);
+await click(page, "Revogar…");
+await sees(page, "todos os 2 termos para fotos");
+await submit(page, "Revogar", { motivo: "a pedido" });
+await sees(page, "As fotos continuam abertas");
 await click(page, "Revogar…");
 await inspect("termos");
 await submit(page, "Revogar", { motivo: "a pedido" });
@@ -158,8 +165,26 @@ const seen = (await desk.get(documentos)).text;
 assert(seen.includes("termo.pdf") && seen.includes("laudo.pdf") && !seen.includes("Exames de sangue"));
 assert.equal(seen.match(/href="\/arquivo/g).length, 1, "only the term opens");
 assert.equal((await upload(desk, fotos, { tipo: "before" }, "rosto.jpg", Buffer.from("x"))).status, 403);
+run(`${world.software} file put termo.txt --patient ${patient} --kind termo`);
+await until(async () => (await desk.get(documentos)).text.includes("termo.txt"));
 await upload(renata, "/documentos?unidade=centro", { tipo: "contract" }, "aluguel.pdf", PDF);
 assert.match((await renata.get("/documentos?unidade=centro")).text, /aluguel.pdf/);
+
+// A program of another unit learns no name of a document, and a professional nothing of a chart that is closed to them.
+run("plantao pki issue --name centro --out . --role clinician --unit centro && echo positivo >biopsia.txt");
+run(`${world.software} file put biopsia.txt --patient ${patient} --unit jardins --kind report`);
+const listed = run(`plantao --cert centro.crt --key centro.key file list --patient ${patient} -o json`);
+assert(listed.includes("Exames de sangue") && !listed.includes("biopsia"), listed);
+const stranger = await desk.register("Vera Cunha");
+await upload(desk, `/documentos?paciente=${stranger}`, { tipo: "report" }, "laudo.pdf", PDF);
+const charts = (await eduardo.get("/mudancas?dia=2020-01-01")).text.split("Prontuários").at(-1);
+assert(charts.includes("Débora Conceição") && !charts.includes("Vera Cunha"));
+
+const both = await renata.invite("paula", "Paula Nunes", "reception", "centro");
+const paula = JSON.parse(run("plantao person list -o json")).people.find((one) => one.login === "paula");
+await renata.post("/pessoa", [["acao", "perfis"], ["id", paula.id], ["perfil", "reception"], ["perfil", "clinician"], ["unidades", software("unit list").units.find((one) => one.slug === "centro").id]]);
+assert.match((await both.get("/agenda")).text, /profissional de saúde/);
+assert.equal((await both.get(`/documentos?paciente=${stranger}`)).status, 200, "a second role takes no right away");
 
 // Neither the node nor the browser decodes a picture of 2,500 megapixels.
 await upload(eduardo, fotos, { tipo: "exam" }, "enorme.png", hugePicture());

@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// In the order in which they must be copied: a booking needs its patient.
 const SECTIONS: [&str; 3] = ["Cadastros", "Agenda", "Prontuários"];
@@ -74,9 +74,14 @@ async fn read(visit: &Visit) -> Result<List, Problem> {
     let slots: Vec<&v1::Slot> = histories.values().flat_map(History::slots).collect();
     directory.add_guests(visit, &slots).await?;
 
+    let mut merges = BTreeSet::new();
     let mut sections = SECTIONS.map(|title| (title, Vec::new()));
     for (change, last) in found.changes.iter().zip(&lasts) {
         let patient = patients.get(&last.patient_id);
+        // The trail has a merge once for each of its registrations.
+        if last.action == "merge" && !merges.insert(last.at_ms) {
+            continue;
+        }
         let (section, mut row) = match last.module() {
             v1::Module::Patients => (0, of_registration(change, last, patient)),
             v1::Module::Agenda if last.object_kind == "appointment" => {
@@ -99,7 +104,7 @@ async fn read(visit: &Visit) -> Result<List, Problem> {
 }
 
 /// Leaves out a booking that went to a unit which this person cannot read.
-async fn histories_of(visit: &Visit, changes: &[v1::Change]) -> Result<BTreeMap<Bytes, History>, Problem> {
+pub(super) async fn histories_of(visit: &Visit, changes: &[v1::Change]) -> Result<BTreeMap<Bytes, History>, Problem> {
     let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
     let (ids, mut found) = (Vec::from_iter(of_bookings.map(|one| one.object_id.clone())), BTreeMap::new());
     for some in ids.chunks(READS_AT_ONCE) {

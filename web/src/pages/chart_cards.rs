@@ -15,7 +15,7 @@ const SHOWN: usize = 3;
 /// A page leaves withdrawn files out after counting them.
 const ASKED: u32 = 8;
 const PURPOSES: [(Purpose, &str); 2] =
-    [(Purpose::ClinicalImages, "Fotos para tratamento"), (Purpose::Marketing, "Fotos para divulgação")];
+    [(Purpose::ClinicalImages, "Fotos para tratamento"), (Purpose::Marketing, "Mensagens de divulgação")];
 
 /// A list that could not be read is `None`. Its card says so, and the chart opens all the same.
 #[derive(Template)]

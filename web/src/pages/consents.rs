@@ -56,6 +56,17 @@ impl Page<'_> {
         self.visit.is_clinician() && self.visit.call.sight.can_write()
     }
 
+    /// Any one of them keeps all photographs open.
+    fn terms_for_images(&self) -> usize {
+        self.rows.iter().filter(|row| row.allows_images()).count()
+    }
+
+    /// Whether the person has just revoked a consent, and photographs are open although one for them is revoked.
+    fn is_revoked_in_part(&self) -> bool {
+        let is_withdrawn = |row: &Row| row.consent.revoked && names_images(&row.consent);
+        self.fields.get("feito") == "revogar" && self.terms_for_images() > 0 && self.rows.iter().any(is_withdrawn)
+    }
+
     /// Value, caption, and whether it is ticked.
     fn choices(&self) -> Vec<(&'static str, &'static str, bool)> {
         let ticked = ticked(self.fields);
@@ -73,7 +84,15 @@ fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
     }
 }
 
+fn names_images(consent: &v1::Consent) -> bool {
+    consent.purposes().any(|purpose| purpose == Purpose::ClinicalImages)
+}
+
 impl Row {
+    fn allows_images(&self) -> bool {
+        state(&self.consent) == VALID && names_images(&self.consent)
+    }
+
     fn of(visit: &Visit, consent: v1::Consent, documents: &[v1::File]) -> Self {
         let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
         let mut period = format!("Desde {}", files::day(visit, consent.valid_from_ms));
@@ -106,8 +125,7 @@ async fn list(visit: &Visit, patient_id: Bytes, read: v1::ReadOptions) -> Result
 pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     // The form before this one may have granted it a moment ago, through a node that has failed since.
     let read = if visit.call.head.method.is_safe() { LOCAL } else { LINEARIZABLE };
-    let covers =
-        |it: &v1::Consent| state(it) == VALID && it.purposes().any(|purpose| purpose == Purpose::ClinicalImages);
+    let covers = |it: &v1::Consent| state(it) == VALID && names_images(it);
     Ok(list(visit, patient_id, read).await?.into_iter().find(covers).and_then(|it| Id::from_wire(&it.id).ok()))
 }
 
@@ -186,10 +204,8 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     if !visit.is_clinician() {
         return Err(Problem::denied());
     }
-    let done = match body.read(&mut visit).await {
-        Ok(files) => visit.change(store(&visit, &files)).await,
-        Err(problem) => Err(problem),
-    };
+    let sent = body.read(&mut visit).await;
+    let done = visit.change(async { store(&visit, &sent?).await }).await;
     match upload::answer_script(&visit, done) {
         Err(problem) => {
             if !visit.call.fields.has("id") {

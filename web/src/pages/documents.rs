@@ -74,10 +74,8 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     if !may_add(&visit) {
         return Err(Problem::denied());
     }
-    let done = match body.read(&mut visit).await {
-        Ok(files) => visit.change(store(&visit, &files)).await,
-        Err(problem) => Err(problem),
-    };
+    let sent = body.read(&mut visit).await;
+    let done = visit.change(async { store(&visit, &sent?).await }).await;
     match upload::answer_script(&visit, done) {
         Err(problem) => {
             visit.call.fields.suggest("adicionar", 1);

@@ -100,14 +100,21 @@ impl Summary {
     pub(super) fn of(kind: &str, document: &[u8], authored_ms: i64, zone: &Zone) -> Self {
         let summary = Self { kind: words::kind(kind).to_owned(), ..Self::default() };
         let mut reader = Reader { summary, zone };
-        match serde_json::from_slice(document) {
-            Ok(Value::Object(resource)) => reader.read_resource(resource, authored_ms),
-            _ => {
-                let text = reader.text_or_file("Documento", document.to_vec());
-                reader.add("", text);
-            }
+        let text = decoded(document);
+        match (serde_json::from_str(&text), as_text(text.as_bytes())) {
+            (Ok(Value::Object(resource)), _) => reader.read_resource(resource, authored_ms),
+            (_, Some(text)) => reader.add("", text.trim().to_owned()),
+            _ => reader.summary.files.push(File { title: "Documento".to_owned(), bytes: document.to_vec() }),
         }
         reader.summary
+    }
+}
+
+/// Programs on Windows begin with a byte order mark, or write Latin-1. An allergy must be readable all the same.
+fn decoded(document: &[u8]) -> String {
+    match std::str::from_utf8(document) {
+        Ok(text) => text.trim_start_matches('\u{feff}').to_owned(),
+        Err(_) => document.iter().copied().map(char::from).collect(),
     }
 }
 

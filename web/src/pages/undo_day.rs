@@ -1,6 +1,7 @@
 //! *Desfazer mudanças deste dia*: the person chooses a time, reads the plan, and confirms exactly that plan.
 
 use super::agenda_view::View;
+use super::changes::histories_of;
 use super::directory::Directory;
 use super::patient_list::PatientList;
 use super::{history, occupancy, undo, words};
@@ -143,21 +144,29 @@ async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
     let (unit_id, since_ms) = (visit.unit.id.clone(), when::now_ms() - LATEST_MS);
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
     let changes = visit.cluster.list_unit_changes(request).await?.changes;
-    let bookings = occupancy::all_bookings(visit, visit.zone.days(day, 1)?).await?;
-    let mut of_day = Vec::new();
-    for v1::UnitChange { last, author_name, .. } in changes.into_iter().rev() {
-        let last = last.unwrap_or_default();
-        if let Some(booking) = bookings.iter().find(|booking| booking.id == last.object_id) {
-            of_day.push((last.at_ms, author_name, booking));
-        }
-    }
-    of_day.truncate(LATEST_MAX);
-    let patient_ids = of_day.iter().map(|(.., booking)| booking.patient_id.clone()).collect();
+    let during = visit.zone.days(day, 1)?;
+    let bookings = occupancy::all_bookings(visit, during.clone()).await?;
+    let lasts = changes.into_iter().rev().map(|change| (change.last.unwrap_or_default(), change.author_name));
+    let lasts: Vec<(v1::Change, String)> = lasts.filter(|(last, _)| last.object_kind == "appointment").collect();
+    let here = |last: &v1::Change| bookings.iter().find(|booking| booking.id == last.object_id);
+    // A booking that seems to have vanished was usually moved to another day.
+    let elsewhere = lasts.iter().map(|(last, _)| last).filter(|last| last.version > 1 && here(last).is_none());
+    let histories = histories_of(visit, &elsewhere.take(LATEST_MAX).cloned().collect::<Vec<_>>()).await?;
+    let has_left = |last: &v1::Change| {
+        histories
+            .get(&last.object_id)
+            .is_some_and(|found| found.slots().iter().any(|slot| during.contains(&slot.start_ms)))
+    };
+    let of_day = lasts.iter().filter_map(|(last, author)| match here(last) {
+        Some(booking) => Some((last, author, words::state(booking.state()).0)),
+        None => has_left(last).then_some((last, author, "Foi para outro dia")),
+    });
+    let of_day: Vec<_> = of_day.take(LATEST_MAX).collect();
+    let patient_ids = of_day.iter().map(|(last, ..)| last.patient_id.clone()).collect();
     let patients = PatientList::read(visit, patient_ids).await?;
-    let latest = of_day.iter().map(|(at_ms, author, booking)| {
-        let (moment, patient) = (visit.zone.short_moment(*at_ms), patients.name(&booking.patient_id));
-        let text = history::joined(&[&moment, &patient, words::state(booking.state()).0, author]);
-        Latest { text, before_ms: at_ms - 1 }
+    let latest = of_day.iter().map(|(last, author, state)| {
+        let (moment, patient) = (visit.zone.short_moment(last.at_ms), patients.name(&last.patient_id));
+        Latest { text: history::joined(&[&moment, &patient, state, author]), before_ms: last.at_ms - 1 }
     });
     Ok(latest.collect())
 }

@@ -109,7 +109,8 @@ async fn append(mut spool: Spool, block: Vec<u8>) -> Result<Spool, Problem> {
 /// Without folders and invisible characters. A long name keeps its end, which tells the type.
 fn file_name(sent: &str) -> String {
     let last = sent.rsplit(['/', '\\']).next().unwrap_or_default();
-    let name: Vec<char> = last.chars().filter_map(visible).collect();
+    // Browsers escape quotes in this way, and leave every other percent sign as it is.
+    let name: Vec<char> = last.replace("%22", "\"").chars().filter_map(visible).collect();
     String::from_iter(&name[name.len().saturating_sub(NAME_CHARS_MAX)..]).trim().to_owned()
 }
 

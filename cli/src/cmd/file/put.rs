@@ -103,7 +103,15 @@ impl Paper {
 }
 
 pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
-    let kind = args.kind.as_deref().unwrap_or(if args.consent.is_some() { KIND_OF_TERM } else { "other" });
+    let kind = match args.kind.as_deref() {
+        None if args.consent.is_some() => KIND_OF_TERM,
+        // The list shows the Portuguese words, so people type them.
+        Some("termo") => KIND_OF_TERM,
+        Some("laudo") => "report",
+        Some("contrato") => "contract",
+        None | Some("outro") => "other",
+        Some(kind) => kind,
+    };
     if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return Err(Failure::BadValue { field: "--kind", why: "it has 1 to 64 letters and digits".to_owned() });
     }

@@ -63,9 +63,9 @@ pub const fn ending(media_type: MediaType) -> &'static str {
 /// The ending under which a document of this name is safe to save. An unknown one becomes `bin`: it could name a person, or
 /// make a click run a script.
 pub fn document_ending(name: &str) -> &'static str {
-    const HARMLESS: [&str; 22] = [
+    const HARMLESS: [&str; 30] = [
         "pdf", "jpg", "jpeg", "png", "heic", "tif", "tiff", "dcm", "stl", "mp3", "mp4", "mov", "txt", "csv", "rtf",
-        "doc", "docx", "odt", "xls", "xlsx", "ods", "zip",
+        "doc", "docx", "odt", "xls", "xlsx", "ods", "ppt", "pptx", "odp", "zip", "webp", "ply", "p7s", "ofx", "eml",
     ];
     let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
     HARMLESS.into_iter().find(|known| known.eq_ignore_ascii_case(ending)).unwrap_or("bin")

@@ -91,7 +91,8 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
             appointment_id: id.clone(),
             patient_id: fields.id("paciente")?,
             slot: Some(slot.clone()),
-            encaixe_reason: fields.get("encaixe").to_owned(),
+            // The person has seen what occupies the first date, and nothing of the others.
+            encaixe_reason: if nth == 0 { fields.get("encaixe").to_owned() } else { String::new() },
             document: document.clone(),
         };
         match visit.cluster.book(request).await {

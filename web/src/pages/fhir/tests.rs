@@ -57,6 +57,9 @@ fn a_summary_says_everything_clinical_in_portuguese() {
     ] {
         assert_eq!(told(&resource), expected);
     }
+    for on_windows in [b"{\"code\": \"Lidoca\xedna\"}".as_slice(), "\u{feff}{\"code\": \"Lidocaína\"}".as_bytes()] {
+        assert_eq!(summary(on_windows).title, "Lidocaína");
+    }
     assert_eq!(summary(b"texto livre").facts[0].value, "texto livre");
     let pdf = summary(b"%PDF-1.4 only ASCII");
     assert!(pdf.facts.is_empty() && pdf.files[0].is_pdf());

@@ -157,7 +157,7 @@ async fn free_name(visit: &Visit, kind: EntryKind, id: &[u8]) -> Result<String, 
     if name.is_empty() {
         return Err(Problem::field("nome"));
     }
-    let is_namesake = |other: &str| fold(other) == fold(name);
+    let is_namesake = |other: &str| fold(other).split_whitespace().eq(fold(name).split_whitespace());
     let is_taken = if kind == EntryKind::Unit {
         visit.units.iter().any(|unit| unit.id != id && unit.retired_ms == 0 && is_namesake(&unit.name))
     } else {
