@@ -77,7 +77,7 @@ impl Internet {
     }
 
     /// A machine behind a router with the address 203.0.113.`host`, which forgets a connection after 30 s of silence, has no
-    /// NAT loopback, and drops large packets without a word.
+    /// NAT loopback, and drops large packets without a word. The machine uses Debian's congestion control, whatever the host's is.
     pub(crate) fn behind_nat(&mut self, machine: &str, host: u8, address: &str) {
         let (router, inside) = (format!("{machine}-router"), self.namespace(machine));
         self.public(&router, host);
@@ -87,7 +87,7 @@ impl Internet {
             &format!(
                 "ip link add lan type veth peer name eth0 netns {inside}; ip address add 192.168.0.1/24 dev lan; ip link set lan up
                  ip -n {inside} address add {address}/24 dev eth0; ip -n {inside} link set eth0 gso_max_segs 1 up
-                 ip -n {inside} route add default via 192.168.0.1
+                 ip -n {inside} route add default via 192.168.0.1 congctl cubic
                  nft 'table ip router {{
                      chain leaving {{ type nat hook postrouting priority srcnat; oifname wan masquerade fully-random; }}
                      chain forwarded {{ type nat hook prerouting priority dstnat; }}
@@ -114,18 +114,38 @@ impl Internet {
         self.shell(&format!("{machine}-router"), &rule);
     }
 
+    /// Runs `work` while the router of `machine` sends 4 Mbit/s and queues three seconds of data. Returns the median of that
+    /// queue in milliseconds, over the time in which there was one.
+    pub(crate) fn queue_on_a_slow_line(&self, machine: &str, work: impl FnOnce() + Send) -> u64 {
+        const BYTES_PER_MS: u64 = 500;
+        let (router, mut queued) = (format!("{machine}-router"), Vec::new());
+        self.shell(&router, "tc qdisc add dev wan root tbf rate 4mbit burst 4kb latency 3s");
+        std::thread::scope(|scope| {
+            let working = scope.spawn(work);
+            while !working.is_finished() {
+                let shown = self.shell(&router, "sleep 0.1; tc -json -statistics qdisc show dev wan");
+                let shown: serde_json::Value = serde_json::from_slice(&shown).unwrap();
+                queued.extend(shown[0]["backlog"].as_u64().filter(|bytes| *bytes > 0));
+            }
+        });
+        self.shell(&router, "tc qdisc delete dev wan root");
+        queued.sort_unstable();
+        queued[queued.len() / 2] / BYTES_PER_MS
+    }
+
     fn add(&mut self, machine: &str) {
         assert!(Command::new("ip").args(["netns", "add", &self.namespace(machine)]).status().unwrap().success());
         self.namespaces.push(self.namespace(machine));
         self.shell(machine, "ip link set lo up");
     }
 
-    fn shell(&self, machine: &str, script: &str) {
+    fn shell(&self, machine: &str, script: &str) -> Vec<u8> {
         let output = Command::new("ip")
             .args(["netns", "exec", &self.namespace(machine), "bash", "-ec", script])
             .output()
             .unwrap();
         assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
+        output.stdout
     }
 }
 

@@ -112,10 +112,15 @@ fn a_photograph_reaches_the_other_unit(site: &Site, software: &str) {
     let consent = "consent grant --id termo --patient ana --unit centro --purpose treatment,clinical-images --from '2020-01-01 09:00' \
                    --document termo.txt";
     fs::write(site.path("centro").join("termo.txt"), "Autorizo.").unwrap();
-    site.run(
-        "centro",
-        &format!("{software} {consent} && {software} image put exame.dcm --id exame --patient ana --consent termo"),
+    site.run("centro", &format!("{software} {consent}"));
+    let put = format!(
+        "{} image put exame.dcm --id exame --patient ana --consent termo",
+        software.replace(" --timeout 5", "")
     );
+    let mut sending = site.spawn("centro", &put);
+    let queue_ms = site.internet().queue_on_a_slow_line("centro", || drop(sending.succeed()));
+    println!("the router's queue during the upload: {queue_ms} ms");
+    assert!(queue_ms < 100, "a heartbeat would have waited {queue_ms} ms behind the photograph");
     site.run("jardins", &format!("mkdir fotos && {software} image get exame --out fotos"));
     let received = fs::read_dir(site.path("jardins").join("fotos")).unwrap().next().unwrap().unwrap();
     assert!(fs::read(received.path()).unwrap() == sent);

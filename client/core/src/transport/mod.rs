@@ -15,6 +15,7 @@ mod credentials;
 mod distrust;
 mod gather;
 mod guard;
+mod line;
 pub(crate) mod marks;
 mod race;
 mod revocation;
@@ -36,6 +37,7 @@ pub use credentials::{Credentials, CredentialsError, CredentialsFile, Credential
 pub use distrust::Distrust;
 pub use gather::Gathered;
 pub use guard::Guarded;
+pub use line::Line;
 pub use marks::Marks;
 pub use race::race;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};

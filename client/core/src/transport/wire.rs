@@ -1,6 +1,7 @@
 //! Sockets, from the operating system or from another provider such as a simulation. TLS and the layers above it work
 //! the same on both. No other file opens a socket.
 
+use super::line::Line;
 use super::race::race;
 use std::fmt;
 use std::future::Future;
@@ -97,24 +98,25 @@ impl Network {
         let addresses = tokio::net::lookup_host(address).await?;
         let attempts = addresses.map(|address| Box::pin(connect_tcp(address, send_buffer_bytes)) as Later<'_, _>);
         let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name has no address");
-        let tcp = race(attempts.collect(), ADDRESS_HEAD_START).await;
-        tcp.map(Stream::Tcp).map_err(|error| error.unwrap_or_else(no_address))
+        race(attempts.collect(), ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
     }
 }
 
-async fn connect_tcp(address: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<TcpStream> {
+async fn connect_tcp(address: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     if let Some(bytes) = send_buffer_bytes {
         // Before connecting: the system makes its windows by it.
         socket.set_send_buffer_size(bytes)?;
     }
-    if !address.ip().to_canonical().is_loopback() {
+    if !is_loopback(address) {
         // The handshake announces it, so it holds in both directions.
         socket2::SockRef::from(&socket).set_tcp_mss(SEGMENT_BYTES_MAX)?;
     }
-    let tcp = socket.connect(address).await?;
-    tcp.set_nodelay(true)?;
-    Ok(tcp)
+    Stream::of_tcp(socket.connect(address).await?, address, send_buffer_bytes)
+}
+
+fn is_loopback(address: SocketAddr) -> bool {
+    address.ip().to_canonical().is_loopback()
 }
 
 /// An open port.
@@ -151,8 +153,7 @@ impl Listener {
         match self {
             Self::Tcp(listener) => {
                 let (tcp, from) = listener.accept().await?;
-                tcp.set_nodelay(true)?;
-                Ok((Stream::Tcp(tcp), from))
+                Ok((Stream::of_tcp(tcp, from, None)?, from))
             }
             Self::Foreign(port) => {
                 let (socket, from) = port.accept().await?;
@@ -164,8 +165,10 @@ impl Listener {
 
 /// A connection, before TLS.
 pub enum Stream {
-    /// Of the operating system.
+    /// Of the operating system, within this computer.
     Tcp(TcpStream),
+    /// Of the operating system, to another computer.
+    Line(Box<Line>),
     /// Of somebody else.
     Foreign(Box<dyn Socket>),
 }
@@ -177,6 +180,11 @@ impl fmt::Debug for Stream {
 }
 
 impl Stream {
+    fn of_tcp(tcp: TcpStream, peer: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<Self> {
+        tcp.set_nodelay(true)?;
+        Ok(if is_loopback(peer) { Self::Tcp(tcp) } else { Self::Line(Box::new(Line::new(tcp, send_buffer_bytes))) })
+    }
+
     /// Where its other end is.
     ///
     /// # Errors
@@ -184,6 +192,7 @@ impl Stream {
     pub fn peer_addr(&self) -> io::Result<SocketAddr> {
         match self {
             Self::Tcp(tcp) => tcp.peer_addr(),
+            Self::Line(line) => line.tcp().peer_addr(),
             Self::Foreign(socket) => socket.peer_addr(),
         }
     }
@@ -211,6 +220,7 @@ impl AsyncRead for Stream {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Tcp(tcp) => Pin::new(tcp).poll_read(cx, buf),
+            Self::Line(line) => Pin::new(line).poll_read(cx, buf),
             Self::Foreign(socket) => Pin::new(socket).poll_read(cx, buf),
         }
     }
@@ -220,6 +230,7 @@ impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Self::Tcp(tcp) => Pin::new(tcp).poll_write(cx, buf),
+            Self::Line(line) => Pin::new(line).poll_write(cx, buf),
             Self::Foreign(socket) => Pin::new(socket).poll_write(cx, buf),
         }
     }
@@ -231,6 +242,7 @@ impl AsyncWrite for Stream {
     ) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Self::Tcp(tcp) => Pin::new(tcp).poll_write_vectored(cx, bufs),
+            Self::Line(line) => Pin::new(line).poll_write_vectored(cx, bufs),
             Self::Foreign(socket) => Pin::new(socket).poll_write_vectored(cx, bufs),
         }
     }
@@ -238,6 +250,7 @@ impl AsyncWrite for Stream {
     fn is_write_vectored(&self) -> bool {
         match self {
             Self::Tcp(tcp) => tcp.is_write_vectored(),
+            Self::Line(line) => line.is_write_vectored(),
             Self::Foreign(socket) => socket.is_write_vectored(),
         }
     }
@@ -245,6 +258,7 @@ impl AsyncWrite for Stream {
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Tcp(tcp) => Pin::new(tcp).poll_flush(cx),
+            Self::Line(line) => Pin::new(line).poll_flush(cx),
             Self::Foreign(socket) => Pin::new(socket).poll_flush(cx),
         }
     }
@@ -252,6 +266,7 @@ impl AsyncWrite for Stream {
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Tcp(tcp) => Pin::new(tcp).poll_shutdown(cx),
+            Self::Line(line) => Pin::new(line).poll_shutdown(cx),
             Self::Foreign(socket) => Pin::new(socket).poll_shutdown(cx),
         }
     }

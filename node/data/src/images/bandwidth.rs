@@ -11,10 +11,8 @@
 //! A chunk that passes is sent at the full speed of the link, and the pause follows it. The cap therefore holds over
 //! any period that is long compared with one chunk.
 //!
-//! Heartbeats do not wait behind a whole chunk, because calls over a link with a calendar use `transport::Lane::Thin`.
-//! Its windows and send buffer are 64 KiB, so at most 128 KiB of bulk data are in flight between the two nodes. That is
-//! 1 s at 1 Mbit/s, which is below the shortest election timeout of a node that hears nothing. Each heartbeat has the
-//! same delay, so their interval stays the same.
+//! Heartbeats do not wait behind a whole chunk, because each connection keeps its router's queue short
+//! (`transport::Line`). Calls over a link with a calendar also use `transport::Lane::Thin`, whose windows are 64 KiB.
 //!
 //! The operator must cap a link at both ends, because each end paces both what it requests and what it serves.
 

@@ -1,0 +1,275 @@
+//! Keeps the queue in a router short, so that an image does not delay the heartbeats of other connections.
+//!
+//! TCP sends until the router drops a packet, and the router of a slow line may hold seconds of data before it does.
+//! A connection cannot have more bytes under way than its send buffer holds, so each connection sizes that buffer itself:
+//!
+//! ```text
+//! buffer = the rate at which a full buffer drains × (2.5 × the round trip of the TLS handshake + 30 ms)
+//! ```
+//! While the line has room, bytes come back sooner than that, and the buffer grows. Once a queue forms, they come back
+//! later, and it shrinks. Several connections on one line settle at the same delay as one does.
+
+use socket2::SockRef;
+use std::io::{self, IoSlice};
+use std::mem::replace;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, Instant};
+use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
+use tokio::net::TcpStream;
+
+/// The delay that a connection may add to the shortest line. A heartbeat must be answered within 187 ms.
+const QUEUE_TIME: Duration = Duration::from_millis(30);
+/// About a quarter of a second of a line of 1 Mbit/s, which is too short to start an election.
+const BYTES_FIRST: u32 = 32 << 10;
+/// Four packets, as the system counts them.
+const BYTES_MIN: u32 = 8 << 10;
+/// The most that Linux gives a socket by itself.
+const BYTES_MAX: u32 = 4 << 20;
+/// One measurement changes the buffer by this factor at most.
+const STEP_MAX: u32 = 4;
+/// How long a connection competes with other programs, before it tests whether their queue is still there.
+const COMPETE_FOR: Duration = Duration::from_secs(30);
+/// Its buffer meanwhile.
+const BYTES_COMPETING: u32 = 512 << 10;
+
+/// A TCP connection that leaves the computer.
+pub struct Line {
+    tcp: TcpStream,
+    buffer: SendBuffer,
+}
+
+impl Line {
+    /// `bytes_max` bounds the send buffer further.
+    pub(super) fn new(tcp: TcpStream, bytes_max: Option<u32>) -> Self {
+        let line = Self { tcp, buffer: SendBuffer::new(bytes_max.unwrap_or(BYTES_MAX).max(BYTES_MIN)) };
+        line.resize(line.buffer.bytes);
+        line
+    }
+
+    pub(super) fn tcp(&self) -> &TcpStream {
+        &self.tcp
+    }
+
+    /// Linux doubles the size that it is given. If it refuses, the connection works with the buffer that it has.
+    fn resize(&self, bytes: u32) {
+        let _ = SockRef::from(&self.tcp).set_send_buffer_size(bytes as usize / 2);
+    }
+
+    /// Linux adds to an unsent packet, up to 64 KiB, without looking at the size of the buffer. `MSG_EOR` closes the packet.
+    fn poll_send(&self, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+        let flags = libc::MSG_EOR | libc::MSG_NOSIGNAL;
+        loop {
+            ready!(self.tcp.poll_write_ready(cx))?;
+            match self.tcp.try_io(Interest::WRITABLE, || SockRef::from(&self.tcp).send_vectored_with_flags(bufs, flags))
+            {
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+                sent => return Poll::Ready(sent),
+            }
+        }
+    }
+
+    fn note(&mut self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+        let size = match &written {
+            Poll::Ready(Ok(bytes)) => self.buffer.note_write(*bytes, Instant::now()),
+            Poll::Ready(Err(_)) => None,
+            Poll::Pending => self.buffer.note_full(Instant::now()),
+        };
+        if let Some(bytes) = size {
+            self.resize(bytes);
+        }
+        written
+    }
+}
+
+impl AsyncRead for Line {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let read = Pin::new(&mut self.tcp).poll_read(cx, buf);
+        if read.is_ready() && self.buffer.round_trip.is_none() {
+            self.buffer.round_trip = self.buffer.first_write.map(|at| at.elapsed());
+        }
+        read
+    }
+}
+
+impl AsyncWrite for Line {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(cx, &[IoSlice::new(buf)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bufs: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let bytes_max = self.buffer.bytes as usize / 4;
+        let is_large = bufs.iter().map(|buf| buf.len()).sum::<usize>() > bytes_max;
+        let written = match bufs.iter().find(|buf| !buf.is_empty()) {
+            Some(first) if is_large => self.poll_send(cx, &[IoSlice::new(first.get(..bytes_max).unwrap_or(first))]),
+            _ => self.poll_send(cx, bufs),
+        };
+        self.note(written)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        true
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.tcp).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.tcp).poll_shutdown(cx)
+    }
+}
+
+/// Decides the size of a send buffer from the times at which it is full.
+struct SendBuffer {
+    bytes: u32,
+    bytes_max: u32,
+    first_write: Option<Instant>,
+    /// From the first write to the next read. In a TLS handshake that is one round trip at either end.
+    round_trip: Option<Duration>,
+    /// The last measurement found even the smallest buffer too large.
+    is_starved: bool,
+    /// Set while other programs fill the router's queue.
+    competes_until: Option<Instant>,
+    /// `None` after a change of size, because the next refill then says nothing about the line.
+    refill: Option<Refill>,
+    drained_bytes: u64,
+    drained_time: Duration,
+}
+
+/// From one moment at which the buffer is full to the next. What is written meanwhile equals what the line has delivered.
+struct Refill {
+    full_at: Instant,
+    first_write: Option<Instant>,
+    bytes: u64,
+}
+
+impl SendBuffer {
+    fn new(bytes_max: u32) -> Self {
+        Self {
+            bytes: BYTES_FIRST.min(bytes_max),
+            bytes_max,
+            first_write: None,
+            round_trip: None,
+            is_starved: false,
+            competes_until: None,
+            refill: None,
+            drained_bytes: 0,
+            drained_time: Duration::ZERO,
+        }
+    }
+
+    /// Returns the new size when the time to compete has ended.
+    fn note_write(&mut self, bytes: usize, now: Instant) -> Option<u32> {
+        self.first_write.get_or_insert(now);
+        if let Some(refill) = &mut self.refill {
+            refill.first_write.get_or_insert(now);
+            refill.bytes += bytes as u64;
+        }
+        self.competes_until.take_if(|until| *until <= now).map(|_| self.set(BYTES_FIRST))
+    }
+
+    /// Returns the new size when enough has been measured.
+    fn note_full(&mut self, now: Instant) -> Option<u32> {
+        if self.competes_until.is_some() {
+            return None;
+        }
+        if let Some(refill) = &self.refill {
+            let (waited, took) = (refill.first_write? - refill.full_at, now - refill.full_at);
+            // A writer that mostly had nothing to send has measured itself, not the line.
+            if waited * 2 >= took {
+                self.drained_bytes += refill.bytes;
+                self.drained_time += took;
+            }
+        }
+        self.refill = Some(Refill { full_at: now, first_write: None, bytes: 0 });
+        // Not 1 ×, because the system counts its bookkeeping into the buffer, which on a slow line takes almost half.
+        let time_wanted = self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME;
+        let wanted =
+            (u128::from(self.drained_bytes) * time_wanted.as_micros()).checked_div(self.drained_time.as_micros())?;
+        let wanted = u32::try_from(wanted).unwrap_or(u32::MAX);
+        // A line with much room shows it sooner, and a new connection should not start slowly.
+        let time_needed = if wanted > self.bytes * 3 / 2 { time_wanted / 2 } else { time_wanted };
+        if self.drained_time < time_needed {
+            return None;
+        }
+        (self.drained_bytes, self.drained_time) = (0, Duration::ZERO);
+        let was_starved = replace(&mut self.is_starved, self.bytes == BYTES_MIN && wanted < BYTES_MIN / 2);
+        if was_starved && self.is_starved {
+            // So few bytes cause no queue. Yielding to the program that does would starve an upload and help no heartbeat.
+            self.competes_until = Some(now + COMPETE_FOR);
+            return Some(self.set(BYTES_COMPETING));
+        }
+        Some(self.set(wanted.clamp(self.bytes / STEP_MAX, self.bytes * STEP_MAX)))
+    }
+
+    fn set(&mut self, bytes: u32) -> u32 {
+        self.refill = None;
+        self.bytes = bytes.clamp(BYTES_MIN, self.bytes_max);
+        self.bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROUND_TRIP: Duration = Duration::from_millis(20);
+
+    /// Sends for `seconds` over a line of `rate` bytes a second, behind a queue of `foreign` that other programs keep.
+    /// Returns the bytes that arrived.
+    fn send(buffer: &mut SendBuffer, now: &mut Instant, seconds: u64, rate: u64, foreign: Duration) -> u64 {
+        let (end, mut arrived) = (*now + Duration::from_secs(seconds), 0);
+        while *now < end {
+            let under_way = Duration::from_micros(u64::from(buffer.bytes) * 1_000_000 / rate).max(ROUND_TRIP + foreign);
+            // The system wakes the writer when a third of the buffer is free.
+            let third = buffer.bytes / 3;
+            *now += under_way / 3;
+            arrived += u64::from(third);
+            buffer.note_write(third as usize, *now);
+            buffer.note_full(*now);
+        }
+        arrived
+    }
+
+    fn connected() -> (SendBuffer, Instant) {
+        (SendBuffer { round_trip: Some(ROUND_TRIP), ..SendBuffer::new(BYTES_MAX) }, Instant::now())
+    }
+
+    #[test]
+    fn a_line_of_any_speed_is_used_fully_and_its_queue_stays_short() {
+        let (mut buffer, mut now) = connected();
+        for rate in [250_000, 25_000_000, 125_000, 6_000_000] {
+            send(&mut buffer, &mut now, 40, rate, Duration::ZERO);
+            let arrived = send(&mut buffer, &mut now, 10, rate, Duration::ZERO);
+            let delay_ms = u64::from(buffer.bytes) * 1_000 / rate;
+            assert!(arrived > rate * 9 && delay_ms <= 90, "at {rate} B/s: {arrived} bytes in 10 s, {delay_ms} ms");
+        }
+    }
+
+    #[test]
+    fn a_queue_of_another_program_starves_no_upload_and_is_forgotten() {
+        let (mut buffer, mut now) = connected();
+        let arrived = send(&mut buffer, &mut now, 100, 250_000, Duration::from_millis(500));
+        assert!(arrived > 250_000 * 80, "{arrived} bytes in 100 s");
+        send(&mut buffer, &mut now, 35, 250_000, Duration::ZERO);
+        assert!(buffer.bytes < 25_000, "{} bytes", buffer.bytes);
+    }
+
+    #[test]
+    fn a_pause_of_the_writer_does_not_count_as_a_slow_line() {
+        let (mut buffer, mut now) = connected();
+        send(&mut buffer, &mut now, 10, 6_000_000, Duration::ZERO);
+        let before = buffer.bytes;
+        for _ in 0..5 {
+            buffer.note_write(1_000, now + Duration::from_millis(1));
+            now += Duration::from_secs(60);
+            buffer.note_full(now);
+        }
+        assert_eq!(buffer.bytes, before);
+    }
+}
