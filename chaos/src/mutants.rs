@@ -63,7 +63,15 @@ pub(crate) struct Mutants {
     ground: Ground,
 }
 
+/// A seed, and the name of its profile.
+type Run = (u64, &'static str);
+
 impl Mutants {
+    /// A storm leaves the nodes no time to delete a chunk, so the mistake in deleting one is looked for in calm.
+    fn profile_of(&self, bug: Bug) -> &'static str {
+        if bug == Bug::EpochIgnored { Profile::Calm } else { self.profile }.name()
+    }
+
     /// A line of progress, for people only.
     fn tell(&self, line: &str) {
         if self.output == Output::Table {
@@ -123,13 +131,15 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     let is_planted = memchr::memmem::find(&std::fs::read(&program)?, MARK.as_bytes()).is_some();
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
-    let controls: BTreeSet<u64> = (arguments.seed..).take(usize::try_from(arguments.controls)?).collect();
+    let first_seeds = (arguments.seed..).take(usize::try_from(arguments.controls)?);
+    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, arguments.profile.name())).collect();
     control(arguments, &program, &permits, &controls).await?;
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut under_way = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
         let seeds = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
-        let commands = seeds.map(|seed| (seed, words(arguments, seed, Some(bug)))).collect();
+        let commands =
+            seeds.map(|seed| (seed, words(arguments, (seed, arguments.profile_of(bug)), Some(bug)))).collect();
         let (program, permits) = (program.clone(), Arc::clone(&permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
@@ -143,7 +153,8 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
         fates.insert(nth, fate);
     }
     let bugs: Vec<Fate> = fates.into_values().collect();
-    let catching: BTreeSet<u64> = bugs.iter().filter_map(|fate| fate.seed).collect();
+    let run_of = |fate: &Fate| Some((fate.seed?, arguments.profile_of(Bug::named(fate.bug)?)));
+    let catching: BTreeSet<Run> = bugs.iter().filter_map(run_of).collect();
     control(arguments, &program, &permits, &(&catching - &controls)).await?;
     let controls = controls.union(&catching).count();
     let survived: Vec<&str> = bugs.iter().filter(|fate| fate.seed.is_none()).map(|fate| fate.bug).collect();
@@ -162,11 +173,12 @@ async fn control(
     arguments: &Mutants,
     program: &Path,
     permits: &Arc<Semaphore>,
-    seeds: &BTreeSet<u64>,
+    runs: &BTreeSet<Run>,
 ) -> anyhow::Result<()> {
     let mut under_way = JoinSet::new();
-    for &seed in seeds {
-        let (words, program, permits) = (words(arguments, seed, None), program.to_owned(), Arc::clone(permits));
+    for &(seed, profile) in runs {
+        let (words, program, permits) =
+            (words(arguments, (seed, profile), None), program.to_owned(), Arc::clone(permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
             one(program, words, seed, SEED_TIME_MAX).await
@@ -180,12 +192,11 @@ async fn control(
     Ok(())
 }
 
-fn words(arguments: &Mutants, seed: u64, bug: Option<Bug>) -> Vec<String> {
+fn words(arguments: &Mutants, (seed, profile): Run, bug: Option<Bug>) -> Vec<String> {
     let nodes = nodes_of(&arguments.nodes, seed).to_string();
     let (seed, seconds) = (seed.to_string(), arguments.duration.to_string());
-    let mut words = ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", arguments.profile.name()]
-        .map(str::to_owned)
-        .to_vec();
+    let mut words =
+        ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();
     words.extend(["--healing", "8", "--first-only", "--faults"].map(str::to_owned));
     words.push(FAULTS.map(Kind::name).join(","));
     words.extend(bug.into_iter().flat_map(|bug| ["--bug".to_owned(), bug.name().to_owned()]));

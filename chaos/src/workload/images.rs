@@ -42,8 +42,9 @@ const HASTE: [Duration; 2] = [Duration::from_millis(60), Duration::from_millis(2
 /// Chunks that nobody names are condemned ten to thirteen seconds after they came, and unlinked four to six later, where seconds
 /// stand for days; in this span the same content comes again for the same patient, which needs the very chunks.
 const RETURN: [Duration; 2] = [Duration::from_millis(11_500), Duration::from_millis(17_500)];
-/// An upload that returns is interrupted once, for so long. Its chunks have receipts meanwhile, and no part names them yet.
-const INTERRUPTION: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
+/// An upload that returns is interrupted once, for longer than a condemned chunk is kept. Its chunks have receipts meanwhile, and
+/// no part names them yet.
+const INTERRUPTION: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(6)];
 /// How long consents may take: a network that was just made.
 const CONSENT_TRIES: u32 = 60;
 /// Yesterday, for every clock that a run may have.
@@ -206,6 +207,8 @@ struct Left {
     content: u64,
     patient: Id,
     consent: Id,
+    /// Image and unit of an upload that was only interrupted, and goes on with the same ids.
+    interrupted: Option<(Id, Id)>,
 }
 
 /// One program.
@@ -307,7 +310,7 @@ impl<W: World> Photographer<W> {
     }
 
     async fn store(&mut self, stop: &AtomicBool) {
-        if let Some(left) = self.left.last() {
+        if let Some(left) = self.left.iter().rfind(|left| left.interrupted.is_none()) {
             // In vain before, or forgotten.
             self.give_up(left.upload).await;
         }
@@ -318,12 +321,13 @@ impl<W: World> Photographer<W> {
             None if is_hasty => (CARELESS_CONTENTS + self.chance.below(1 << 16), self.clinic.consent(&mut self.chance)),
             None => (self.chance.below(CONTENTS), self.clinic.consent(&mut self.chance)),
         };
-        let image_id = self.chance.id();
+        let resumed = returning.and_then(|left| left.interrupted);
+        let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.chance.id(), self.clinic.unit(&mut self.chance)));
         let new = NewImage {
             upload_id: upload_id(image_id),
             image_id,
             patient_id,
-            unit_id: self.clinic.unit(&mut self.chance),
+            unit_id,
             visit_id: None,
             consent_id,
             kind: "antes".to_owned(),
@@ -336,7 +340,7 @@ impl<W: World> Photographer<W> {
         let stored = Stored { content: number, acknowledged_ns: None };
         self.album.with(|pages| pages.stored.insert(new.image_id, stored));
         let bytes = content(self.seed, number);
-        let mut is_interrupted = self.is_careless && returning.is_some();
+        let is_interrupted = self.is_careless && returning.is_some() && resumed.is_none();
         loop {
             let [least, most] = if is_hasty || is_interrupted { HASTE } else { PATIENCE };
             let patience = self.chance.between(least, most);
@@ -353,11 +357,8 @@ impl<W: World> Photographer<W> {
                 Ok(Err(error)) => self.judge(new.image_id, &error),
                 Err(_) => {}
             }
-            if std::mem::take(&mut is_interrupted) {
-                tokio::time::sleep(self.chance.between(INTERRUPTION[0], INTERRUPTION[1])).await;
-                continue;
-            }
             match self.chance.below(100) {
+                _ if is_interrupted => break,
                 // The same ids again, as a program does that was started anew; whoever is told to stop leaves it.
                 0..60 if !is_hasty && !stop.load(Ordering::Relaxed) => {}
                 0..85 => break self.give_up(new.upload_id).await,
@@ -365,10 +366,12 @@ impl<W: World> Photographer<W> {
             }
             tokio::time::sleep(self.chance.between(PAUSE[0], PAUSE[1])).await;
         }
-        let after = self.chance.between(RETURN[0], RETURN[1]) * self.pace;
+        let [least, most] = if is_interrupted { INTERRUPTION } else { RETURN };
+        let after = self.chance.between(least, most) * self.pace;
         let due_ns = self.world.now_ns().saturating_add(nanos(after));
         let (upload, patient, consent) = (new.upload_id, patient_id, consent_id);
-        self.left.push(Left { due_ns, upload, content: number, patient, consent });
+        let interrupted = is_interrupted.then_some((image_id, unit_id));
+        self.left.push(Left { due_ns, upload, content: number, patient, consent, interrupted });
     }
 
     /// What an upload may be told while faults come, and what not.
