@@ -424,7 +424,11 @@ impl Status {
         let once =
             cut.filter(|link| link.from_node_id < link.to_node_id || !is_cut(link.to_node_id, link.from_node_id));
         once.map(|link| {
-            let (from, to) = (link.from_node_id, link.to_node_id);
+            let (mut from, mut to) = (link.from_node_id, link.to_node_id);
+            // Calling the address of a node behind NAT would test nothing.
+            if is_cut(to, from) && !self.is_called(to) && self.is_called(from) {
+                (from, to) = (to, from);
+            }
             Say::LinkCut(CutLink {
                 from: name(from),
                 to: name(to),

@@ -442,6 +442,7 @@ impl LocalNetwork {
         let mut contexts = Contexts { current: Some(CONTEXT.to_owned()), ..Contexts::default() };
         contexts.contexts.insert(CONTEXT.to_owned(), self.context("sistema"));
         contexts.contexts.insert(format!("{CONTEXT}-auditoria"), self.context("auditor"));
+        contexts.contexts.insert(format!("{CONTEXT}-operador"), self.context("operador"));
         contexts.save(&self.contexts_file()).map_err(Error::Contexts)
     }
 

@@ -101,6 +101,13 @@ impl Status {
         Topology::new(ids(|node| votes(node.member.role())), &ids(|node| node.alive), self.links.values())
     }
 
+    /// Whether some node reaches this one at its address.
+    pub(super) fn is_called(&self, id: u64) -> bool {
+        self.links
+            .values()
+            .any(|link| link.to_node_id == id && link.reachable && !link.reverse && link.relay_node_id == 0)
+    }
+
     pub(super) fn name(&self, id: u64) -> String {
         self.node(id).map_or_else(|| id.to_string(), Node::name)
     }

@@ -187,6 +187,15 @@ fn check_tells_good_from_degraded_from_lost() {
     assert_eq!(Status::merge(&lost()).unwrap().spare(), None);
 }
 
+#[test]
+fn a_cut_link_is_tested_towards_the_end_that_can_be_called() {
+    let mut asked = cut();
+    let links = asked.iter_mut().flat_map(|one| &mut one.answer.as_mut().unwrap().links);
+    links.filter(|link| link.to_node_id == 2).for_each(|link| link.reverse = true);
+    let told = Status::merge(&asked).unwrap().cut_links(&|_| String::new());
+    assert!(matches!(&told[..], [Say::LinkCut(link)] if link.address == "10.0.0.1:7001"), "{told:?}");
+}
+
 // `resume` and `switchover` need a leader, and no node is stopped that could be started.
 #[test]
 fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {

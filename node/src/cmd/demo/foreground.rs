@@ -126,6 +126,10 @@ fn what_to_try(network: &LocalNetwork, day: Option<&str>) -> String {
         ("bench book --clients 16 --seconds 10".to_owned(), "agendamentos por segundo"),
         ("digest".to_owned(), "as três cópias são iguais?"),
         ("-c demo-auditoria audit list".to_owned(), "quem viu o quê"),
+        (
+            "-c demo-operador person list".to_owned(),
+            "quem entra na página; person confirm é a segunda pessoa de um convite",
+        ),
     ] {
         text.push_str(&format!("  # {meaning}\n  {plantao} {command}\n"));
     }
