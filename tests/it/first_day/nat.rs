@@ -119,8 +119,7 @@ fn a_photograph_reaches_the_other_unit(site: &Site, software: &str) {
     );
     let mut sending = site.spawn("centro", &put);
     let queue_ms = site.internet().queue_on_a_slow_line("centro", || drop(sending.succeed()));
-    println!("the router's queue during the upload: {queue_ms} ms");
-    assert!(queue_ms < 100, "a heartbeat would have waited {queue_ms} ms behind the photograph");
+    assert!(queue_ms < 150, "a heartbeat would have waited {queue_ms} ms behind the photograph");
     site.run("jardins", &format!("mkdir fotos && {software} image get exame --out fotos"));
     let received = fs::read_dir(site.path("jardins").join("fotos")).unwrap().next().unwrap().unwrap();
     assert!(fs::read(received.path()).unwrap() == sent);

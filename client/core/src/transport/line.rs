@@ -4,31 +4,37 @@
 //! A connection cannot have more bytes under way than its send buffer holds, so each connection sizes that buffer itself:
 //!
 //! ```text
-//! buffer = the rate at which a full buffer drains × (2.5 × the round trip of the TLS handshake + 30 ms)
+//! buffer = the rate at which a full buffer drains × (2.5 × the round trip of the TLS handshake + 30 ms, or 100 ms)
 //! ```
 //! While the line has room, bytes come back sooner than that, and the buffer grows. Once a queue forms, they come back
 //! later, and it shrinks. Several connections on one line settle at the same delay as one does.
+//!
+//! The delay may also come from another program, or from a radio link. Shrinking then helps no heartbeat and starves the
+//! upload. So a connection whose buffer stays at its minimum competes for a while, as any other does.
 
 use socket2::SockRef;
 use std::io::{self, IoSlice};
-use std::mem::replace;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::TcpStream;
 
-/// The delay that a connection may add to the shortest line. A heartbeat must be answered within 187 ms.
+/// What a connection may add to a long round trip.
 const QUEUE_TIME: Duration = Duration::from_millis(30);
+/// What it may make of a short one. A heartbeat must be answered within 187 ms.
+const DELAY_MIN: Duration = Duration::from_millis(100);
 /// About a quarter of a second of a line of 1 Mbit/s, which is too short to start an election.
 const BYTES_FIRST: u32 = 32 << 10;
-/// Four packets, as the system counts them.
-const BYTES_MIN: u32 = 8 << 10;
+/// The least that Linux allows: about two packets.
+const BYTES_MIN: u32 = 4_608;
 /// The most that Linux gives a socket by itself.
 const BYTES_MAX: u32 = 4 << 20;
 /// One measurement changes the buffer by this factor at most.
 const STEP_MAX: u32 = 4;
-/// How long a connection competes with other programs, before it tests whether their queue is still there.
+/// How long a buffer stays at its minimum. A queue of this connection's own has drained by then.
+const YIELD_FOR: Duration = Duration::from_secs(2);
+/// How long a connection competes, before it tests whether that is still needed.
 const COMPETE_FOR: Duration = Duration::from_secs(30);
 /// Its buffer meanwhile.
 const BYTES_COMPETING: u32 = 512 << 10;
@@ -131,14 +137,21 @@ struct SendBuffer {
     first_write: Option<Instant>,
     /// From the first write to the next read. In a TLS handshake that is one round trip at either end.
     round_trip: Option<Duration>,
-    /// The last measurement found even the smallest buffer too large.
-    is_starved: bool,
-    /// Set while other programs fill the router's queue.
-    competes_until: Option<Instant>,
+    mode: Mode,
     /// `None` after a change of size, because the next refill then says nothing about the line.
     refill: Option<Refill>,
     drained_bytes: u64,
     drained_time: Duration,
+}
+
+#[derive(Clone, Copy)]
+enum Mode {
+    /// The buffer follows the rate.
+    Following,
+    /// The buffer can shrink no further.
+    AtMinimum { since: Instant },
+    /// The delay is not this connection's own.
+    Competing { until: Instant },
 }
 
 /// From one moment at which the buffer is full to the next. What is written meanwhile equals what the line has delivered.
@@ -155,8 +168,7 @@ impl SendBuffer {
             bytes_max,
             first_write: None,
             round_trip: None,
-            is_starved: false,
-            competes_until: None,
+            mode: Mode::Following,
             refill: None,
             drained_bytes: 0,
             drained_time: Duration::ZERO,
@@ -170,14 +182,12 @@ impl SendBuffer {
             refill.first_write.get_or_insert(now);
             refill.bytes += bytes as u64;
         }
-        self.competes_until.take_if(|until| *until <= now).map(|_| self.set(BYTES_FIRST))
+        let has_ended = matches!(self.mode, Mode::Competing { until } if until <= now);
+        has_ended.then(|| self.set(BYTES_FIRST, Mode::Following))
     }
 
     /// Returns the new size when enough has been measured.
     fn note_full(&mut self, now: Instant) -> Option<u32> {
-        if self.competes_until.is_some() {
-            return None;
-        }
         if let Some(refill) = &self.refill {
             let (waited, took) = (refill.first_write? - refill.full_at, now - refill.full_at);
             // A writer that mostly had nothing to send has measured itself, not the line.
@@ -188,28 +198,29 @@ impl SendBuffer {
         }
         self.refill = Some(Refill { full_at: now, first_write: None, bytes: 0 });
         // Not 1 ×, because the system counts its bookkeeping into the buffer, which on a slow line takes almost half.
-        let time_wanted = self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME;
-        let wanted =
-            (u128::from(self.drained_bytes) * time_wanted.as_micros()).checked_div(self.drained_time.as_micros())?;
-        let wanted = u32::try_from(wanted).unwrap_or(u32::MAX);
+        let delay = (self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME).max(DELAY_MIN);
+        let rate = (u128::from(self.drained_bytes) * 1_000_000).checked_div(self.drained_time.as_micros())?;
+        let wanted = u32::try_from(rate * delay.as_millis() / 1_000).unwrap_or(u32::MAX);
         // A line with much room shows it sooner, and a new connection should not start slowly.
-        let time_needed = if wanted > self.bytes * 3 / 2 { time_wanted / 2 } else { time_wanted };
-        if self.drained_time < time_needed {
-            return None;
-        }
-        (self.drained_bytes, self.drained_time) = (0, Duration::ZERO);
-        let was_starved = replace(&mut self.is_starved, self.bytes == BYTES_MIN && wanted < BYTES_MIN / 2);
-        if was_starved && self.is_starved {
-            // So few bytes cause no queue. Yielding to the program that does would starve an upload and help no heartbeat.
-            self.competes_until = Some(now + COMPETE_FOR);
-            return Some(self.set(BYTES_COMPETING));
-        }
-        Some(self.set(wanted.clamp(self.bytes / STEP_MAX, self.bytes * STEP_MAX)))
+        let time_needed = if wanted > self.bytes * 3 / 2 { delay / 2 } else { delay };
+        (self.drained_time >= time_needed).then(|| self.decide(wanted, now))
     }
 
-    fn set(&mut self, bytes: u32) -> u32 {
-        self.refill = None;
-        self.bytes = bytes.clamp(BYTES_MIN, self.bytes_max);
+    fn decide(&mut self, wanted: u32, now: Instant) -> u32 {
+        let wanted = wanted.clamp(self.bytes / STEP_MAX, self.bytes * STEP_MAX);
+        let (bytes, mode) = match self.mode {
+            Mode::Competing { .. } => (self.bytes, self.mode),
+            _ if wanted > BYTES_MIN => (wanted, Mode::Following),
+            Mode::Following => (BYTES_MIN, Mode::AtMinimum { since: now }),
+            Mode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
+            Mode::AtMinimum { .. } => (BYTES_COMPETING, Mode::Competing { until: now + COMPETE_FOR }),
+        };
+        self.set(bytes, mode)
+    }
+
+    fn set(&mut self, bytes: u32, mode: Mode) -> u32 {
+        (self.refill, self.drained_bytes, self.drained_time) = (None, 0, Duration::ZERO);
+        (self.bytes, self.mode) = (bytes.clamp(BYTES_MIN, self.bytes_max), mode);
         self.bytes
     }
 }
@@ -243,21 +254,23 @@ mod tests {
     #[test]
     fn a_line_of_any_speed_is_used_fully_and_its_queue_stays_short() {
         let (mut buffer, mut now) = connected();
-        for rate in [250_000, 25_000_000, 125_000, 6_000_000] {
+        for rate in [250_000, 25_000_000, 70_000, 6_000_000] {
             send(&mut buffer, &mut now, 40, rate, Duration::ZERO);
             let arrived = send(&mut buffer, &mut now, 10, rate, Duration::ZERO);
             let delay_ms = u64::from(buffer.bytes) * 1_000 / rate;
-            assert!(arrived > rate * 9 && delay_ms <= 90, "at {rate} B/s: {arrived} bytes in 10 s, {delay_ms} ms");
+            assert!(arrived > rate * 9 && delay_ms <= 120, "at {rate} B/s: {arrived} bytes in 10 s, {delay_ms} ms");
         }
     }
 
     #[test]
     fn a_queue_of_another_program_starves_no_upload_and_is_forgotten() {
-        let (mut buffer, mut now) = connected();
-        let arrived = send(&mut buffer, &mut now, 100, 250_000, Duration::from_millis(500));
-        assert!(arrived > 250_000 * 80, "{arrived} bytes in 100 s");
-        send(&mut buffer, &mut now, 35, 250_000, Duration::ZERO);
-        assert!(buffer.bytes < 25_000, "{} bytes", buffer.bytes);
+        for foreign_ms in [50, 100, 200, 500] {
+            let (mut buffer, mut now) = connected();
+            let arrived = send(&mut buffer, &mut now, 100, 1_000_000, Duration::from_millis(foreign_ms));
+            assert!(arrived > 80_000_000, "behind {foreign_ms} ms: {arrived} bytes in 100 s");
+            send(&mut buffer, &mut now, 35, 1_000_000, Duration::ZERO);
+            assert!(buffer.bytes <= 110_000, "after {foreign_ms} ms: {} bytes", buffer.bytes);
+        }
     }
 
     #[test]
