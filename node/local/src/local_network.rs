@@ -13,8 +13,10 @@
 //! node does inside: it is started, asked and killed as an operator would.
 
 pub mod checks;
+mod cutting;
 mod error;
 mod layout;
+mod links;
 pub mod load;
 mod membership;
 mod node;
@@ -22,6 +24,7 @@ mod process;
 
 pub use error::Error;
 pub use layout::{Endpoints, Engine, NodeSpec, Timers};
+pub use links::{Links, Route};
 pub use node::Node;
 pub use process::{Ready, owner_ended, parse_ready, resident_bytes};
 
@@ -34,6 +37,7 @@ use process::{Program, Running};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long a node may take to say that it is ready, to stop, or to join: a slow machine, not a promise.
@@ -99,6 +103,8 @@ pub struct LocalNetwork {
     nodes: Vec<Node>,
     /// The position of the only node that can be called, if the others are behind NAT.
     hub: Option<usize>,
+    /// Set once connections between nodes pass relays.
+    links: Option<Arc<Links>>,
 }
 
 impl LocalNetwork {
@@ -109,16 +115,21 @@ impl LocalNetwork {
     /// When anything fails; what was started is killed, what was written stays for a look.
     pub async fn create(directory: &Path, options: &NetworkOptions) -> Result<Self, Error> {
         let mut network = Self::begin(directory, options)?;
-        for (spec, endpoints) in options.nodes.iter().zip(layout::pick_endpoints(options.nodes.len(), &[])?) {
-            network.prepare(spec.clone(), endpoints)?;
-        }
-        for at in 0..network.nodes.len() {
-            network.admit(at).await?;
-            network.start(at).await?;
-            network.settle().await?;
-        }
-        network.publish()?;
+        network.populate(&options.nodes).await?;
         Ok(network)
+    }
+
+    /// The second half of [`Self::create`]: gives a network that has only begun its nodes, and starts them.
+    pub async fn populate(&mut self, nodes: &[NodeSpec]) -> Result<(), Error> {
+        for (spec, endpoints) in nodes.iter().zip(layout::pick_endpoints(nodes.len(), &[])?) {
+            self.prepare(spec.clone(), endpoints)?;
+        }
+        for at in 0..self.nodes.len() {
+            self.admit(at).await?;
+            self.start(at).await?;
+            self.settle().await?;
+        }
+        self.publish()
     }
 
     /// Opens the network that [`Self::create`] made in `directory`; nothing runs yet.
@@ -134,11 +145,12 @@ impl LocalNetwork {
             id: node.id,
             endpoints: node.endpoints,
             through: Vec::new(),
+            has_relay: false,
             running: None,
         });
         let nodes = nodes.collect();
         let cluster = description.cluster.parse().map_err(|_| Error::NotANetwork { path: directory.clone() })?;
-        Ok(Self { program, cluster, timers: description.timers, settings, nodes, directory, hub: None })
+        Ok(Self { program, cluster, timers: description.timers, settings, nodes, directory, hub: None, links: None })
     }
 
     /// Whether `directory` holds a finished network.
@@ -214,11 +226,15 @@ impl LocalNetwork {
 
     /// Starts a node's process, and does not wait. One that runs is left alone.
     pub fn spawn(&mut self, at: usize) -> Result<(), Error> {
-        let (program, settings) = (self.program_of(at)?, self.settings.clone());
-        let node = self.node_mut(at)?;
+        let (program, mut settings) = (self.program_of(at)?, self.settings.clone());
+        settings.extend(self.move_behind_relay(at)?);
+        let node = self.nodes.get_mut(at).ok_or(Error::NoSuchNode)?;
         // A process that ended by itself must not pass for one that runs.
         if !node.running.as_mut().is_some_and(Running::runs) {
             node.running = Some(Running::spawn(&program, &node.spec.name, &node.files, &settings)?);
+        }
+        if let Some((links, process)) = self.links.as_ref().zip(node.pid()) {
+            links.is(node.name(), process);
         }
         Ok(())
     }

@@ -49,6 +49,10 @@ pub enum Error {
     /// Every port that was tried is taken.
     #[error("no free ports on 127.0.0.1 were found")]
     NoPorts,
+    #[error("cannot start a relay between nodes")]
+    Relay(#[source] io::Error),
+    #[error("this network was started without relays, so its links cannot be cut")]
+    NoRelays,
     /// The program.
     #[error("cannot start a process of {}", program.display())]
     Spawn {

@@ -24,6 +24,7 @@ impl LocalNetwork {
             program: options.program.clone(),
             cluster: options.cluster.clone(),
             hub: None,
+            links: None,
             timers: options.timers,
             settings: options.settings.clone(),
             nodes: Vec::new(),
@@ -37,7 +38,7 @@ impl LocalNetwork {
     pub fn prepare(&mut self, spec: NodeSpec, endpoints: Endpoints) -> Result<usize, Error> {
         let files = NodeFiles::of(&self.directory, &spec.name);
         files.write(&spec, &endpoints, self.timers)?;
-        self.nodes.push(Node { spec, id: 0, endpoints, files, through: Vec::new(), running: None });
+        self.nodes.push(Node { spec, id: 0, endpoints, files, through: Vec::new(), has_relay: false, running: None });
         Ok(self.nodes.len() - 1)
     }
 

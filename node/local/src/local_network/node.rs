@@ -13,6 +13,7 @@ pub struct Node {
     pub(super) files: NodeFiles,
     /// Words before the program in each of its commands.
     pub(super) through: Vec<String>,
+    pub(super) has_relay: bool,
     pub(super) running: Option<Running>,
 }
 

@@ -1,0 +1,248 @@
+//! Relays between nodes, which cut or delay a link without any privilege.
+//!
+//! ```text
+//! other nodes ─► relay, at the address that the network knows ─► the node's peer port
+//! ```
+//! All nodes share one machine, so a relay tells who calls by the process that owns the other end of the connection
+//! (`/proc/net/tcp` gives the socket's inode, `/proc/<pid>/fd` its owner). Linux only, as the daemon is. A tunnel also
+//! runs over such connections, so a node whose links are all cut has no way around them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read, Write};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::thread;
+use std::time::{Duration, Instant};
+
+const PIECE_BYTES_MAX: usize = 64 << 10;
+/// Pieces that travel on a delayed link at once. A sender that is faster waits.
+const PIECES_UNDER_WAY_MAX: usize = 256;
+
+/// Which nodes there are, which links are cut or slow, and what runs over them.
+#[derive(Debug, Default)]
+pub struct Links(Mutex<State>);
+
+/// What one relay connects.
+#[derive(Clone, Debug)]
+pub struct Route {
+    /// The node at whose place every caller stands. `None`: the calling process decides.
+    pub caller: Option<String>,
+    /// The node that listens at `target`.
+    pub callee: String,
+    pub listen: SocketAddr,
+    pub target: SocketAddr,
+}
+
+/// Two names in alphabetical order, because a link has no direction.
+type Link = [String; 2];
+
+#[derive(Debug, Default)]
+struct State {
+    processes: BTreeMap<String, u32>,
+    cut: BTreeSet<Link>,
+    delays: BTreeMap<Link, Duration>,
+    /// By the number of the connection.
+    open: BTreeMap<u64, (Link, [TcpStream; 2])>,
+    connections: u64,
+}
+
+impl Links {
+    /// Starts a relay that runs until the process ends, and gives its address.
+    pub fn relay(self: &Arc<Self>, route: Route) -> io::Result<SocketAddr> {
+        let listener = TcpListener::bind(route.listen)?;
+        let (address, links) = (listener.local_addr()?, Arc::clone(self));
+        thread::spawn(move || {
+            for caller in listener.incoming().flatten() {
+                let (links, route) = (Arc::clone(&links), route.clone());
+                // The caller notices a failure by its closed connection.
+                thread::spawn(move || links.carry(&route, &caller));
+            }
+        });
+        Ok(address)
+    }
+
+    /// The process that is node `name` now.
+    pub fn is(&self, name: &str, process: u32) {
+        self.state().processes.insert(name.to_owned(), process);
+    }
+
+    /// Cuts the link between two nodes, both ways, and what runs over it.
+    pub fn cut(&self, a: &str, b: &str) {
+        let mut state = self.state();
+        state.cut.insert(link(a, b));
+        state.close(&link(a, b));
+    }
+
+    /// Mends the link between two nodes.
+    pub fn mend_between(&self, a: &str, b: &str) {
+        self.state().cut.remove(&link(a, b));
+    }
+
+    /// Mends every link.
+    pub fn mend(&self) {
+        self.state().cut.clear();
+    }
+
+    /// Gives a link this round trip time. Its connections are closed, and the nodes make new ones.
+    pub fn delay(&self, a: &str, b: &str, round_trip: Duration) {
+        let mut state = self.state();
+        state.delays.insert(link(a, b), round_trip / 2);
+        state.close(&link(a, b));
+    }
+
+    /// Connections that run now between two nodes.
+    pub fn open_between(&self, a: &str, b: &str) -> usize {
+        let wanted = link(a, b);
+        self.state().open.values().filter(|(link, _)| *link == wanted).count()
+    }
+
+    fn carry(&self, route: &Route, caller: &TcpStream) -> io::Result<()> {
+        let name = match &route.caller {
+            Some(name) => name.clone(),
+            None => self.owner(caller)?,
+        };
+        let (link, callee) = (link(&name, &route.callee), TcpStream::connect(route.target)?);
+        caller.set_nodelay(true)?;
+        callee.set_nodelay(true)?;
+        let ends = [caller.try_clone()?, callee.try_clone()?];
+        let Some((number, delay)) = self.state().admit(link, ends) else { return Ok(()) };
+        thread::scope(|scope| {
+            scope.spawn(|| pour(&callee, caller, delay));
+            pour(caller, &callee, delay);
+        });
+        self.state().open.remove(&number);
+        Ok(())
+    }
+
+    /// The node that made this connection; empty for any other program.
+    fn owner(&self, connection: &TcpStream) -> io::Result<String> {
+        let inode = socket_inode(connection.peer_addr()?, connection.local_addr()?);
+        let processes = self.state().processes.clone();
+        let found = processes.into_iter().find(|(_, process)| inode.is_some_and(|inode| owns(*process, inode)));
+        Ok(found.map(|(name, _)| name).unwrap_or_default())
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    /// Gives the connection's number and its delay in each direction, unless the link is cut.
+    fn admit(&mut self, link: Link, ends: [TcpStream; 2]) -> Option<(u64, Duration)> {
+        if self.cut.contains(&link) {
+            return None;
+        }
+        let delay = self.delays.get(&link).copied().unwrap_or_default();
+        self.connections += 1;
+        self.open.insert(self.connections, (link, ends));
+        Some((self.connections, delay))
+    }
+
+    fn close(&mut self, closed: &Link) {
+        for (_, (_, ends)) in self.open.extract_if(.., |_, (link, _)| link == closed) {
+            ends.iter().for_each(hang_up);
+        }
+    }
+}
+
+fn link(a: &str, b: &str) -> Link {
+    [a.min(b).to_owned(), a.max(b).to_owned()]
+}
+
+/// Copies one direction until either end closes, and then closes both.
+fn pour(from: &TcpStream, mut to: &TcpStream, delay: Duration) {
+    if delay.is_zero() {
+        read_pieces(from, |piece| to.write_all(piece).is_ok());
+    } else {
+        let (sender, under_way) = mpsc::sync_channel(PIECES_UNDER_WAY_MAX);
+        thread::scope(|scope| {
+            scope.spawn(move || read_pieces(from, |piece| sender.send((Instant::now(), piece.to_vec())).is_ok()));
+            for (sent, piece) in under_way {
+                thread::sleep(delay.saturating_sub(sent.elapsed()));
+                if to.write_all(&piece).is_err() {
+                    break;
+                }
+            }
+            hang_up(from);
+        });
+    }
+    hang_up(to);
+    hang_up(from);
+}
+
+fn read_pieces(mut from: &TcpStream, mut pass_on: impl FnMut(&[u8]) -> bool) {
+    let mut buffer = vec![0; PIECE_BYTES_MAX];
+    while let Ok(count) = from.read(&mut buffer) {
+        if count == 0 || !pass_on(&buffer[..count]) {
+            break;
+        }
+    }
+}
+
+/// It fails only if the connection is closed already.
+fn hang_up(end: &TcpStream) {
+    let _ = end.shutdown(Shutdown::Both);
+}
+
+fn hex(address: SocketAddr) -> String {
+    let SocketAddr::V4(address) = address else { return String::new() };
+    format!("{:08X}:{:04X}", u32::from_le_bytes(address.ip().octets()), address.port())
+}
+
+fn socket_inode(local: SocketAddr, remote: SocketAddr) -> Option<u64> {
+    let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
+    let (local, remote) = (hex(local), hex(remote));
+    table.lines().find_map(|line| {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        (fields.get(1) == Some(&local.as_str()) && fields.get(2) == Some(&remote.as_str()))
+            .then(|| fields.get(9)?.parse().ok())
+            .flatten()
+    })
+}
+
+fn owns(process: u32, inode: u64) -> bool {
+    let wanted = format!("socket:[{inode}]");
+    std::fs::read_dir(format!("/proc/{process}/fd"))
+        .into_iter()
+        .flatten()
+        .flatten()
+        .any(|entry| std::fs::read_link(entry.path()).is_ok_and(|target| target.to_str() == Some(wanted.as_str())))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn echoes(mut connection: &TcpStream) -> bool {
+        connection.write_all(b"x").and_then(|()| connection.read_exact(&mut [0])).is_ok()
+    }
+
+    #[test]
+    fn a_link_is_cut_mended_and_delayed_for_the_process_that_calls() {
+        let server = TcpListener::bind("127.0.0.1:0").unwrap();
+        let (listen, target) = ("127.0.0.1:0".parse().unwrap(), server.local_addr().unwrap());
+        thread::spawn(move || {
+            for connection in server.incoming().flatten() {
+                thread::spawn(move || io::copy(&mut &connection, &mut &connection));
+            }
+        });
+        let links = Arc::new(Links::default());
+        links.is("jardins", std::process::id());
+        let relay = links.relay(Route { caller: None, callee: "centro".to_owned(), listen, target }).unwrap();
+        let call = || TcpStream::connect(relay).unwrap();
+
+        let first = call();
+        links.cut("centro", "cofre");
+        assert!(echoes(&first));
+        links.cut("centro", "jardins");
+        assert!(!echoes(&first) && !echoes(&call()));
+
+        links.mend_between("jardins", "centro");
+        links.delay("jardins", "centro", Duration::from_millis(50));
+        let began = Instant::now();
+        assert!(echoes(&call()));
+        assert!(began.elapsed() >= Duration::from_millis(50));
+    }
+}
