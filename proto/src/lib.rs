@@ -6,6 +6,7 @@
 
 pub mod limits;
 pub mod person;
+pub mod provisional;
 pub mod refusal;
 pub mod strict;
 

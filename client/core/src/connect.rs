@@ -14,12 +14,13 @@ use crate::transport::{
     self, ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
     Target, TlsVersions,
 };
+use plantao_proto::provisional;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 use std::time::SystemTime;
-use tonic::metadata::MetadataMap;
+use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::transport::Channel;
 
 /// Most connections to one endpoint.
@@ -187,6 +188,7 @@ pub struct Cluster {
     lane: usize,
     /// Names the person of each call.
     person: Option<Arc<MetadataMap>>,
+    accepts_provisional: bool,
 }
 
 impl fmt::Debug for Cluster {
@@ -263,7 +265,13 @@ impl Cluster {
             })
             .collect::<Result<_, OpenError>>()?;
         let shared = Shared { endpoints, admin, policy: options.retry.clone(), clock: NetworkClock::default() };
-        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0, person: None })
+        Ok(Self {
+            shared: Arc::new(shared),
+            current: Arc::default(),
+            lane: 0,
+            person: None,
+            accepts_provisional: false,
+        })
     }
 
     /// The public endpoints, `host:port`, in order.
@@ -309,6 +317,7 @@ impl Cluster {
             current: Arc::new(AtomicUsize::new(nth % count)),
             lane: nth / count,
             person: self.person.clone(),
+            accepts_provisional: self.accepts_provisional,
         }
     }
 
@@ -335,7 +344,13 @@ impl Cluster {
             policy: self.shared.policy.clone(),
             clock: self.shared.clock.clone(),
         };
-        Ok(Self { shared: Arc::new(shared), current: Arc::default(), lane: 0, person: None })
+        Ok(Self {
+            shared: Arc::new(shared),
+            current: Arc::default(),
+            lane: 0,
+            person: None,
+            accepts_provisional: false,
+        })
     }
 
     /// The same connections, beginning where this one is, with a choice of its own: what holds on to one node for a
@@ -352,12 +367,24 @@ impl Cluster {
         })
     }
 
+    /// The same connections, with each call opted in to provisional work. The caller must then look at
+    /// [`Written::is_provisional`](crate::Written::is_provisional) and at `Image::provisional`.
+    #[must_use]
+    pub fn accepting_provisional(&self) -> Self {
+        Self { accepts_provisional: true, ..self.clone() }
+    }
+
+    /// Whether its calls opt in to provisional work.
+    pub fn accepts_provisional(&self) -> bool {
+        self.accepts_provisional
+    }
+
     pub(crate) fn request<M>(&self, message: M) -> tonic::Request<M> {
-        tonic::Request::from_parts(
-            self.person.as_deref().cloned().unwrap_or_default(),
-            tonic::Extensions::default(),
-            message,
-        )
+        let mut metadata = self.person.as_deref().cloned().unwrap_or_default();
+        if self.accepts_provisional {
+            metadata.insert(provisional::KEY, MetadataValue::from_static(provisional::OPT_IN));
+        }
+        tonic::Request::from_parts(metadata, tonic::Extensions::default(), message)
     }
 
     /// Its deadlines.

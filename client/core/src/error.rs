@@ -106,6 +106,8 @@ pub struct Refusal {
     pub request_id: Id,
     /// The network's clock, milliseconds UTC, where the request was refused for its time limit and no copy of it was done.
     pub clock_ms: Option<i64>,
+    /// The forecast of one node refused it, not the network.
+    pub is_provisional: bool,
 }
 
 impl Refusal {
@@ -124,6 +126,7 @@ impl Refusal {
             index,
             request_id,
             clock_ms: (rejection.clock_ms != 0).then_some(rejection.clock_ms),
+            is_provisional: rejection.provisional,
         }
     }
 }

@@ -12,6 +12,7 @@
 //! the cluster stores unencrypted anyway.
 
 mod calls;
+mod keep;
 mod media_type;
 mod outcome;
 mod put;
@@ -54,10 +55,16 @@ fn next_upload(first: Id, nth: u32) -> Id {
 
 /// Whether an acknowledgement says that the image was not there before.
 pub fn is_new(committed: &v1::ImageCommitted) -> bool {
-    matches!(
-        committed.outcome.as_ref().and_then(|outcome| outcome.outcome.as_ref()),
-        Some(v1::write_outcome::Outcome::Confirmed(confirmed)) if confirmed.changed
-    )
+    match committed.outcome.as_ref().and_then(|outcome| outcome.outcome.as_ref()) {
+        Some(v1::write_outcome::Outcome::Confirmed(confirmed)) => confirmed.changed,
+        Some(v1::write_outcome::Outcome::Provisional(provisional)) => provisional.changed,
+        _ => false,
+    }
+}
+
+/// The id of the request with which a file waits in an outbox, for `Cluster::get_results`.
+pub fn provisional_request_id(image: Id) -> Id {
+    id_for_label(LabelKind::Upload, &format!("{image} provisional"))
 }
 
 /// How many chunks an image of so many bytes has; at most 2,048.

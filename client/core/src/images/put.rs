@@ -2,7 +2,7 @@
 
 use super::outcome::{Progress, PutError, PutOptions};
 use super::source::{ImageSource, Reading};
-use super::uploader::{Described, Uploader};
+use super::uploader::Described;
 use super::{IMAGE_BYTES_MAX, guess, upload_id};
 use crate::connect::Cluster;
 use crate::id::Id;
@@ -78,6 +78,8 @@ impl Cluster {
     /// Goes on after any cut, on any node, with the same ids; a program that begins again with the same ids goes on as
     /// well, and finds an image there that is there. Holds three chunks at most.
     ///
+    /// For a cluster that accepts provisional work, the file may only wait in an outbox: `Image::provisional` says so.
+    ///
     /// # Errors
     /// See [`PutError`]. Only [`crate::Error::Unknown`] leaves it open whether the image is there.
     pub async fn put_image_with(
@@ -108,7 +110,7 @@ impl Cluster {
             ..Default::default()
         };
         let file = Described { id: image.image_id, first_upload: image.upload_id, description };
-        Box::pin(Uploader::new(self, file, source, options, tell).run()).await
+        Box::pin(self.upload_or_keep(file, source, options, tell)).await
     }
 
     /// Stores a document, with the promises of [`Self::put_image_with`].
@@ -135,7 +137,7 @@ impl Cluster {
             ..Default::default()
         };
         let file = Described { id: document.id, first_upload: upload_id(document.id), description };
-        Box::pin(Uploader::new(self, file, source, options, tell).run()).await
+        Box::pin(self.upload_or_keep(file, source, options, tell)).await
     }
 }
 

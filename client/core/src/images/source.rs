@@ -97,6 +97,15 @@ impl Reading {
         Self { bytes: source.bytes(), source, hasher: Some(Sha256::new()), hashed: 0 }
     }
 
+    /// The same source, from its start.
+    pub(super) fn again(&self) -> Self {
+        Self::new(Arc::clone(&self.source))
+    }
+
+    pub(super) fn source(&self) -> &Arc<dyn ImageSource> {
+        &self.source
+    }
+
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }

@@ -56,6 +56,7 @@ const CODE_EXISTS: u32 = 1202;
 const CODES_RESUME: [u32; 5] = [CODE_UPLOAD_CLOSED, CODE_LEASE_OVER, 1620, 1626, 1627];
 
 /// A file as its sender describes it.
+#[derive(Clone)]
 pub(super) struct Described {
     pub(super) id: Id,
     pub(super) first_upload: Id,

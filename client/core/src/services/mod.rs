@@ -19,6 +19,7 @@ mod lead;
 mod members;
 mod notices;
 mod once;
+mod outbox;
 mod pages;
 mod people;
 mod public;
@@ -50,6 +51,10 @@ pub const LINEARIZABLE: v1::ReadOptions =
 /// A read of whatever the node has, of any age.
 pub const LOCAL: v1::ReadOptions = v1::ReadOptions { consistency: v1::Consistency::Local as i32, staleness_ms_max: 0 };
 
+/// As [`LINEARIZABLE`]. For a cluster that accepts provisional work, a node with such work answers from its forecast instead.
+pub const FRESHEST: v1::ReadOptions =
+    v1::ReadOptions { consistency: v1::Consistency::Unspecified as i32, staleness_ms_max: 0 };
+
 /// A write that was done, or that found everything as it wanted it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Written {
@@ -68,6 +73,10 @@ pub struct Written {
     pub request_id: Id,
     /// How many tries it took.
     pub attempts: u32,
+    /// It only waits in the outbox of one node: `version` is provisional, and `index` is 0.
+    pub is_provisional: bool,
+    /// A silent unit may have given the same slot away.
+    pub unit_is_silent: bool,
 }
 
 impl Cluster {
@@ -143,9 +152,11 @@ pub(crate) fn timed<M>(message: M, timeout: Duration) -> Request<M> {
 fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>) -> Result<(Written, T), Error> {
     let (outcome, told) = answered.message;
     // "Too late" says that this try came too late; an earlier one may have been in time, and what became of it
-    // is kept only until then.
+    // is kept only until then. A node that is cut off does not know what became of it either.
     match written(outcome, request_id, answered.attempts) {
-        Err(Error::Refused(refusal)) if refusal.code == CODE_EXPIRED && answered.doubtful => {
+        Err(Error::Refused(refusal))
+            if (refusal.code == CODE_EXPIRED || refusal.is_provisional) && answered.doubtful =>
+        {
             let last = Answer {
                 grpc: Code::Ok,
                 message: refusal.message,
@@ -172,6 +183,19 @@ pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempt
             conflict: None,
             request_id,
             attempts,
+            is_provisional: false,
+            unit_is_silent: confirmed.unit_is_silent,
+        }),
+        v1::write_outcome::Outcome::Provisional(provisional) => Ok(Written {
+            version: provisional.version,
+            changed: provisional.changed,
+            kept_content: v1::KeptContent::Unspecified,
+            index,
+            conflict: None,
+            request_id,
+            attempts,
+            is_provisional: true,
+            unit_is_silent: false,
         }),
         v1::write_outcome::Outcome::Conflict(conflict) => {
             let resource = conflict.resource.ok_or(Error::Protocol("a conflict without a resource"))?;
@@ -186,6 +210,8 @@ pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempt
                 conflict: Some(held),
                 request_id,
                 attempts,
+                is_provisional: false,
+                unit_is_silent: false,
             })
         }
         v1::write_outcome::Outcome::Rejection(rejection) => {

@@ -64,6 +64,8 @@ pages! {
     consents: list_consents(ListConsentsRequest) -> Consent in consents;
     /// All images of a patient, without what is sealed.
     images: list_images(ListImagesRequest) -> Image in images;
+    /// All items that wait for a person.
+    pending: list_pending(ListPendingRequest) -> Pending in items;
     /// All images or documents of a patient, or all documents of a unit.
     files: list_files(ListFilesRequest) -> File in files;
 }

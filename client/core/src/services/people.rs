@@ -116,7 +116,8 @@ impl Cluster {
             let header = self.new_header()?;
             let request = v1::SignInRequest { header: Some(header.clone()), secret: secret()?, ..request };
             let call = |channel, timeout| {
-                let message = super::timed(request.clone(), timeout);
+                let mut message = self.request(request.clone());
+                message.set_timeout(timeout);
                 async move {
                     Ok(SessionServiceClient::new(channel)
                         .sign_in(message)

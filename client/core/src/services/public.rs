@@ -13,6 +13,7 @@ use plantao_proto::public::v1::directory_service_client::DirectoryServiceClient;
 use plantao_proto::public::v1::file_service_client::FileServiceClient;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
+use plantao_proto::public::v1::outbox_service_client::OutboxServiceClient;
 use plantao_proto::public::v1::page_service_client::PageServiceClient;
 use plantao_proto::public::v1::patient_service_client::PatientServiceClient;
 use plantao_proto::public::v1::people_service_client::PeopleServiceClient;
@@ -134,6 +135,8 @@ writes! {
     review_emergency(PeopleServiceClient, ReviewEmergencyRequest);
     /// Spends an invitation.
     enrol(SessionServiceClient, EnrolRequest);
+    /// Applies or discards a pending item.
+    resolve_pending(OutboxServiceClient, ResolvePendingRequest);
     /// Ends a session.
     sign_out(SessionServiceClient, SignOutRequest);
 }
@@ -205,6 +208,12 @@ reads! {
     list_emergencies(PeopleServiceClient, ListEmergenciesRequest) -> v1::ListEmergenciesResponse;
     /// Whom an invitation is for.
     get_invitation(SessionServiceClient, GetInvitationRequest) -> v1::GetInvitationResponse;
+    /// What became of provisional requests.
+    get_results(OutboxServiceClient, GetResultsRequest) -> v1::GetResultsResponse;
+    /// The silent units that may have given a slot away.
+    find_silent_units(OutboxServiceClient, FindSilentUnitsRequest) -> v1::FindSilentUnitsResponse;
+    /// One page of the items that wait for a person; audited with content.
+    list_pending(OutboxServiceClient, ListPendingRequest) -> v1::ListPendingResponse;
     /// Whose session this is.
     get_session(SessionServiceClient, GetSessionRequest) -> v1::GetSessionResponse;
 }
