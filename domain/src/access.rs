@@ -39,6 +39,7 @@ pub const fn scope(role: Role, module: Module, action: Action) -> Scope {
         Module::Documents => images::document_scope(role, action),
         Module::UnitDocuments => images::unit_document_scope(role, action),
         Module::People => crate::people::scope(role, action),
+        Module::Pending => crate::provisional::scope(role, action),
     }
 }
 

@@ -23,10 +23,10 @@ use crate::members;
 use crate::outcome::{Field, Outcome, Rejection};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
-use crate::rule::{About, Case, Done, Right, Rule, Stop};
+use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
-use crate::trail::{AuditEntry, Object};
+use crate::trail::{Action, AuditEntry, Object};
 use crate::view::{Changes, View, ViewFault};
 
 /// Kept answers that one entry deletes at most: twice as many as come between two such entries.
@@ -166,17 +166,8 @@ fn rule(
     trail: &mut Trail,
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
-    let command = &envelope.command;
-    let mut right = command.right(view)?;
-    let ruling = if !has(&envelope.actor, &right) {
-        Err(Rejection::Denied.into())
-    } else if let Err(rejection) = level::admits(view, command)? {
-        Err(rejection.into())
-    } else if let Err(rejection) = command.check_limits() {
-        Err(rejection.into())
-    } else {
-        command.decide(&Case { view, at, actor: envelope.actor, via: envelope.via })
-    };
+    let mut right = envelope.command.right(view)?;
+    let ruling = ruling(view, at, envelope, &right)?;
     match ruling {
         Err(Stop::Fault(fault)) => Err(fault),
         Err(Stop::Rejected(rejection)) => {
@@ -215,6 +206,60 @@ fn rule(
     }
 }
 
+fn ruling(view: &dyn View, at: ClusterTime, envelope: &Envelope, right: &Right) -> Result<Ruling, ViewFault> {
+    let Envelope { actor, via, ref command, .. } = *envelope;
+    Ok(if !has(&actor, right) {
+        Err(Rejection::Denied.into())
+    } else if let Err(rejection) = level::admits(view, command)? {
+        Err(rejection.into())
+    } else if let Err(rejection) = command.check_limits() {
+        Err(rejection.into())
+    } else {
+        command.decide(&Case { view, at, actor, via, made_at: made_at(envelope, at) })
+    })
+}
+
+fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
+    envelope.command.made_at().map(|made_at| made_at.min(at))
+}
+
+/// Steps 2 to 5 at the envelope's own time: the answer of a request that does not reach its rule.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn early_answer(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
+    Ok(match admit(view, envelope.proposed_at, envelope)? {
+        Admission::New => None,
+        Admission::Repeated(stored) => Some(stored.outcome),
+        Admission::Refused(rejection) => Some(Outcome::Rejected(rejection)),
+    })
+}
+
+/// Steps 6 and 7 at the envelope's own time, for a forecast: the answer and the rows of the object, without a trail.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn foresee(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
+    match ruling(view, envelope.proposed_at, envelope, &envelope.command.right(view)?)? {
+        Err(Stop::Fault(fault)) => Err(fault),
+        Err(Stop::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
+        Ok(Done { refusal: Some(rejection), changes, .. }) => Ok((Outcome::Rejected(rejection), changes)),
+        Ok(Done { version, changed, node, changes, .. }) => {
+            Ok((Outcome::Confirmed { version, changed, node }, changes))
+        }
+    }
+}
+
+/// Whether a command touches nothing that another unit keeps. Patients belong to all units.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn stays_in(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool, ViewFault> {
+    let right = command.right(view)?;
+    let is_shared = right.is_for_any_unit || right.action == Action::Emergency;
+    Ok(is_shared || [right.unit, right.also].into_iter().flatten().all(|touched| touched == unit))
+}
+
 /// Whether the table of rights lets the envelope's actor send its command. The rule may still refuse it.
 ///
 /// # Errors
@@ -247,5 +292,6 @@ fn entry(right: &Right, envelope: &Envelope, at: ClusterTime, result: Result<u32
         request_id: Some(envelope.request_id),
         refusal: result.err().map_or(0, Rejection::code),
         previous: [0; 32],
+        made_at: made_at(envelope, at),
     }
 }

@@ -5,6 +5,8 @@
 //! never reused, a new field is optional.
 
 mod areas;
+mod envelope;
+mod provisional;
 
 use crate::id::*;
 use crate::images::{ChunkEntry, ChunkEpoch, ManifestPart, NewImage, Receipt, Reinstate, Withdraw};
@@ -12,49 +14,18 @@ use crate::lead::{LeadCause, LeadChange, Leadership};
 use crate::members::cluster::NodeDescription;
 use crate::members::layout::MemberChange;
 use crate::members::recovery::Recovery;
+use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::{agenda, archive, certificates, directory, notices, patients, people, retirement};
 use minicbor::{Decode, Encode};
 
+pub use self::envelope::Envelope;
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
 pub use crate::audit::ReadNote;
 pub use crate::consents::rows::Purpose;
 pub use crate::keys::rows::{KeyOwner, WrappedKey};
 pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag, Through};
-
-/// A command with what makes it safe to send twice and possible to answer for.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Envelope {
-    /// Made by the client.
-    #[n(0)]
-    pub request_id: RequestId,
-    /// HMAC of the canonical request under the cluster's tag key: the same id with another tag is refused.
-    #[n(1)]
-    pub content_tag: Tag,
-    /// Who asked.
-    #[n(2)]
-    pub actor: Actor,
-    /// The node that took, authorised and sealed the request.
-    #[n(3)]
-    pub via: NodeId,
-    /// At most [`Envelope::LIFETIME_MS`] after the first send; applied later it is refused as expired.
-    #[n(4)]
-    pub not_after: ClusterTime,
-    /// Stamped by the leader; never earlier than that of the entry before.
-    #[n(5)]
-    pub proposed_at: ClusterTime,
-    /// What to do.
-    #[n(6)]
-    pub command: Command,
-}
-
-impl Envelope {
-    /// Ten minutes: how long a request may be retried, and how long outcomes are kept.
-    pub const LIFETIME_MS: i64 = 10 * 60 * 1000;
-    /// How far `not_after` may lie ahead of the network's time: a program's clock may be a minute ahead.
-    pub const AHEAD_MS_MAX: i64 = Self::LIFETIME_MS + 60 * 1000;
-}
 
 /// Everything that changes the replicated state.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -701,4 +672,24 @@ pub enum Command {
     /// Says what happened to a copy of the archive.
     #[n(61)]
     ReportCopy(#[n(0)] archive::ReportCopy),
+    /// A command that a unit took while it was cut off.
+    #[n(95)]
+    Deliver {
+        /// Where and when.
+        #[n(0)]
+        origin: Origin,
+        /// Sealed at its delivery, and never a delivery itself.
+        #[n(1)]
+        #[cbor(decode_with = "provisional::decode_carried")]
+        command: Box<Command>,
+    },
+    /// The result of such a command that changed nothing, or a pending item for it.
+    #[n(96)]
+    NoteDelivery(#[n(0)] NoteDelivery),
+    /// A person closes a pending item.
+    #[n(97)]
+    ResolvePending(#[n(0)] Resolve),
+    /// A node says whose provisional work it takes.
+    #[n(98)]
+    ServeUnit(#[n(0)] ServeUnit),
 }

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! people, retirement, notices, certificates,
+//! provisional, people, retirement, notices, certificates,
 //! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
@@ -44,6 +44,7 @@ pub mod outcome;
 pub mod patients;
 pub mod people;
 pub mod planted;
+pub mod provisional;
 pub mod records;
 pub mod retirement;
 mod row;
@@ -55,7 +56,7 @@ mod trail;
 pub mod upgrade;
 pub mod view;
 
-pub use apply::{Applied, apply, is_allowed};
+pub use apply::{Applied, apply, early_answer, foresee, is_allowed, stays_in};
 pub use command::{Actor, Command, Envelope, Role, Sealed};
 pub use id::*;
 pub use members::{cluster, layout, recovery};

@@ -34,7 +34,7 @@ pub enum Outcome {
         #[n(2)]
         node: Option<NodeId>,
     },
-    /// Kept, but another booking holds the slot (provisional bookings of a unit that was cut off).
+    /// No rule answers this. Released programs read it, so its number stays taken.
     #[n(1)]
     ConfirmedWithConflict {
         /// What is held.
@@ -350,6 +350,18 @@ pub enum Rejection {
     #[n(53)]
     #[error("this needs a second person")]
     NeedsSecondPerson,
+    /// A provisional change whose author was dismissed, or whose certificate was revoked, before its delivery.
+    #[n(100)]
+    #[error("its author lost their access before it was delivered")]
+    NeedsApproval,
+    /// A provisional request has its result already.
+    #[n(101)]
+    #[error("this request was delivered before")]
+    Delivered,
+    /// Somebody else has resolved the item, or another request has joined it.
+    #[n(102)]
+    #[error("the pending item is closed, or has changed")]
+    PendingChanged,
 }
 
 /// Kinds of objects, for messages.
@@ -527,6 +539,9 @@ impl Rejection {
             Self::OtherProposal => 1810,
             Self::SignInRefused => 1801,
             Self::NeedsSecondPerson => 1802,
+            Self::NeedsApproval => 1820,
+            Self::Delivered => 1821,
+            Self::PendingChanged => 1822,
         }
     }
 
@@ -583,6 +598,9 @@ impl Rejection {
                 "check what you typed and, with a code, the phone's clock; after ten failures, wait 15 minutes or ask a manager"
             }
             Self::NeedsSecondPerson => "ask another manager, the data protection officer or an operator",
+            Self::NeedsApproval => "a manager or a clinician applies or discards it: `plantao pending`",
+            Self::Delivered => "ask what became of it: `plantao outbox result`",
+            Self::PendingChanged => "look at the list again: `plantao pending`",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {

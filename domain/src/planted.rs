@@ -96,6 +96,10 @@ bugs! {
     WatchSkips "watch-skips" "node/data/src/requests/trail.rs" "one change in 64 is not told to screens"
     RefusalAsDone "refusal-as-done" "node/data/src/requests/write.rs" "a refused booking is told as done"
     EarlierIndexTold "earlier-index-told" "node/data/src/requests/write.rs" "an answer names an earlier index than the decision's"
+    ProvisionalVersionPlain "provisional-version-plain" "node/data/src/requests/outbox/deliver.rs" "a request is delivered with the version number of the forecast"
+    ForecastKeyKept "forecast-key-kept" "node/data/src/requests/outbox/deliver.rs" "content is sealed with the patient's key of the forecast, though the network has another"
+    TrailNotSearched "trail-not-searched" "node/data/src/requests/outbox/deliver.rs" "a request is delivered without a search for an earlier decision"
+    OutboxNotSynced "outbox-not-synced" "node/store/src/outbox.rs" "a provisional request is answered before its file is synced"
     ContentNotSealed "content-not-sealed" "chaos/src/workload/requests.rs" "words of a document go into the log as they are"
 }
 

@@ -8,6 +8,7 @@
 //! 1c, 1d    archive                         1e, 1f    certificates          90 to 94  notices; a0 to a3  people
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
 //! 30 to 33  patients                        58 to 5a  consents              80 to 8f, b0, b1  images; 81, 82: members
+//! d0 to d4  provisional work
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.
@@ -29,6 +30,7 @@ pub use crate::members::rows::*;
 pub use crate::notices::rows::*;
 pub use crate::patients::rows::*;
 pub use crate::people::rows::*;
+pub use crate::provisional::rows::*;
 pub use crate::records::rows::*;
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 
@@ -49,6 +51,7 @@ pub mod prefix {
     pub use crate::notices::rows::prefix::*;
     pub use crate::patients::rows::prefix::*;
     pub use crate::people::rows::prefix::*;
+    pub use crate::provisional::rows::prefix::*;
     pub use crate::records::rows::prefix::*;
 }
 

@@ -101,6 +101,8 @@ pub(crate) struct Case<'a> {
     pub(crate) actor: Actor,
     /// Through which node.
     pub(crate) via: NodeId,
+    /// When a unit that was cut off took the command; never after `at`.
+    pub(crate) made_at: Option<ClusterTime>,
 }
 
 /// What a rule allows, and the rows that it writes.

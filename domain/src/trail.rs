@@ -36,6 +36,9 @@ pub enum Module {
     Documents,
     #[n(11)]
     UnitDocuments,
+    /// Provisional work that waits for a person.
+    #[n(12)]
+    Pending,
 }
 
 /// What was done to an object.
@@ -100,6 +103,9 @@ pub enum Action {
     /// A file is taken out of use, and kept.
     #[n(24)]
     Withdraw,
+    /// A provisional request is set aside for a person to decide.
+    #[n(25)]
+    Hold,
 }
 
 /// What an entry is about.
@@ -133,6 +139,8 @@ pub enum Object {
     Document(#[n(0)] ImageId),
     #[n(11)]
     Person(#[n(0)] ActorId),
+    #[n(14)]
+    Pending(#[n(0)] RequestId),
     /// Days of a unit's agenda with patients' names, as the rows were at `as_of`.
     #[n(12)]
     Agenda {
@@ -191,4 +199,7 @@ pub struct AuditEntry {
     #[n(13)]
     #[cbor(with = "minicbor::bytes")]
     pub previous: [u8; 32],
+    /// When a unit that was cut off took the request; from level 5 on.
+    #[n(14)]
+    pub made_at: Option<ClusterTime>,
 }

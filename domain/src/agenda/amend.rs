@@ -75,6 +75,6 @@ impl Rule for AmendAppointment {
             }
             Amendment::Confirmed(is_confirmed) => after.confirmed_at = is_confirmed.then_some(case.at),
         }
-        Ok(Done::changed(version, rows::write(case.view, self.appointment, Some(&before), &after)?))
+        Ok(Done::changed(version, rows::write(case, self.appointment, Some(&before), &after)?))
     }
 }

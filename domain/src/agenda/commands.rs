@@ -69,7 +69,7 @@ impl Rule for Book<'_> {
             service: None,
             confirmed_at: None,
         };
-        Ok(Done::changed(row.version, rows::write(case.view, id, None, &row)?))
+        Ok(Done::changed(row.version, rows::write(case, id, None, &row)?))
     }
 }
 
@@ -116,7 +116,7 @@ impl Rule for MoveAppointment<'_> {
             changed_by: case.actor.id,
             ..before.clone()
         };
-        Ok(Done::changed(after.version, rows::write(case.view, id, Some(&before), &after)?))
+        Ok(Done::changed(after.version, rows::write(case, id, Some(&before), &after)?))
     }
 }
 
@@ -165,7 +165,7 @@ impl Rule for ChangeAppointmentState<'_> {
             changed_by: case.actor.id,
             ..before.clone()
         };
-        Ok(Done::changed(after.version, rows::write(case.view, id, Some(&before), &after)?))
+        Ok(Done::changed(after.version, rows::write(case, id, Some(&before), &after)?))
     }
 }
 

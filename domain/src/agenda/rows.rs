@@ -16,6 +16,7 @@ use crate::id::{ActorId, AppointmentId, PatientId, PractitionerId, RoomId, UnitI
 use crate::outcome::Resource;
 use crate::planted::{Bug, planted};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, delete, key, mark, prefix_of, put, read};
+use crate::rule::Case;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -441,7 +442,7 @@ fn count_long(
 
 /// What changes when a booking is written: its row, and where it is found.
 pub(super) fn write(
-    view: &dyn View,
+    case: &Case<'_>,
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
@@ -456,10 +457,10 @@ pub(super) fn write(
         for key in index_keys(id, after) {
             mark(&mut changes, key);
         }
-        count_long(view, &mut changes, before, Some(after))?;
+        count_long(case.view, &mut changes, before, Some(after))?;
     }
     put(&mut changes, appointment_key(id), after);
-    versions::add(view, &mut changes, id, before, after)?;
+    versions::add(case, &mut changes, id, before, after)?;
     Ok(changes)
 }
 

@@ -60,6 +60,7 @@ impl ReadNote {
             request_id: None,
             refusal: if self.allowed { 0 } else { Rejection::Denied.code() },
             previous: [0; 32],
+            made_at: None,
         }
     }
 }
@@ -75,6 +76,7 @@ fn module_of(object: Object, patient: Option<PatientId>) -> Module {
         Object::Record(_) => Module::Records,
         Object::Consent(_) => Module::Consents,
         Object::Image(_) => Module::Images,
+        Object::Pending(_) => Module::Pending,
         Object::Document(_) if patient.is_some() => Module::Documents,
         Object::Document(_) => Module::UnitDocuments,
         // A list of one patient's documents, or a search over patients.

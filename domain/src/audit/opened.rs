@@ -30,7 +30,7 @@ pub fn agendas_showing(
             let mut end = ever.end;
             for number in (1..=row.version).rev() {
                 let Some(version) = agenda::appointment_version(view, *id, number)? else { break };
-                showing(view, version.slot, Interval { start: version.at, end }, visit)?;
+                showing(view, version.slot, Interval { start: version.made_at.unwrap_or(version.at), end }, visit)?;
                 end = version.at;
             }
         }

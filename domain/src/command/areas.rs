@@ -4,7 +4,7 @@ use super::Command;
 use crate::outcome::Rejection;
 use crate::rule::{Case, Right, Rule, Ruling};
 use crate::view::{View, ViewFault};
-use crate::{agenda, audit, consents, directory, images, lead, members, patients, records, upgrade};
+use crate::{agenda, audit, consents, directory, images, lead, members, patients, provisional, records, upgrade};
 
 impl Command {
     /// Hands the command to its area.
@@ -135,7 +135,21 @@ impl Command {
             Self::BreakGlass(command) => ask(command),
             Self::ReviewEmergency(command) => ask(command),
             Self::BlockTime(command) => ask(command),
+            Self::Deliver { origin, command } => ask(&provisional::Deliver {
+                origin,
+                rule: &**command,
+                manner: command.provisional_manner(),
+                registration: command.registration(),
+            }),
+            Self::NoteDelivery(command) => ask(command),
+            Self::ResolvePending(command) => ask(command),
+            Self::ServeUnit(command) => ask(command),
         }
+    }
+
+    fn registration(&self) -> Option<patients::RegisterPatient<'_>> {
+        let Self::RegisterPatient { patient, unit, key, tokens, content } = self else { return None };
+        Some(patients::RegisterPatient { patient, unit, key, tokens, content })
     }
 }
 

@@ -10,7 +10,7 @@ use super::shelf::Shelf;
 use super::status;
 use super::upload::{check_consent, check_patient, put_part};
 use crate::bounds::hold;
-use crate::id::UploadId;
+use crate::id::{ImageId, UploadId};
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
@@ -75,7 +75,7 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
         return Err(Rejection::LeaseOver.into());
     }
     check_patient(view, row.patient)?;
-    check_consent(case, row.shelf(), row.consent.zip(row.patient))?;
+    check_consent(view, case.at, row.shelf(), row.consent.zip(row.patient))?;
 
     let mut changes = Changes::new();
     let mut books = Books::new(view);
@@ -107,14 +107,7 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     let image = ImageRow { thumbnail: thumbnail.is_some(), found: found.cloned(), ..ImageRow::of(id, &row, case.at) };
     put(&mut changes, rows::images_head_key(), &head);
     put(&mut changes, rows::image_key(row.image), &image);
-    match row.patient {
-        Some(patient) if row.shelf() == Shelf::Images => {
-            mark(&mut changes, rows::image_by_patient_key(patient, row.taken_at, row.image));
-            mark(&mut changes, rows::image_by_unit_key(row.unit, case.at, row.image));
-        }
-        Some(patient) => mark(&mut changes, rows::document_by_patient_key(patient, row.taken_at, row.image)),
-        None => mark(&mut changes, rows::document_by_unit_key(row.unit, row.taken_at, row.image)),
-    }
+    list(&mut changes, row.image, &image);
     delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
     if let Some(patient) = row.patient {
         delete(&mut changes, rows::upload_by_patient_key(patient, id));
@@ -122,4 +115,16 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     let state = UploadState::Committed(case.at);
     put(&mut changes, rows::upload_key(id), &UploadRow { state, content: Sealed::default(), ..row });
     Ok(Done::changed(1, changes))
+}
+
+/// Puts a file into the lists of its patient or unit.
+pub(super) fn list(changes: &mut Changes, id: ImageId, row: &ImageRow) {
+    match row.patient {
+        Some(patient) if row.shelf() == Shelf::Images => {
+            mark(changes, rows::image_by_patient_key(patient, row.taken_at, id));
+            mark(changes, rows::image_by_unit_key(row.unit, row.committed_at, id));
+        }
+        Some(patient) => mark(changes, rows::document_by_patient_key(patient, row.taken_at, id)),
+        None => mark(changes, rows::document_by_unit_key(row.unit, row.taken_at, id)),
+    }
 }

@@ -25,6 +25,7 @@ pub(crate) mod rows;
 mod shelf;
 mod status;
 mod upload;
+mod waiting;
 mod withdrawal;
 
 pub(crate) use commit::CommitUpload;

@@ -59,7 +59,7 @@ pub struct NewImage {
 }
 
 impl NewImage {
-    fn check_limits(&self) -> Result<(), Rejection> {
+    pub(super) fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.image.is_nil()])?;
         hold(is_kind(&self.kind), Field::Kind)?;
         match self.shelf() {
@@ -135,17 +135,7 @@ impl Rule for OpenUpload<'_> {
         if rows::image_claim(view, new.image)?.is_some() {
             return Err(Rejection::Exists { what: What::Image }.into());
         }
-        if directory::rows::unit(view, new.unit)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Unit }.into());
-        }
-        check_patient(view, new.patient)?;
-        if let Some((visit, patient)) = new.visit.zip(new.patient) {
-            let row = agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
-            if !patients::rows::same_person(view, patient)?.contains(&row.patient) {
-                return Err(Rejection::Invalid { field: Field::Visit }.into());
-            }
-        }
-        check_consent(case, new.shelf(), new.consent.zip(new.patient))?;
+        check_new(view, case.at, new)?;
         let placement = placement::check(view, self.placement)?;
         let mut head = rows::images_head(view)?;
         if head.open_uploads >= OPEN_UPLOADS_MAX {
@@ -297,6 +287,21 @@ impl Rule for ExpireIntents {
     }
 }
 
+/// Refuses a file whose unit, patient, visit or consent does not fit.
+pub(super) fn check_new(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), Stop> {
+    if directory::rows::unit(view, new.unit)?.is_none() {
+        return Err(Rejection::Unknown { what: What::Unit }.into());
+    }
+    check_patient(view, new.patient)?;
+    if let Some((visit, patient)) = new.visit.zip(new.patient) {
+        let row = agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
+        if !patients::rows::same_person(view, patient)?.contains(&row.patient) {
+            return Err(Rejection::Invalid { field: Field::Visit }.into());
+        }
+    }
+    check_consent(view, at, new.shelf(), new.consent.zip(new.patient))
+}
+
 pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), Stop> {
     match patient {
         Some(id) if patients::rows::patient(view, id)?.is_none() => {
@@ -307,10 +312,15 @@ pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Resu
 }
 
 /// Refuses another patient's consent and, for an image, one that does not cover clinical images now.
-pub(super) fn check_consent(case: &Case<'_>, shelf: Shelf, named: Option<(ConsentId, PatientId)>) -> Result<(), Stop> {
+pub(super) fn check_consent(
+    view: &dyn View,
+    at: ClusterTime,
+    shelf: Shelf,
+    named: Option<(ConsentId, PatientId)>,
+) -> Result<(), Stop> {
     let Some((id, patient)) = named else { return Ok(()) };
-    let row = consent(case.view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
-    if !patients::rows::same_person(case.view, patient)?.contains(&row.patient) {
+    let row = consent(view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
+    if !patients::rows::same_person(view, patient)?.contains(&row.patient) {
         return Err(Rejection::NotCovered.into());
     }
     if shelf != Shelf::Images {
@@ -320,7 +330,7 @@ pub(super) fn check_consent(case: &Case<'_>, shelf: Shelf, named: Option<(Consen
     if row.revoked_at.is_some() {
         return Err(Rejection::Revoked.into());
     }
-    if consents::covers(&row, Purpose::ClinicalImages, case.at) { Ok(()) } else { Err(Rejection::NotCovered.into()) }
+    if consents::covers(&row, Purpose::ClinicalImages, at) { Ok(()) } else { Err(Rejection::NotCovered.into()) }
 }
 
 /// An upload that takes parts and ends in a commit or without one.

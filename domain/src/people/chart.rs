@@ -122,8 +122,14 @@ impl Rule for BreakGlass {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         case.actor.through.ok_or(Rejection::Denied)?;
         patients::patient(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Patient })?;
-        // Two in one millisecond must both be listed.
-        let at = rows::emergencies(case.view, case.at)?.first().map_or(case.at, |newest| later(newest.at, 1));
+        // Two in one millisecond must both be listed. A delivered one keeps its time, or it would open the chart once more.
+        let at = match case.made_at {
+            None => rows::emergencies(case.view, case.at)?.first().map_or(case.at, |newest| later(newest.at, 1)),
+            Some(made_at) => {
+                let since = rows::emergencies(case.view, made_at)?;
+                since.iter().rev().fold(made_at, |at, other| if other.at == at { later(at, 1) } else { at })
+            }
+        };
         let row = EmergencyRow { at, actor: case.actor, patient: self.0, reason: self.1.clone(), reviewed_by: None };
         Ok(Done::row(rows::emergency_key(at, case.actor.id), &row))
     }

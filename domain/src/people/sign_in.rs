@@ -112,19 +112,21 @@ impl Rule for Authenticate {
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
+        // A session that began while its unit was cut off lasts no longer for being delivered late.
+        let at = case.made_at.unwrap_or(case.at);
         let row = rows::person(case.view, self.0)?;
         if let Some(row) = &row
-            && let Some(access) = self.1.accepted(row, case.at)
+            && let Some(access) = self.1.accepted(row, at)
         {
             return Ok(Done::row(rows::person_key(row.id), &PersonRow { access, ..row.clone() }));
         }
-        let day = rows::failed_sign_ins_key(case.at);
+        let day = rows::failed_sign_ins_key(at);
         let mut done = Done::row(day.clone(), &read::<u32>(case.view, &day)?.unwrap_or(0).saturating_add(1));
         // Attempts during a lockout do not prolong it.
-        if let Some(mut row) = row.filter(|row| !row.is_locked(case.at)) {
+        if let Some(mut row) = row.filter(|row| !row.is_locked(at)) {
             row.access.failures += 1;
             if row.access.failures == FAILURES_MAX {
-                (row.access.failures, row.access.locked_until) = (0, Some(later(case.at, LOCKOUT_MS)));
+                (row.access.failures, row.access.locked_until) = (0, Some(later(at, LOCKOUT_MS)));
             }
             put(&mut done.changes, rows::person_key(row.id), &row);
         }

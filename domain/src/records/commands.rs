@@ -63,6 +63,7 @@ impl Rule for AddRecord<'_> {
             reason: None,
             content: self.content.clone(),
             withdrawn_in: None,
+            made_at: case.made_at,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::record_key(id), &row);
@@ -119,6 +120,7 @@ impl AmendRecord<'_> {
             reason: Some(self.reason.clone()),
             content: self.content.clone(),
             withdrawn_in: row.withdrawn_in,
+            made_at: case.made_at,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::record_version_key(id, next), &version);

@@ -62,6 +62,9 @@ pub struct RecordVersionRow {
     /// What [`RecordRow::withdrawn_in`] was at this version.
     #[n(4)]
     pub withdrawn_in: Option<u32>,
+    /// When a unit that was cut off took it; `at` is the time of its delivery.
+    #[n(5)]
+    pub made_at: Option<ClusterTime>,
 }
 
 /// Key of a record's row.

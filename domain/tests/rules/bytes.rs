@@ -195,7 +195,12 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::OUTAGE => check::<rows::Outage>(value),
         prefix::SAME_PERSON => check::<Vec<plantao_domain::PatientId>>(value),
         prefix::UNIT_ZONE => check::<String>(value),
+        prefix::REQUEST_RESULT => check::<rows::ResultRow>(value),
+        prefix::PENDING => check::<rows::PendingRow>(value),
+        prefix::PENDING_STEP => check::<rows::StepRow>(value),
+        prefix::SERVED_UNIT => check::<plantao_domain::UnitId>(value),
         prefix::UPLOAD_LEASE
+        | prefix::PENDING_BY_UNIT
         | prefix::UPLOAD_BY_PATIENT
         | prefix::UPLOAD_CLOSED
         | prefix::IMAGE_BY_PATIENT

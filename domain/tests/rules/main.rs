@@ -19,6 +19,7 @@ mod layout;
 mod lead;
 mod notices;
 mod people;
+mod provisional;
 mod recovery;
 mod refusals;
 mod released;

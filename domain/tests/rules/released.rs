@@ -102,6 +102,7 @@ fn items() -> BTreeSet<String> {
         (World::begun_at(5), crate::amendments::samples()),
         (World::newest(), crate::people::samples()),
         (World::begun_at(5), crate::upkeep::samples()),
+        (World::begun_at(5), crate::provisional::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -154,6 +155,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(upgrade::refusals());
     refusals.extend(crate::documents::REFUSALS);
     refusals.extend(crate::archive::REFUSALS);
+    refusals.extend(crate::provisional::REFUSALS);
     refusals.extend(crate::certificates::REFUSALS);
     refusals.extend(crate::upkeep::refusals());
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);

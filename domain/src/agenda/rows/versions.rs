@@ -12,6 +12,7 @@ use crate::agenda::Slot;
 use crate::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::level;
 use crate::row::{key, put, read};
+use crate::rule::Case;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
@@ -64,6 +65,9 @@ pub struct AppointmentVersionRow {
     /// When the patient promised to come.
     #[n(10)]
     pub confirmed_at: Option<ClusterTime>,
+    /// When a unit that was cut off took the change; `at` is the time of its delivery.
+    #[n(11)]
+    pub made_at: Option<ClusterTime>,
 }
 
 impl AppointmentVersionRow {
@@ -84,6 +88,7 @@ impl AppointmentVersionRow {
             from_version: None,
             service: row.service.clone(),
             confirmed_at: row.confirmed_at,
+            made_at: None,
         }
     }
 }
@@ -139,12 +144,13 @@ pub fn restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, Vie
 
 /// Adds the version that a booking comes to, if the network keeps versions.
 pub(super) fn add(
-    view: &dyn View,
+    case: &Case<'_>,
     changes: &mut Changes,
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
 ) -> Result<(), ViewFault> {
+    let view = case.view;
     if level::level(view)? < LEVEL_OF_VERSIONS {
         return Ok(());
     }
@@ -157,7 +163,7 @@ pub(super) fn add(
     put(
         changes,
         appointment_version_key(id, after.version),
-        &AppointmentVersionRow { reason_version, ..AppointmentVersionRow::of(after) },
+        &AppointmentVersionRow { reason_version, made_at: case.made_at, ..AppointmentVersionRow::of(after) },
     );
     Ok(())
 }

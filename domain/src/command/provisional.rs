@@ -1,0 +1,61 @@
+//! Which commands a unit may take while it is cut off, and how a delivery carries one.
+
+use super::Command;
+use crate::people::{Authenticate, Change, Manage, Step};
+use crate::provisional::Manner;
+use crate::time::ClusterTime;
+use minicbor::decode::Error;
+use minicbor::{Decode, Decoder};
+
+/// The number of [`Command::Deliver`].
+const DELIVER: u32 = 95;
+
+impl Command {
+    /// `None` for a command that always needs a majority.
+    pub fn provisional_manner(&self) -> Option<Manner> {
+        Some(match self {
+            Self::RegisterPatient { .. }
+            | Self::Book { .. }
+            | Self::AddRecord { .. }
+            | Self::GrantConsent { .. }
+            | Self::RevokeConsent { .. }
+            | Self::BreakGlass(_) => Manner::Adds,
+            Self::AmendPatient { .. }
+            | Self::MoveAppointment { .. }
+            | Self::ChangeAppointmentState { .. }
+            | Self::AmendAppointment(_)
+            | Self::AmendRecord { .. }
+            | Self::WithdrawRecord(_)
+            | Self::ManagePerson(Manage(_, Change::End)) => Manner::Changes,
+            Self::Authenticate(Authenticate(_, Step::SignIn { .. } | Step::Fail | Step::SignOut(_)))
+            | Self::NoteName(_) => Manner::Records,
+            _ => return None,
+        })
+    }
+
+    /// The command that a delivery carries, or this one.
+    pub fn carried_mut(&mut self) -> &mut Self {
+        match self {
+            Self::Deliver { command, .. } => command,
+            other => other,
+        }
+    }
+
+    /// When a unit took it, if it is a delivery.
+    pub(crate) fn made_at(&self) -> Option<ClusterTime> {
+        match self {
+            Self::Deliver { origin, .. } => Some(origin.made_at),
+            _ => None,
+        }
+    }
+}
+
+/// Refuses a delivery inside a delivery, of which one entry could nest enough to overflow the stack.
+pub(super) fn decode_carried<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
+    let mut ahead = decoder.probe();
+    ahead.array()?;
+    if ahead.u32()? == DELIVER {
+        return Err(Error::message("a delivery inside a delivery"));
+    }
+    Command::decode(decoder, context).map(Box::new)
+}

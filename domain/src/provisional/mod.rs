@@ -1,0 +1,25 @@
+//! Provisional work: what a unit did while it was cut off, as the log receives it.
+//!
+//! ```text
+//! Deliver ── applied ─────────────────────────────────────────► result: confirmed
+//!    ├─ it was so already ─► NoteDelivery ────────────────────► result: confirmed
+//!    └─ refused ───────────► NoteDelivery ─► pending item ─► Resolve ─► result: resolved or discarded
+//! ```
+//! A request with a result is never delivered again. Results stay for good, like the trail, so an old outbox can be imported at
+//! any time. The outbox itself belongs to one node, and no rule sees it (docs/decisions/provisional.md).
+
+mod deliver;
+mod home;
+mod note;
+mod resolve;
+mod rights;
+pub(crate) mod rows;
+
+pub(crate) use deliver::Deliver;
+pub(crate) use rights::scope;
+
+pub use deliver::{Manner, Origin, has_lost_access};
+pub use home::ServeUnit;
+pub use note::{Held, NoteDelivery, STEPS_MAX, Verdict};
+pub use resolve::Resolve;
+pub use rows::Topic;

@@ -1,0 +1,149 @@
+//! A node notes the result of a request that changed nothing when it was delivered, or that it did not propose at all.
+
+use super::deliver::Origin;
+use super::rows::{self, Fate, PendingRow, StepRow, Topic};
+use crate::bounds::contents;
+use crate::id::{PatientId, RequestId};
+use crate::keys::rows::KeyOwner;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::Rejection;
+use crate::row::put;
+use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::terms::{Actor, Sealed};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The requests of one item. With the largest documents, an item still fits into one answer.
+pub const STEPS_MAX: u32 = 32;
+
+/// Gives a request its result. A request that has one keeps it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteDelivery {
+    /// The request.
+    #[n(0)]
+    pub origin: Origin,
+    /// What the node found.
+    #[n(1)]
+    pub verdict: Verdict,
+    /// A person has approved this file, and the node has tried again. The result replaces that approval.
+    #[n(2)]
+    pub is_after_approval: bool,
+}
+
+/// What a node found of a request.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Verdict {
+    /// The network has what it asked for, at this version.
+    #[n(0)]
+    Confirmed(#[n(0)] u32),
+    /// It was refused with this number, and no person decides about it.
+    #[n(1)]
+    Refused(#[n(0)] u16),
+    /// It waits for a person.
+    #[n(2)]
+    Held(#[n(0)] Box<Held>),
+    /// Work from the origin's time until this one may be lost.
+    #[n(3)]
+    Lost(#[n(0)] ClusterTime, #[n(1)] Object),
+}
+
+/// A request that could not be applied.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Held {
+    /// What it is about.
+    #[n(0)]
+    pub topic: Topic,
+    /// The number of its refusal.
+    #[n(1)]
+    pub code: u16,
+    /// Who made it.
+    #[n(2)]
+    pub author: Actor,
+    /// Whose data it concerns.
+    #[n(3)]
+    pub patient: Option<PatientId>,
+    /// What it would have changed.
+    #[n(4)]
+    pub object: Object,
+    /// The item of the request that it built on. It opens one of its own if that one is closed or full.
+    #[n(5)]
+    pub joins: Option<RequestId>,
+    /// Whose key seals `content`.
+    #[n(6)]
+    pub owner: KeyOwner,
+    /// The request.
+    #[n(7)]
+    pub content: Sealed,
+}
+
+impl Rule for NoteDelivery {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let right = Right::new(Module::Pending, Action::Hold, Object::Pending(self.origin.request));
+        Ok(Right { unit: Some(self.origin.unit), ..right })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        self.origin.check_limits()?;
+        match &self.verdict {
+            Verdict::Held(held) => contents(&[&held.content]),
+            Verdict::Confirmed(_) | Verdict::Refused(_) | Verdict::Lost(..) => Ok(()),
+        }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        let earlier = rows::request_result(case.view, self.origin.request)?;
+        if earlier.is_some_and(|row| !(self.is_after_approval && row.fate == Fate::Resolved)) {
+            return Ok(Done::unlisted(changes));
+        }
+        let (item, code) = match &self.verdict {
+            Verdict::Confirmed(version) => return Ok(self.unlisted(case, Fate::Confirmed { version: *version })),
+            Verdict::Refused(code) => return Ok(self.unlisted(case, Fate::Refused { code: *code })),
+            Verdict::Lost(until, object) => {
+                (PendingRow { last_made_at: (*until).min(case.at), ..self.origin.item(case, Topic::Lost, *object) }, 0)
+            }
+            Verdict::Held(held) => {
+                let item = self.item_for(case, held)?;
+                let step = StepRow { request: self.origin.request, owner: held.owner, content: held.content.clone() };
+                put(&mut changes, rows::step_key(item.id, item.count), &step);
+                (item, held.code)
+            }
+        };
+        rows::put_pending(&mut changes, &item);
+        self.origin.put_result(&mut changes, case.at, Fate::Held { pending: item.id, code });
+        let about =
+            About { object: Object::Pending(item.id), patient: item.patient, unit: Some(item.unit), version: None };
+        Ok(Done { about: vec![about], ..Done::changed(item.count, changes) })
+    }
+}
+
+impl NoteDelivery {
+    fn unlisted(&self, case: &Case<'_>, fate: Fate) -> Done {
+        let mut changes = Changes::new();
+        self.origin.put_result(&mut changes, case.at, fate);
+        Done::unlisted(changes)
+    }
+
+    /// The item with this request counted in.
+    fn item_for(&self, case: &Case<'_>, held: &Held) -> Result<PendingRow, ViewFault> {
+        let Held { topic, code, author, patient, object, .. } = *held;
+        let new = PendingRow { code, author, patient, ..self.origin.item(case, topic, object) };
+        let open = held.joins.map(|id| rows::pending_item(case.view, id)).transpose()?.flatten();
+        Ok(match open.filter(|open| (open.topic, open.object) == (topic, object) && open.count < STEPS_MAX) {
+            // One request that needs approval is enough for the whole item to need it.
+            Some(open) => PendingRow {
+                code: if new.needs_approval() { code } else { open.code },
+                last_made_at: new.made_at,
+                count: open.count + 1,
+                ..open
+            },
+            None => new,
+        })
+    }
+}

@@ -1,0 +1,69 @@
+//! A person closes a pending item. What they decided to apply has been sent before, as ordinary requests in their own name.
+
+use super::rows::{self, Fate, ResultRow};
+use crate::id::RequestId;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::Rejection;
+use crate::row::{delete, put};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Closes an item, and deletes the requests that it held.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Resolve {
+    /// Which.
+    #[n(0)]
+    pub id: RequestId,
+    /// How many requests the person saw in it. Nobody decides about one that joined later.
+    #[n(1)]
+    pub seen_count: u32,
+    /// Otherwise they were applied.
+    #[n(2)]
+    pub discard: bool,
+}
+
+impl Rule for Resolve {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let item = rows::pending_item(view, self.id)?;
+        let action = if self.discard { Action::Discard } else { Action::Confirm };
+        Ok(Right {
+            unit: item.as_ref().map(|item| item.unit),
+            patient: item.and_then(|item| item.patient),
+            ..Right::new(Module::Pending, action, Object::Pending(self.id))
+        })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let item = rows::pending_item(case.view, self.id)?.filter(|item| item.count == self.seen_count);
+        let item = item.ok_or(Rejection::PendingChanged)?;
+        let role = case.actor.role;
+        if !(if self.discard { item.may_discard(role) } else { item.may_apply(role) }) {
+            return Err(Rejection::Denied.into());
+        }
+        let mut changes = Changes::new();
+        delete(&mut changes, rows::pending_key(item.id));
+        delete(&mut changes, rows::pending_by_unit_key(item.unit, item.id));
+        let mut requests = vec![item.id];
+        for (number, step) in (1..).zip(rows::pending_steps(case.view, item.id)?) {
+            delete(&mut changes, rows::step_key(item.id, number));
+            requests.push(step.request);
+        }
+        let fate = if self.discard { Fate::Discarded } else { Fate::Resolved };
+        for request in requests {
+            if let Some(row @ ResultRow { fate: Fate::Held { .. }, .. }) = rows::request_result(case.view, request)? {
+                put(&mut changes, rows::result_key(request), &ResultRow { fate, decided_at: case.at, ..row });
+            }
+        }
+        Ok(Done::changed(item.count, changes))
+    }
+}

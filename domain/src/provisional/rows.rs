@@ -1,0 +1,265 @@
+//! Rows of provisional work.
+//!
+//! ```text
+//! d0 request[16]                 ResultRow          d3 item[16] | step u32      StepRow
+//! d1 item[16]                    PendingRow         d4 node u64                 the unit that the node serves
+//! d2 unit[16] | item[16]         mark
+//! ```
+//! A pending item has the id of its first request. Its rows are deleted when a person resolves it.
+
+use crate::id::{NodeId, PatientId, RequestId, UnitId};
+use crate::keys::rows::KeyOwner;
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, last_id, mark, put, read};
+use crate::terms::{Actor, Sealed, Tag};
+use crate::time::ClusterTime;
+use crate::trail::Object;
+use crate::view::{Changes, Order, View, ViewFault};
+use crate::{directory, members};
+use minicbor::{Decode, Encode};
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const REQUEST_RESULT: u8 = 0xd0;
+    pub const PENDING: u8 = 0xd1;
+    pub const PENDING_BY_UNIT: u8 = 0xd2;
+    pub const PENDING_STEP: u8 = 0xd3;
+    pub const SERVED_UNIT: u8 = 0xd4;
+}
+
+/// What became of a provisional request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ResultRow {
+    /// Which content the request had.
+    #[n(0)]
+    pub tag: Tag,
+    /// When the unit took it.
+    #[n(1)]
+    pub made_at: ClusterTime,
+    /// When `fate` was last written.
+    #[n(2)]
+    pub decided_at: ClusterTime,
+    /// How it stands.
+    #[n(3)]
+    pub fate: Fate,
+}
+
+/// How a delivered request stands.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Fate {
+    /// It took effect, or everything was as it asked.
+    #[n(0)]
+    Confirmed {
+        /// Replaces its provisional version in the requests that built on it.
+        #[n(0)]
+        version: u32,
+    },
+    /// It waits for a person.
+    #[n(1)]
+    Held {
+        /// The item that holds it.
+        #[n(0)]
+        pending: RequestId,
+        /// The number of its refusal.
+        #[n(1)]
+        code: u16,
+    },
+    /// A person applied it.
+    #[n(2)]
+    Resolved,
+    /// A person discarded it.
+    #[n(3)]
+    Discarded,
+    /// It was refused, and there is nothing for a person to decide: a sign-in.
+    #[n(4)]
+    Refused {
+        /// The number of the refusal.
+        #[n(0)]
+        code: u16,
+    },
+}
+
+/// What a pending item is about. It decides who resolves the item.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Topic {
+    /// A booking, or a change of one.
+    #[n(0)]
+    Booking,
+    /// A registration, or a correction of one.
+    #[n(1)]
+    Patient,
+    /// The patient entered, and another one has the same CPF.
+    #[n(2)]
+    SameCpf,
+    /// A record or a consent.
+    #[n(3)]
+    Chart,
+    /// An image or a document. Its bytes are still in the outbox.
+    #[n(4)]
+    File,
+    /// The end of a person's access.
+    #[n(5)]
+    Access,
+    /// New objects entered although their author had lost their access.
+    #[n(6)]
+    Review,
+    /// Work may be lost with a node or a damaged file.
+    #[n(7)]
+    Lost,
+}
+
+impl Topic {
+    /// As operators and scripts read it.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Booking => "booking",
+            Self::Patient => "patient",
+            Self::SameCpf => "same_cpf",
+            Self::Chart => "chart",
+            Self::File => "file",
+            Self::Access => "access",
+            Self::Review => "review",
+            Self::Lost => "lost",
+        }
+    }
+}
+
+/// Something that waits for a person: a *Pendência*.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PendingRow {
+    /// Its id.
+    #[n(0)]
+    pub id: RequestId,
+    /// Where the work was done.
+    #[n(1)]
+    pub unit: UnitId,
+    /// What it is about.
+    #[n(2)]
+    pub topic: Topic,
+    /// The number of the refusal, or 0.
+    #[n(3)]
+    pub code: u16,
+    /// When its first request was made.
+    #[n(4)]
+    pub made_at: ClusterTime,
+    /// When its last one was.
+    #[n(5)]
+    pub last_made_at: ClusterTime,
+    /// When the log received it.
+    #[n(6)]
+    pub opened_at: ClusterTime,
+    /// The node that delivered it.
+    #[n(7)]
+    pub node: NodeId,
+    /// Who made its first request.
+    #[n(8)]
+    pub author: Actor,
+    /// Whose data it concerns.
+    #[n(9)]
+    pub patient: Option<PatientId>,
+    /// What its requests are about.
+    #[n(10)]
+    pub object: Object,
+    /// The patient with the same CPF.
+    #[n(11)]
+    pub other_patient: Option<PatientId>,
+    /// How many requests it stands for.
+    #[n(12)]
+    pub count: u32,
+}
+
+/// One request that a pending item holds.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StepRow {
+    /// Its id.
+    #[n(0)]
+    pub request: RequestId,
+    /// Whose key seals it: the patient's, or the unit's if the network does not know the patient.
+    #[n(1)]
+    pub owner: KeyOwner,
+    /// The request as the outbox had it.
+    #[n(2)]
+    pub content: Sealed,
+}
+
+pub(super) fn result_key(request: RequestId) -> Vec<u8> {
+    key(prefix::REQUEST_RESULT, &[request.as_bytes()])
+}
+
+/// What became of a provisional request; `None` until it is delivered.
+pub fn request_result(view: &dyn View, request: RequestId) -> Result<Option<ResultRow>, ViewFault> {
+    read(view, &result_key(request))
+}
+
+pub(super) fn pending_key(id: RequestId) -> Vec<u8> {
+    key(prefix::PENDING, &[id.as_bytes()])
+}
+
+pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) -> Vec<u8> {
+    key(prefix::PENDING_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
+}
+
+/// One open item.
+pub fn pending_item(view: &dyn View, id: RequestId) -> Result<Option<PendingRow>, ViewFault> {
+    read(view, &pending_key(id))
+}
+
+/// The open items of one unit or of all, in the order of their ids, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn pending_items(
+    view: &dyn View,
+    unit: Option<UnitId>,
+    after: Option<RequestId>,
+    limit: usize,
+) -> Result<Vec<PendingRow>, ViewFault> {
+    let start = match unit {
+        Some(unit) => key(prefix::PENDING_BY_UNIT, &[unit.as_bytes()]),
+        None => key(prefix::PENDING, &[]),
+    };
+    let mut range = KeyRange::with_start(start.clone());
+    if let Some(after) = after {
+        range = range.after(&[start.as_slice(), after.as_bytes()].concat());
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    // An item may be resolved between the two reads.
+    found.iter().filter_map(|(key, _)| item_at(view, key).transpose()).collect()
+}
+
+fn item_at(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
+    pending_item(view, RequestId::from_bytes(last_id(key)?))
+}
+
+pub(super) fn put_pending(changes: &mut Changes, row: &PendingRow) {
+    put(changes, pending_key(row.id), row);
+    mark(changes, pending_by_unit_key(row.unit, row.id));
+}
+
+pub(super) fn step_key(id: RequestId, step: u32) -> Vec<u8> {
+    key(prefix::PENDING_STEP, &[id.as_bytes(), &step.to_be_bytes()])
+}
+
+/// The requests that an item holds, in the order in which they were made.
+pub fn pending_steps(view: &dyn View, id: RequestId) -> Result<Vec<StepRow>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::PENDING_STEP, &[id.as_bytes()])), Order::Ascending, PAGE_ROWS_MAX)
+}
+
+pub(super) fn served_unit_key(node: NodeId) -> Vec<u8> {
+    key(prefix::SERVED_UNIT, &[&node.0.to_be_bytes()])
+}
+
+/// The unit that a node has said it serves.
+pub fn served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+    read(view, &served_unit_key(node))
+}
+
+/// The unit whose provisional work a node takes: the one that it has said it serves, else the one that is named like its site,
+/// else like the node. An off-site node has none.
+pub fn home_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+    let Some(row) = members::rows::node(view, node)?.filter(|row| row.description.keyed) else { return Ok(None) };
+    if let Some(unit) = served_unit(view, node)? {
+        return Ok(Some(unit));
+    }
+    match directory::rows::unit_by_slug(view, &row.description.site)? {
+        Some(unit) => Ok(Some(unit)),
+        None => directory::rows::unit_by_slug(view, &row.description.name),
+    }
+}

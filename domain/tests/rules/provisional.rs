@@ -1,0 +1,237 @@
+//! What a unit did while it was cut off: each request takes effect once, or waits for the right person.
+
+use crate::world::*;
+use plantao_domain::audit::Object;
+use plantao_domain::command::{AppointmentState, KeyOwner, Overlap};
+use plantao_domain::people::{Authenticate, BreakGlass, Change, Invite, Manage, Step};
+use plantao_domain::provisional::{Held, NoteDelivery, Origin, Resolve, STEPS_MAX, ServeUnit, Topic, Verdict};
+use plantao_domain::rows::Fate;
+use plantao_domain::*;
+
+pub(crate) const REFUSALS: [Rejection; 3] = [Rejection::NeedsApproval, Rejection::Delivered, Rejection::PendingChanged];
+
+const MADE_AT: i64 = START - 5 * HOUR;
+
+fn id_of(n: u64) -> RequestId {
+    request(1_000 + n)
+}
+
+fn origin(n: u64) -> Origin {
+    Origin { request: id_of(n), tag: tag(7), unit: unit(1), made_at: time(MADE_AT), certificate: "0a".into() }
+}
+
+fn deliver(n: u64, command: Command) -> Command {
+    Command::Deliver { origin: origin(n), command: Box::new(command) }
+}
+
+fn noted(n: u64, verdict: Verdict) -> Command {
+    Command::NoteDelivery(NoteDelivery { origin: origin(n), verdict, is_after_approval: false })
+}
+
+fn held(topic: Topic, code: u16, joins: Option<u64>) -> Verdict {
+    Verdict::Held(Box::new(Held {
+        topic,
+        code,
+        author: who(Role::Reception, Some(1)),
+        patient: Some(patient(1)),
+        object: Object::Appointment(appointment(1)),
+        joins: joins.map(id_of),
+        owner: KeyOwner::Patient(patient(1)),
+        content: sealed("request"),
+    }))
+}
+
+fn resolve(n: u64, seen_count: u32, discard: bool) -> Command {
+    Command::ResolvePending(Resolve { id: id_of(n), seen_count, discard })
+}
+
+fn booking() -> Command {
+    book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse)
+}
+
+fn fate(world: &World, n: u64) -> Option<Fate> {
+    rows::request_result(&world.rows, id_of(n)).unwrap().map(|row| row.fate)
+}
+
+fn items(world: &World) -> Vec<(Topic, u32)> {
+    let all = rows::pending_items(&world.rows, None, None, 100).unwrap();
+    assert_eq!(all, rows::pending_items(&world.rows, Some(unit(1)), None, 100).unwrap());
+    all.iter().map(|item| (item.topic, item.count)).collect()
+}
+
+fn invite_clinician() -> Command {
+    let (id, role, units) = (person(9), Role::Clinician, vec![unit(1)]);
+    Command::InvitePerson(Invite { id, role, units, profile: sealed("nome"), invitation: tag(9), other_roles: None })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![
+        deliver(1, booking()),
+        deliver(2, add_record(1, 1, 1)),
+        deliver(3, register_patient(9, 1, vec![tag(1)])),
+        noted(4, held(Topic::Booking, 1204, None)),
+        noted(5, Verdict::Confirmed(2)),
+        noted(6, Verdict::Refused(1801)),
+        noted(7, Verdict::Lost(time(START), Object::Node(NodeId(2)))),
+        resolve(4, 1, true),
+        Command::ServeUnit(ServeUnit(Some(unit(2)))),
+    ]
+}
+
+#[test]
+fn a_request_is_delivered_once_also_long_after_its_answer_is_forgotten() {
+    let mut world = World::begun_at(5);
+    let amend = |seen_version| Command::AmendRecord {
+        record: record(1),
+        seen_version,
+        reason: sealed("why"),
+        content: sealed("new"),
+    };
+    world.send(add_record(1, 1, 1));
+    let envelope = world.envelope(deliver(1, amend(1)));
+    let applied = world.apply(&envelope);
+    assert_eq!((applied.outcome, fate(&world, 1)), (confirmed(2, true), Some(Fate::Confirmed { version: 2 })));
+    assert_eq!(applied.audit[0].made_at, Some(time(MADE_AT)));
+    assert_eq!(rows::record_version(&world.rows, record(1), 2).unwrap().unwrap().made_at, Some(time(MADE_AT)));
+
+    world.now += 400 * 24 * HOUR;
+    assert_eq!(world.send(deliver(1, amend(2))), rejected(Rejection::Delivered));
+    world.send(noted(1, held(Topic::Chart, 1203, None)));
+    assert_eq!((fate(&world, 1), items(&world)), (Some(Fate::Confirmed { version: 2 }), vec![]));
+}
+
+#[test]
+fn the_first_in_the_log_wins_and_a_refusal_leaves_the_result_open() {
+    let mut world = World::begun_at(5);
+    world.send(book(2, 2, slot(1, 1, 2, hours(1, 2)), Overlap::Refuse));
+    let before = world.objects();
+    assert!(matches!(world.send(deliver(1, booking())), Outcome::Rejected(Rejection::SlotTaken { .. })));
+    assert_eq!(world.objects(), before);
+}
+
+#[test]
+fn only_level_5_takes_deliveries_and_only_of_what_may_be_provisional() {
+    assert_eq!(World::newest().send(deliver(1, booking())), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    let merge = Command::MergePatients(patients::Merge { duplicate: patient(1), main: patient(3), undo: false });
+    let refused = World::begun_at(5).send(deliver(1, merge));
+    assert_eq!(refused, rejected(Rejection::Invalid { field: outcome::Field::Kind }));
+
+    let nested = World::empty().envelope(deliver(1, deliver(2, booking())));
+    assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
+}
+
+#[test]
+fn a_patient_whose_cpf_is_taken_enters_and_can_be_merged() {
+    let mut world = World::begun_at(5);
+    assert_eq!(world.send(deliver(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1, true));
+    let item = rows::pending_item(&world.rows, id_of(1)).unwrap().unwrap();
+    assert_eq!((item.topic, item.patient, item.other_patient), (Topic::SameCpf, Some(patient(9)), Some(patient(1))));
+    let found = rows::patients_by_token(&world.rows, &tag(1), None, 10).unwrap();
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|(id, row)| (*id, row.unique))),
+        [(patient(1), true), (patient(9), false)]
+    );
+
+    let merge = patients::Merge { duplicate: patient(9), main: patient(1), undo: false };
+    assert_eq!(world.send(Command::MergePatients(merge)), confirmed(0, true));
+    world.send_as(who(Role::Manager, Some(1)), resolve(1, 1, false));
+    assert_eq!((fate(&world, 1), items(&world)), (Some(Fate::Confirmed { version: 1 }), vec![]));
+}
+
+#[test]
+fn of_a_dismissed_person_additions_enter_for_review_and_changes_wait() {
+    let (mut world, author) = (World::begun_at(5), signed_in(9, Role::Clinician));
+    world.send(invite_clinician());
+    assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1, true));
+    assert_eq!(items(&world), []);
+
+    world.send(Command::ManagePerson(Manage(person(9), Change::End)));
+    let cancel = deliver(2, state(1, 1, AppointmentState::Cancelled));
+    assert_eq!(world.send_as(author, cancel), rejected(Rejection::NeedsApproval));
+    assert_eq!(world.send_as(author, deliver(3, add_record(1, 1, 1))), confirmed(1, true));
+    assert_eq!(world.send_as(author, deliver(4, add_record(2, 1, 1))), confirmed(1, true));
+    assert_eq!(items(&world), [(Topic::Review, 2)]);
+}
+
+#[test]
+fn a_delivered_emergency_and_a_delivered_failure_keep_their_own_time() {
+    let (mut world, author) = (World::begun_at(5), signed_in(9, Role::Clinician));
+    world.send(invite_clinician());
+    for n in 1..=2 {
+        world.send_as(author, deliver(n, Command::BreakGlass(BreakGlass(patient(1), sealed("why")))));
+    }
+    let times = Vec::from_iter(rows::emergencies(&world.rows, time(0)).unwrap().iter().map(|row| row.at.millis()));
+    assert_eq!(times, [MADE_AT + 1, MADE_AT]);
+    assert!(!people::may_open_chart(&world.rows, &author, patient(1), time(world.now), HOUR).unwrap());
+
+    for n in 3..13 {
+        world.send(deliver(n, Command::Authenticate(Authenticate(person(9), Step::Fail))));
+    }
+    let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
+    assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
+    assert_eq!((fate(&world, 3), items(&world)), (Some(Fate::Refused { code: 1801 }), vec![]));
+}
+
+#[test]
+fn requests_that_built_on_a_held_one_are_one_item_and_nobody_resolves_what_they_have_not_seen() {
+    let mut world = World::begun_at(5);
+    world.send(noted(1, held(Topic::Booking, 1204, None)));
+    world.send(noted(2, held(Topic::Booking, 1203, Some(1))));
+    assert_eq!(
+        (items(&world), fate(&world, 2)),
+        (vec![(Topic::Booking, 2)], Some(Fate::Held { pending: id_of(1), code: 1203 }))
+    );
+
+    assert_eq!(world.send(resolve(1, 1, true)), rejected(Rejection::PendingChanged));
+    assert_eq!(world.send_as(who(Role::Reception, Some(2)), resolve(1, 2, true)), rejected(Rejection::Denied));
+    assert_eq!(world.send_as(who(Role::Reception, Some(1)), resolve(1, 2, true)), confirmed(2, true));
+    assert_eq!([fate(&world, 1), fate(&world, 2)], [Some(Fate::Discarded); 2]);
+    assert_eq!((items(&world), rows::pending_steps(&world.rows, id_of(1)).unwrap()), (vec![], vec![]));
+
+    for n in 10..=10 + u64::from(STEPS_MAX) {
+        world.send(noted(n, held(Topic::Booking, 1203, Some(10))));
+    }
+    assert_eq!(items(&world), [(Topic::Booking, STEPS_MAX), (Topic::Booking, 1)]);
+}
+
+#[test]
+fn each_topic_is_resolved_by_its_own_roles() {
+    use Role::*;
+    let cases: [(Topic, u16, &[Role], &[Role]); 5] = [
+        (
+            Topic::Booking,
+            1204,
+            &[Reception, Clinician, Manager, Integration],
+            &[Reception, Clinician, Manager, Integration],
+        ),
+        (Topic::Booking, 1820, &[Manager], &[Manager]),
+        (Topic::Chart, 1203, &[Clinician, Integration], &[Clinician, Integration]),
+        (Topic::Chart, 1820, &[Clinician], &[Clinician]),
+        (Topic::File, 1301, &[Clinician, Integration], &[Dpo]),
+    ];
+    for (topic, code, apply, discard) in cases {
+        let mut world = World::begun_at(5);
+        world.send(noted(1, held(topic, code, None)));
+        for role in [Reception, Clinician, Finance, Manager, Operator, Auditor, Dpo, Integration, Node] {
+            for (is_discard, allowed) in [(false, apply), (true, discard)] {
+                let outcome = world.clone().send_as(who(role, Some(1)), resolve(1, 1, is_discard));
+                assert_eq!(
+                    outcome == confirmed(1, true),
+                    allowed.contains(&role),
+                    "{topic:?} {code} {role:?} {is_discard}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_node_serves_the_unit_of_its_name_until_it_names_another() {
+    let mut world = World::begun_at(5);
+    let home = |world: &World| rows::home_unit(&world.rows, NodeId(1)).unwrap();
+    assert_eq!(home(&world), Some(unit(1)));
+    world.send(Command::ServeUnit(ServeUnit(Some(unit(2)))));
+    assert_eq!(home(&world), Some(unit(2)));
+    world.send(Command::ServeUnit(ServeUnit(None)));
+    assert_eq!(home(&world), Some(unit(1)));
+}
