@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! start: lock ─► identity ─► storage slot ─► certificates ─► ports ─► log, snapshots, state ─► Raft ─► keys ─► journal
-//!        ─► requests ─► chunks ─► services ─► tasks
+//!        ─► requests ─► outbox ─► chunks ─► services ─► tasks
 //! stop:  not ready ─► no new requests ─► lead handed over ─► archive ─► Raft ─► checkpoint ─► lock
 //! ```
 //! Ports are bound before anything slow, so that a wrong address is told at once; certificates come before them, because a
@@ -29,6 +29,7 @@ use plantao_node_data::drill::Drills;
 use plantao_node_data::images::keeping::{Keeper, KeepingOptions};
 use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts};
 use plantao_node_data::proof::OwnEvidence;
+use plantao_node_data::requests::outbox::Outbox;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
 use plantao_node_raft::consensus::{Consensus, Stopped, take_leave};
 use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlets, Plane, PlaneLayer, TlsReloader, Tunnels};
@@ -43,6 +44,7 @@ use plantao_node_store::chunks::scrub::ScrubOptions;
 use plantao_node_store::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver};
 use plantao_node_store::crypto::JournalSeal;
 use plantao_node_store::journal::{Journal, Options as JournalOptions};
+use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::state::StateStore;
 use std::net::SocketAddr;
@@ -165,8 +167,16 @@ impl App {
             entropy: core.entropy.clone(),
             requests_max: config.limits.requests_max,
             treats_within: config.people.treats_within,
+            outbox: Outbox::new(
+                config.outbox.clone(),
+                OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
+            ),
         });
         requests.install_keys().context("the keys of the network cannot be read from the state")?;
+        // Before any call is served, so that no desk misses what it entered. If this fails, the delivery tries again and says why.
+        if !core.keyring.is_sealed() {
+            let _ = requests.load_outbox().await;
+        }
         let bandwidth =
             Bandwidth::new(config.links.caps.clone(), config.links.zone.clone(), clock.clone(), core.consensus.clone());
         let images = Images::new(ImageParts {

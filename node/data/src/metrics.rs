@@ -73,6 +73,13 @@ names! {
     TOMBSTONES = "plantao_image_tombstones", gauge, Count, "Chunks that wait to be deleted on some node.";
     ARCHIVE_STALLED = "plantao_archive_stalled", gauge, Count, "1 while the archive is paused or cannot be written.";
     ARCHIVE_BYTES = "plantao_archive_bytes", gauge, Bytes, "Bytes of this node's archive, without images.";
+    OUTBOX_ACCEPTING = "plantao_outbox_accepting", gauge, Count, "1 while this node is cut off and takes provisional work.";
+    OUTBOX_REQUESTS = "plantao_outbox_requests", gauge, Count, "Provisional changes that exist only on this node.";
+    OUTBOX_FILES = "plantao_outbox_files", gauge, Count, "Images and documents that exist only on this node.";
+    OUTBOX_FILE_BYTES = "plantao_outbox_file_bytes", gauge, Bytes, "Bytes of the files in the outbox.";
+    OUTBOX_OLDEST = "plantao_outbox_oldest_seconds", gauge, Seconds, "Age of the oldest request that waits; 0 without any.";
+    OUTBOX_MIRROR_FAILING = "plantao_outbox_mirror_failing", gauge, Count, "1 while the outbox's mirror cannot be written.";
+    PENDING_ITEMS = "plantao_pending_items", gauge, Count, "Pending items of all units that wait for a person.";
     TASK_FAILURES = "plantao_task_failures_total", counter, Count, "Failures of background tasks, by task.";
     UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Since this process started.";
 }

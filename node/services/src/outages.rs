@@ -1,7 +1,8 @@
 //! Measures when this node cannot confirm a read, and reports each such time to the log afterwards.
 //!
 //! The file `confirmed` carries the measurement over a restart. It is not synced, so after a power cut an outage may look up to
-//! half a minute longer than it was.
+//! half a minute longer than it was. The file `confirmed.waited` has that time plus the running time since, which no clock
+//! can set back.
 
 use plantao_client_core::identity::Identity;
 use plantao_domain::notices::Outage;
@@ -9,7 +10,7 @@ use plantao_domain::upgrade::LEVEL_PEOPLE;
 use plantao_domain::{ClusterTime, Command, Interval};
 use plantao_node_data::requests::{Requests, propose_as_node};
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -52,15 +53,11 @@ pub(crate) struct Condition {
 
 impl Outages {
     pub fn new(requests: Requests, identity: Identity, file: PathBuf) -> Self {
-        let bytes = plantao_node_store::storage::fs::read_bounded(&file, 16).unwrap_or_default();
-        // The time twice, the second one inverted: a torn or zeroed file names no time.
-        let confirmed_at = match bytes.as_chunks().0 {
-            [time, check] if i64::from_be_bytes(*time) == !i64::from_be_bytes(*check) => {
-                Some(ClusterTime::saturating_from_millis(i64::from_be_bytes(*time)))
-            }
-            _ => None,
-        };
-        confirmed_at.into_iter().for_each(|at| requests.note_confirmed(at));
+        let confirmed_at = read_number(&file).map(ClusterTime::saturating_from_millis);
+        if let Some(at) = confirmed_at {
+            let waited_ms = read_number(&waited_file(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
+            requests.recall_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
+        }
         let state = State { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
         Self { requests, identity, file, state: Arc::new(Mutex::new(state)) }
     }
@@ -93,15 +90,26 @@ impl Outages {
     async fn measure(&self, measured: mpsc::Sender<Outage>) {
         let consensus = self.requests.consensus();
         loop {
+            let (mut saved, mut has_waited) = (Instant::now(), self.state().working_since.is_none());
             while !matches!(timeout(TRY_TIME_MAX, self.requests.up_to_date()).await, Ok(Ok(_))) {
                 sleep(LOOK_EVERY).await;
+                let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= TRY_EVERY);
+                if let Some(at) = confirmed_at {
+                    let waited_ms = i64::try_from(self.requests.running_unconfirmed().as_millis()).unwrap_or(i64::MAX);
+                    save_number(waited_file(&self.file), at.millis().saturating_add(waited_ms)).await;
+                    (saved, has_waited) = (Instant::now(), true);
+                }
+            }
+            if has_waited {
+                let file = waited_file(&self.file);
+                let _ = plantao_node_base::work::blocking(move || std::fs::remove_file(file)).await;
             }
             let (confirmed, now) = (Instant::now(), consensus.time());
             if let Some(outage) = self.end_wait(now) {
                 let _ = measured.try_send(outage);
             }
             self.requests.note_confirmed(now);
-            self.save(now).await;
+            save_number(self.file.clone(), now.millis()).await;
             let silence = loop {
                 sleep(LOOK_EVERY).await;
                 let silence = consensus.leader_contact().unwrap_or(Duration::MAX).min(confirmed.elapsed());
@@ -109,7 +117,9 @@ impl Outages {
                     break silence;
                 }
             };
-            self.state().waiting_since = Some(Instant::now() - silence);
+            let since = Instant::now() - silence;
+            self.state().waiting_since = Some(since);
+            self.requests.note_waiting(since);
         }
     }
 
@@ -134,24 +144,36 @@ impl Outages {
         })
     }
 
-    /// A failure costs one measurement at most; other tasks report a failing disk.
-    async fn save(&self, now: ClusterTime) {
-        let (file, bytes) = (self.file.clone(), [now.millis(), !now.millis()].map(i64::to_be_bytes).concat());
-        let write = move || {
-            std::fs::File::options()
-                .create(true)
-                .truncate(false)
-                .write(true)
-                .mode(0o600)
-                .open(file)?
-                .write_all_at(&bytes, 0)
-        };
-        let _ = plantao_node_base::work::blocking(write).await;
-    }
-
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn waited_file(confirmed: &Path) -> PathBuf {
+    confirmed.with_extension("waited")
+}
+
+/// The number is there twice, the second time inverted: a torn or zeroed file has none.
+fn read_number(file: &Path) -> Option<i64> {
+    match plantao_node_store::storage::fs::read_bounded(file, 16).ok()?.as_chunks().0 {
+        [number, check] => Some(i64::from_be_bytes(*number)).filter(|number| *number == !i64::from_be_bytes(*check)),
+        _ => None,
+    }
+}
+
+/// A failure costs one measurement at most; other tasks report a failing disk.
+async fn save_number(file: PathBuf, number: i64) {
+    let bytes = [number, !number].map(i64::to_be_bytes).concat();
+    let write = move || {
+        std::fs::File::options()
+            .create(true)
+            .truncate(false)
+            .write(true)
+            .mode(0o600)
+            .open(file)?
+            .write_all_at(&bytes, 0)
+    };
+    let _ = plantao_node_base::work::blocking(write).await;
 }
 
 pub(crate) fn earlier(time: ClusterTime, by: Duration) -> ClusterTime {

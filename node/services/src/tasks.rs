@@ -96,6 +96,8 @@ tasks! {
     ArchiveSocket = "archive_socket", Restart, "gives the archive to the backup service of this computer";
     Drills = "drills", Restart, "runs recovery drills";
     SubmitReads = "submit_reads", Restart, "sends notes of reads to the audit trail";
+    DeliverRequests = "deliver_requests", Restart, "delivers provisional work";
+    DeliverFiles = "deliver_files", Restart, "delivers images and documents of provisional work";
     RegisterStore = "register_store", Restart, "registers the directory of images";
     Uploads = "uploads", Restart, "forgets uploads that nobody continues";
     Repair = "repair", Restart, "fetches missing copies of images";

@@ -4,7 +4,8 @@ use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
 use plantao_client_core::identity::Identity;
 use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
-use plantao_node_data::images::register_store;
+use plantao_node_data::images::{deliver_files, register_store};
+use plantao_node_data::requests::outbox::deliver_requests;
 use plantao_node_data::requests::submit_reads;
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
 use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_links};
@@ -51,6 +52,7 @@ impl App {
         self.lead(&identity);
         self.keep_rows(config);
         self.keep_images(&identity, config);
+        self.deliver_outbox(&identity);
         self.watch_itself(config, started);
         let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
         if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
@@ -134,6 +136,12 @@ impl App {
         self.tasks.supervise(Task::PlaceAnew, move || keeping::place_anew(keeper.clone()));
         let keeper = self.keeper.clone();
         self.tasks.supervise(Task::EndUploads, move || keeping::end_uploads(keeper.clone()));
+    }
+
+    fn deliver_outbox(&mut self, identity: &Identity) {
+        let (requests, identity, images) = (self.requests.clone(), identity.clone(), self.images.clone());
+        self.tasks.supervise(Task::DeliverRequests, move || deliver_requests(requests.clone(), identity.clone()));
+        self.tasks.supervise(Task::DeliverFiles, move || deliver_files(images.clone()));
     }
 
     fn watch_itself(&mut self, config: &Config, started: Instant) {

@@ -25,7 +25,7 @@ pub trait Store: Send + Sync + 'static {
     /// Engines of the state.
     fn engines(&self) -> OpenEngine;
 
-    /// Who is told what becomes of chunk files, which lie in the data directory.
+    /// Who is told what becomes of the files of chunks and of the outbox, which lie in the data directory.
     fn chunks(&self) -> Arc<dyn FileObserver>;
 }
 

@@ -12,11 +12,11 @@ use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
 use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
 use plantao_node_services::admin::{
-    About, AdminServices, ArchiveServices, CertificateServices, LeadServices, MembersServices, ProofServices,
-    QuorumServices, UpgradeServices,
+    About, AdminServices, ArchiveServices, CertificateServices, LeadServices, MembersServices, OutboxServices,
+    ProofServices, QuorumServices, UpgradeServices,
 };
 use plantao_node_services::api::ConditionServices;
-use plantao_node_services::api::{ImageServices, PublicServices, add_reflection};
+use plantao_node_services::api::{self, ImageServices, PublicServices, add_reflection};
 use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use plantao_node_services::join::Invitations;
 use plantao_node_services::join::JoinServer;
@@ -37,6 +37,7 @@ use plantao_proto::admin::v1::invitation_service_server::InvitationServiceServer
 use plantao_proto::admin::v1::lead_service_server::LeadServiceServer;
 use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
 use plantao_proto::admin::v1::notice_service_server::NoticeServiceServer;
+use plantao_proto::admin::v1::outbox_service_server::OutboxServiceServer as AdminOutboxServer;
 use plantao_proto::admin::v1::proof_service_server::ProofServiceServer;
 use plantao_proto::admin::v1::quorum_service_server::QuorumServiceServer;
 use plantao_proto::admin::v1::upgrade_service_server::UpgradeServiceServer;
@@ -56,6 +57,7 @@ use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
 use plantao_proto::public::v1::file_service_server::FileServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
+use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as PublicOutboxServer;
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
@@ -131,6 +133,9 @@ impl App {
             .add_service(
                 ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
             )
+            .add_service(
+                PublicOutboxServer::new(api::OutboxServices::new(self.images.clone())).max_decoding_message_size(limit),
+            )
             .add_service(ChangeServiceServer::new(services));
         let direct = ConditionServices { pages: Some(notices.pages.clone()), ..condition.clone() };
         self.listeners.public(services_of(routes.clone().add_service(ConditionServiceServer::new(direct))));
@@ -193,6 +198,7 @@ impl App {
         self.tasks.supervise(Task::ArchiveSocket, move || {
             super::archive_socket::serve(socket.clone(), local.clone(), stopping.clone())
         });
+        let outbox = OutboxServices::new(self.requests.clone(), about.clone());
         let proofs = ProofServices::new(self.requests.clone(), about, self.core.entropy.clone(), self.prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
@@ -202,6 +208,7 @@ impl App {
             .add_service(MembersServiceServer::new(members))
             .add_service(InvitationServiceServer::new(join))
             .add_service(NoticeServiceServer::new(notices.clone()))
+            .add_service(AdminOutboxServer::new(outbox))
             .add_service(ProofServiceServer::new(proofs))
             .add_service(ArchiveServiceServer::new(archive))
             .add_service(UpgradeServiceServer::new(upgrades))

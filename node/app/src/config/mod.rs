@@ -19,6 +19,7 @@ use plantao_node_base::config::{Key, Presence, Values};
 use plantao_node_data::archive::ArchiveSettings;
 use plantao_node_data::drill::DrillSettings;
 use plantao_node_data::requests::PeopleSettings;
+use plantao_node_data::requests::outbox::OutboxSettings;
 use plantao_node_raft::consensus::RaftSettings;
 use plantao_node_raft::transport::TlsSettings;
 use plantao_node_services::members::MemberSettings;
@@ -66,6 +67,7 @@ components! {
     drills: DrillSettings,
     notices: NoticeSettings,
     people: PeopleSettings,
+    outbox: OutboxSettings,
     raft: RaftSettings,
     members: MemberSettings,
     upgrade: UpgradeSettings,

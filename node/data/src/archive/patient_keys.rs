@@ -27,7 +27,7 @@ pub(super) fn take_from_row((key, value): &mut Row) -> Result<Option<Vec<u8>>, c
 /// The envelope as the archive keeps it, and the row of the key that it had.
 pub(super) fn take_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Option<Row>), codec::DecodeError> {
     let mut envelope = codec::decode_envelope(bytes)?;
-    let Command::RegisterPatient { patient, key, .. } = &mut envelope.command else {
+    let Command::RegisterPatient { patient, key, .. } = envelope.command.carried_mut() else {
         return Ok((bytes.to_vec(), None));
     };
     let row = (rows::data_key_key(KeyOwner::Patient(*patient)), codec::encode_row(key));

@@ -5,6 +5,7 @@
 //!                                          └► commit in the log, once two sites have each part ─► acknowledged
 //!        └► single_call_upload, resume (earlier tries), sites (other nodes, further copies), thumbnails
 //! api ─► read, verify ─► local directory, else a node of this site, else others, hedged ─► verified, opened, healed
+//! api ─► waiting: the outbox of a unit that is cut off ─► upload, when the link is back
 //! peer plane ─► local (receipts of a registered directory only)
 //! ```
 //! Acknowledging a chunk only tells the client to send the next one. The node acknowledges an image after it has
@@ -30,6 +31,7 @@ mod sites;
 mod thumbnails;
 mod upload;
 mod verify;
+mod waiting;
 
 pub use bandwidth::{Bandwidth, BulkPass};
 pub use error::{Class, Error};
@@ -41,6 +43,7 @@ pub use registration::register_store;
 pub use single_call_upload::Announced;
 pub use upload::{Begin, CALL_TIME_MAX, Finished, Taking, UploadView};
 pub use verify::{CopyReport, Verified};
+pub use waiting::{FileChunk, Kept, deliver_files};
 
 use crate::metrics;
 use crate::requests::Requests;
@@ -86,25 +89,35 @@ struct Inner {
     sessions: Mutex<BTreeMap<UploadId, Arc<Session>>>,
     intakes: Arc<Semaphore>,
     readers: Arc<Semaphore>,
+    waiting: waiting::Intakes,
 }
 
 /// The entry point for uploading and reading images on this node. Cheap to clone.
 #[derive(Clone)]
-pub struct Images(Arc<Inner>);
+pub struct Images(Arc<Inner>, Requests);
 
 impl Images {
     pub fn new(parts: Parts) -> Self {
-        Self(Arc::new(Inner {
+        let requests = parts.requests.clone();
+        let inner = Inner {
             parts,
             sessions: Mutex::default(),
             intakes: Arc::new(Semaphore::new(INTAKES_MAX)),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
-        }))
+            waiting: waiting::Intakes::default(),
+        };
+        Self(Arc::new(inner), requests)
+    }
+
+    /// The same images as one call sees them: with the waiting files, if `requests` sees a forecast.
+    #[must_use]
+    pub fn seeing(&self, requests: Requests) -> Self {
+        Self(Arc::clone(&self.0), requests)
     }
 
     /// Rights, keys, the log.
     pub fn requests(&self) -> &Requests {
-        &self.0.parts.requests
+        &self.1
     }
 
     /// This node's chunks.

@@ -5,6 +5,7 @@
 use super::error::Error;
 use super::{Images, content_type};
 use crate::metrics;
+use crate::requests::outbox::Parts;
 use crate::requests::{self, ImageContent};
 use bytes::Bytes;
 use futures_util::stream::{self, FuturesUnordered, Stream, StreamExt, TryStreamExt};
@@ -54,10 +55,23 @@ pub struct Reader {
     /// How many will come.
     pub length: u64,
     images: Images,
-    key: Arc<DataKey>,
-    pieces: Vec<(ChunkId, Slice)>,
-    holders: Vec<NodeId>,
+    source: Source,
+    slices: Vec<Slice>,
     permit: OwnedSemaphorePermit,
+}
+
+/// Where the chunks of a variant are.
+enum Source {
+    Stores {
+        key: Arc<DataKey>,
+        chunks: Vec<ChunkId>,
+        holders: Vec<NodeId>,
+    },
+    /// From this part of a waiting file on.
+    Outbox {
+        parts: Parts,
+        first: u32,
+    },
 }
 
 /// An image whose rights were checked, not yet noted as read.
@@ -114,31 +128,51 @@ impl Images {
         let waiting = Arc::clone(&self.0.readers).acquire_owned();
         let Ok(Ok(permit)) = timeout(TURN_TIME_MAX, waiting).await else { return Err(Error::Busy) };
         let row = &opened.row;
-        let (chunks, bytes, kind) = match variant {
-            Variant::Original => (self.manifest(row)?, row.bytes, content_type(row.media_type)),
-            Variant::Thumbnail => {
-                let of = rows::PartOf { upload: row.upload, part: PART_OF_THUMBNAIL };
-                let part = rows::part(&**self.requests().state(), of)?.ok_or(Error::NoThumbnail)?;
-                let only = part.chunks.first().ok_or(Error::NoThumbnail)?;
-                (vec![only.chunk], u64::from(only.stored_bytes - FRAME_BYTES), ContentType::Jpeg)
-            }
-        };
+        let (source, bytes) =
+            if row.is_waiting() { self.in_outbox(id, variant)? } else { self.in_stores(&opened, variant)? };
         if offset >= bytes {
             return Err(requests::Error::Invalid { field: "offset", why: "lies beyond the end" }.into());
         }
         let end = if length == 0 { bytes } else { offset.saturating_add(length).min(bytes) };
-        let pieces: Option<Vec<_>> = slices(bytes, offset..end)
-            .map(|slice| Some((*chunks.get(usize::try_from(slice.chunk).ok()?)?, slice)))
-            .collect();
-        let pieces = pieces.ok_or(requests::Error::Damaged)?;
-        let holders = self.holders_of(row)?;
         self.requests().note_image(actor, id, row).await?;
         let content = self.describe(id, &opened)?;
-        let Opened { row, key } = opened;
-        let length = end - offset;
-        let content_type = kind;
-        let images = self.clone();
-        Ok(Reader { row, content, content_type, bytes, offset, length, images, key, pieces, holders, permit })
+        let content_type = if variant == Variant::Original { content_type(row.media_type) } else { ContentType::Jpeg };
+        let (length, images, slices) = (end - offset, self.clone(), slices(bytes, offset..end).collect());
+        Ok(Reader { row: opened.row, content, content_type, bytes, offset, length, images, source, slices, permit })
+    }
+
+    /// With the size of the variant.
+    fn in_stores(&self, Opened { row, key }: &Opened, variant: Variant) -> Result<(Source, u64), Error> {
+        let (chunks, bytes) = match variant {
+            Variant::Original => (self.manifest(row)?, row.bytes),
+            Variant::Thumbnail => {
+                let of = rows::PartOf { upload: row.upload, part: PART_OF_THUMBNAIL };
+                let part = rows::part(&**self.requests().state(), of)?.ok_or(Error::NoThumbnail)?;
+                let only = part.chunks.first().ok_or(Error::NoThumbnail)?;
+                (vec![only.chunk], u64::from(only.stored_bytes - FRAME_BYTES))
+            }
+        };
+        Ok((Source::Stores { key: Arc::clone(key), chunks, holders: self.holders_of(row)? }, bytes))
+    }
+
+    /// A file that was delivered a moment ago is found in the stores at the next try.
+    fn in_outbox(&self, id: ImageId, variant: Variant) -> Result<(Source, u64), Error> {
+        let waiting = self.requests().waiting_file(id).ok_or(Error::NoCopy)?;
+        let file = waiting.entry.file().ok_or(Error::NoCopy)?;
+        let (first, bytes) = match variant {
+            Variant::Original => (0, file.image.bytes),
+            Variant::Thumbnail => (file.chunks(), file.thumbnail_bytes.ok_or(Error::NoThumbnail)?.into()),
+        };
+        Ok((Source::Outbox { parts: Parts::of(&waiting.entry, file), first }, bytes))
+    }
+
+    async fn open_from(&self, source: &Source, row: &ImageRow, chunk: u32) -> Result<Bytes, Error> {
+        match source {
+            Source::Stores { key, chunks, holders } => {
+                self.open(row, key, *chunks.get(chunk as usize).ok_or(requests::Error::Damaged)?, holders).await
+            }
+            Source::Outbox { parts, first } => Ok(self.requests().read_part(parts, first + chunk).await?),
+        }
     }
 
     /// The chunks of an image in order, without the thumbnail.
@@ -266,14 +300,14 @@ impl Images {
 impl Reader {
     /// The bytes, in order, at most 128 KiB each. An error ends it.
     pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, Error>> + Send + 'static {
-        let Self { row, images, key, pieces, holders, permit, .. } = self;
-        let (row, holders) = (Arc::new(row), Arc::new(holders));
-        stream::iter(pieces)
-            .map(move |(id, slice)| {
-                let (images, row, key, holders) =
-                    (images.clone(), Arc::clone(&row), Arc::clone(&key), Arc::clone(&holders));
+        let Self { row, images, source, slices, permit, .. } = self;
+        let shared = Arc::new((images, source, row));
+        stream::iter(slices)
+            .map(move |slice| {
+                let shared = Arc::clone(&shared);
                 async move {
-                    let whole = images.open(&row, &key, id, &holders).await?;
+                    let (images, source, row) = &*shared;
+                    let whole = images.open_from(source, row, slice.chunk).await?;
                     if slice.bytes.end > whole.len() {
                         return Err(requests::Error::Damaged.into());
                     }

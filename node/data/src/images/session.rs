@@ -227,8 +227,7 @@ impl Session {
         if data.is_empty() || data.len() != expected {
             return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
         }
-        let is_paper = KINDS_OF_PAPERS.contains(&self.row.kind.as_str());
-        if sequence == 0 && self.row.shelf() == Shelf::Documents && !is_paper && ContentType::sniff(&data).is_some() {
+        if sequence == 0 && is_photograph_in_disguise(self.row.shelf(), &self.row.kind, &data) {
             return Err(Error::Photograph);
         }
         if sequence > intake.next {
@@ -321,6 +320,11 @@ impl Session {
     pub(super) fn feed(self: &Arc<Self>, images: &Images, node: NodeId) {
         work::spawn(feed(Arc::clone(self), images.clone(), node));
     }
+}
+
+/// Whether a patient's document begins like a picture, and is no photographed paper.
+pub(super) fn is_photograph_in_disguise(shelf: Shelf, kind: &str, first_chunk: &[u8]) -> bool {
+    shelf == Shelf::Documents && !KINDS_OF_PAPERS.contains(&kind) && ContentType::sniff(first_chunk).is_some()
 }
 
 /// What an ingest error means for the sender of chunk `sequence`.

@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 
 /// How long an image waits for its thumbnail, which is a convenience. The time includes the wait for the one worker, so it
 /// must allow for a few photographs that arrive together.
-const THUMBNAIL_TIME_MAX: Duration = Duration::from_secs(8);
+pub(super) const THUMBNAIL_TIME_MAX: Duration = Duration::from_secs(8);
 
 impl Images {
     /// Begins to make the thumbnail once all of the image came.

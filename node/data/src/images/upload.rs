@@ -242,14 +242,21 @@ impl Images {
         canonical: &[u8],
         begin: Begin,
     ) -> Result<Envelope, Error> {
-        let Begin { upload, mut image, content } = begin;
-        let requests = self.requests();
-        let actor = requests.caller(caller).await?;
-        let key = requests.key_of_owner(image.owner()).await?;
-        image.content = requests.seal_image(&key, image.owner(), image.image, &content);
+        let actor = self.requests().caller(caller).await?;
+        let command = self.opening(begin.upload, begin.image, &begin.content).await?;
+        Ok(self.requests().request(actor, header, "BeginUpload", canonical, command)?)
+    }
+
+    pub(super) async fn opening(
+        &self,
+        upload: UploadId,
+        mut image: NewImage,
+        content: &ImageContent,
+    ) -> Result<Command, Error> {
+        let key = self.requests().key_of_owner(image.owner()).await?;
+        image.content = self.requests().seal_image(&key, image.owner(), image.image, content);
         let placement = self.choose_nodes(image.image)?;
-        let command = Command::OpenUpload { upload, image, placement, lease_ms: LEASE_MS };
-        Ok(requests.request(actor, header, "BeginUpload", canonical, command)?)
+        Ok(Command::OpenUpload { upload, image, placement, lease_ms: LEASE_MS })
     }
 
     /// The nodes for an image, by the rows of this node.
@@ -493,6 +500,7 @@ impl Images {
             time: progress.time,
             consistency: requests::Consistency::Linearizable,
             staleness_ms: 0,
+            is_provisional: false,
         };
         Ok(Finished::Committed { written, id, row: Box::new(row), content, reading })
     }

@@ -1,8 +1,9 @@
 //! Determines the actor whose rights apply to a call, from the certificate and from the person that the call names.
 
+use super::outbox::Offer;
 use super::people::{PROFILE, Profile};
 use super::sessions::Token;
-use super::{Error, Requests, role_of};
+use super::{Draft, Error, Header, Requests, role_of};
 use futures_util::future::BoxFuture;
 use plantao_client_core::identity::{Identity, Kind, Scope};
 use plantao_client_core::transport::Leaf;
@@ -19,6 +20,8 @@ pub struct Caller {
     pub person: Option<Named>,
     /// The short name of the unit in which the person acts.
     pub unit: Option<String>,
+    /// The call opts in to provisional work.
+    pub accepts_provisional: bool,
 }
 
 #[derive(Clone)]
@@ -38,22 +41,36 @@ impl Requests {
     /// The actor of a call. A unit that this node does not know may be new, so it catches up once.
     pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
         Box::pin(async move {
-            let actor = match self.acting(caller) {
-                Err(Error::UnknownUnit) => self.catch_up().await.and_then(|_| self.acting(caller))?,
+            // A session may have begun or ended while this unit was cut off.
+            let seeing = self.seeing(caller);
+            let actor = match seeing.acting(caller) {
+                Err(Error::UnknownUnit) => seeing.catch_up().await.and_then(|_| seeing.acting(caller))?,
                 other => other?,
             };
-            // Without a leader, a later call brings the name.
+            // Without a leader and without an outbox, a later call brings the name.
             if let Some(Named::Asserted { id, name, .. }) = &caller.person
-                && rows::asserted_name(&**self.state(), actor.id)?.is_none()
-                && self.consensus().status().leader.is_some()
+                && rows::asserted_name(seeing.view(), actor.id)?.is_none()
+                && (seeing.is_local() || self.consensus().status().leader.is_some())
             {
                 let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
                 let sealed = self.seal_person(actor.id, PROFILE, &profile)?;
-                Box::pin(self.propose_once(self.own_actor(caller), Command::NoteName(NoteName(actor.id, sealed))))
-                    .await?;
+                Box::pin(self.note_name(caller, NoteName(actor.id, sealed))).await?;
             }
             Ok(actor)
         })
+    }
+
+    async fn note_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
+        let (actor, now) = (self.own_actor(caller), self.consensus().time());
+        let own = super::node_envelope(self.node(), actor, Command::NoteName(name), now, &*self.0.parts.entropy);
+        let header = Header { request_id: own.request_id, not_after: own.not_after };
+        match self
+            .send_or_keep(caller, Offer { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) })
+            .await
+        {
+            Ok(_) | Err(Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     fn acting(&self, caller: &Caller) -> Result<Actor, Error> {

@@ -80,7 +80,7 @@ impl Requests {
         patient: PatientId,
         kinds: &[String],
     ) -> Result<Vec<(RecordId, RecordRow)>, Error> {
-        let (view, mut found) = (&**self.state(), Vec::new());
+        let (view, mut found) = (self.view(), Vec::new());
         if kinds.is_empty() {
             return Ok(found);
         }
@@ -110,7 +110,7 @@ impl Requests {
     fn with_authors(&self, records: Vec<OpenRecord>) -> Result<Vec<ChartRecord>, Error> {
         let mut first_authors = Vec::new();
         for open in &records {
-            first_authors.push(if open.version == 1 { open.author } else { self.record_step(open.id, 1)?.1 });
+            first_authors.push(if open.version == 1 { open.author } else { self.record_step(open.id, 1)?.by });
         }
         let names = self.author_names(records.iter().map(|open| open.author).chain(first_authors.iter().copied()))?;
         let name = |id| names.get(&id).cloned().unwrap_or_default();

@@ -32,8 +32,9 @@ impl Requests {
         }
         self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
         let mut read = Ok(Default::default());
-        self.state().read(&mut |view, _| read = bookings(view, unit, days));
-        let (bookings, as_of) = read?;
+        let made_at = self.read_at_once(&mut |view| read = bookings(view, unit, days));
+        let (bookings, decided_at) = read?;
+        let as_of = decided_at.max(made_at);
         let shows_names = sees_agenda_texts(actor, unit);
         if shows_names && !bookings.is_empty() {
             self.note(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
@@ -49,16 +50,16 @@ impl Requests {
                 }
             }
             let is_here = row.state == AppointmentState::Arrived;
-            let arrival = if is_here { check_in(&**self.state(), id, &row)? } else { None };
-            open.bookings.push(((id, row), service, arrival.map(|version| version.at)));
+            let arrival = if is_here { check_in(self.view(), id, &row)? } else { None };
+            open.bookings.push(((id, row), service, arrival.map(|version| version.made_at.unwrap_or(version.at))));
             tokio::task::consume_budget().await;
         }
         Ok(open)
     }
 
-    fn contact_of(&self, patient: PatientId) -> Result<(String, Vec<String>), Error> {
-        let main = rows::same_person(&**self.state(), patient)?.first().copied().unwrap_or(patient);
-        let row = rows::patient(&**self.state(), main)?.ok_or(Error::Damaged)?;
+    pub(super) fn contact_of(&self, patient: PatientId) -> Result<(String, Vec<String>), Error> {
+        let main = rows::same_person(self.view(), patient)?.first().copied().unwrap_or(patient);
+        let row = rows::patient(self.view(), main)?.ok_or(Error::Damaged)?;
         let open = self.open_with_duplicates(main, &row)?;
         let who = open.combined.unwrap_or(open.content);
         Ok((who.called().to_owned(), who.phones))
@@ -76,7 +77,7 @@ impl Requests {
     }
 
     fn blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
-        let (view, mut found) = (&**self.state(), Vec::new());
+        let (view, mut found) = (self.view(), Vec::new());
         let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
             .into_iter()
             .map(|(id, _)| Resource::Practitioner(id));
@@ -97,16 +98,12 @@ impl Requests {
 
     /// The units whose open pages are outdated by the entries after `after` up to `index`; `None` stands for all.
     pub fn changed_units(&self, after: u64, index: u64) -> Result<BTreeSet<Option<UnitId>>, Error> {
-        let entries = rows::audit(
-            &**self.state(),
-            AuditFrom::Index(after.saturating_add(1)),
-            index.saturating_add(1),
-            CHANGES_MAX,
-        )?;
+        let entries =
+            rows::audit(self.view(), AuditFrom::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
         let changed = entries.iter().filter(|(_, entry)| entry.refusal == 0).filter_map(|(_, entry)| {
             match (entry.module, entry.action) {
                 (_, Action::Read) => None,
-                (Module::Agenda | Module::Directory, _) => Some(entry.unit),
+                (Module::Agenda | Module::Directory | Module::Pending, _) => Some(entry.unit),
                 (Module::Patients, Action::Amend | Action::Merge | Action::Separate)
                 | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm) => {
                     Some(None)

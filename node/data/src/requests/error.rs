@@ -84,6 +84,14 @@ pub enum Error {
     /// Unknown, over, signed out, or on a node that was cut off for too long.
     #[error("the session or invitation is not valid")]
     NoSession,
+    /// For a call that opts in to provisional work, and cannot be provisional.
+    #[error("this needs the other units, and this unit is cut off from them")]
+    NeedsMajority,
+    /// Nothing was kept.
+    #[error("the outbox of this node {why}")]
+    OutboxFull { why: &'static str },
+    #[error("this unit has been cut off for too long to take provisional work")]
+    CutOffTooLong,
 }
 
 impl Error {
@@ -102,6 +110,9 @@ impl Error {
             Self::Busy => 2103,
             Self::Unknown => 2104,
             Self::DisksFull { .. } => 2105,
+            Self::NeedsMajority => 2110,
+            Self::OutboxFull { .. } => 2111,
+            Self::CutOffTooLong => 2112,
             Self::StillToCome { .. } => 2653,
             Self::OtherPlan => 2654,
             Self::NoCopy => 2655,
@@ -131,6 +142,9 @@ impl Error {
             Self::DisksFull { .. } => {
                 "free space on these nodes, or give them larger disks; writes go on by themselves. `plantao doctor` names them"
             }
+            Self::NeedsMajority => "do it when the link is back, or through another unit",
+            Self::OutboxFull { .. } => "work on paper until the link is back; `plantao outbox` shows what waits",
+            Self::CutOffTooLong => "restore the link, or raise outbox.accept_for; what waits stays in the outbox",
             Self::StillToCome { .. } => "give a time that is over",
             Self::OtherPlan => "look at the new plan, then apply that one: `plantao restore plan`",
             Self::NoCopy => {
@@ -146,6 +160,14 @@ impl Error {
             }
             Self::Damaged => "read it from another node, and run `plantaod verify` on this one",
         }
+    }
+
+    /// Whether the same request would fail in the same way later.
+    pub(crate) const fn is_final(&self) -> bool {
+        matches!(
+            self,
+            Self::Invalid { .. } | Self::Denied | Self::NotFound(_) | Self::Rejected(..) | Self::Erased | Self::Damaged
+        )
     }
 
     /// Whether nothing was proposed, for certain.

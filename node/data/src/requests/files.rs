@@ -96,7 +96,7 @@ impl Requests {
             if !sees_terms_only && is_closed_to_program(actor, &row) {
                 files.push(ListedFile::unopened(id, row));
             } else if !sees_terms_only || images::opens_term(actor, &row) {
-                let closed = images::read_block(&**self.state(), &row, now)?;
+                let closed = images::read_block(self.view(), &row, now)?;
                 files.push(self.listed(id, row, closed).await?);
             } else if row.sent_by == actor.id {
                 files.push(self.listed(id, row, Some(Rejection::Denied)).await?);
@@ -114,11 +114,11 @@ impl Requests {
             FilesOf::Documents(patient) => (Module::Documents, patient),
             FilesOf::Unit(unit) => {
                 self.may_read(actor, Module::UnitDocuments, Some(unit), Object::Unit(unit), None).await?;
-                rows::unit(&**self.state(), unit)?.ok_or(Error::NotFound(What::Unit))?;
+                rows::unit(self.view(), unit)?.ok_or(Error::NotFound(What::Unit))?;
                 return self.note(actor, Object::Unit(unit), None, Some(0)).await;
             }
         };
-        let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
+        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, module, unit, Object::Many, Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
         let object = if sees_terms_only { Object::Patient(patient) } else { Object::Many };
@@ -127,7 +127,7 @@ impl Requests {
 
     fn page_of(&self, query: FilesQuery) -> Result<Vec<(ImageId, ImageRow)>, Error> {
         let FilesQuery { of, order, after, limit, .. } = query;
-        let view = &**self.state();
+        let view = self.view();
         let place = |(id, row): &(ImageId, ImageRow)| (row.taken_at, *id);
         Ok(match of {
             FilesOf::Images(patient) => {

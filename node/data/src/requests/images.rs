@@ -96,7 +96,7 @@ impl Requests {
     pub(crate) fn dry_run(&self, request: &Envelope) -> Result<Applied, ViewFault> {
         let request = Envelope { proposed_at: self.consensus().time(), ..request.clone() };
         let last = self.state().meta().applied.unwrap_or_default();
-        apply(&**self.state(), LogId { term: last.term, index: last.index + 1 }, &request)
+        apply(self.view(), LogId { term: last.term, index: last.index + 1 }, &request)
     }
 
     /// Waits until this node has applied what any node had committed when the call began.
@@ -132,7 +132,7 @@ impl Requests {
         actor: &Actor,
         id: ImageId,
     ) -> Result<(ImageRow, Option<Rejection>), Error> {
-        let row = rows::image(&**self.state(), id)?;
+        let row = rows::image(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().and_then(|row| row.patient));
         let shelf = row.as_ref().map_or(Shelf::Images, ImageRow::shelf);
         let at_the_desk = self.in_role(actor, images::is_limited_to_terms)?;
@@ -140,7 +140,7 @@ impl Requests {
             self.may_read(actor, shelf.module(), unit, shelf.object(id), patient).await?;
         }
         let row = row.ok_or(Error::NotFound(What::Image))?;
-        let blocked = images::read_block(&**self.state(), &row, self.consensus().progress().time)?;
+        let blocked = images::read_block(self.view(), &row, self.consensus().progress().time)?;
         if blocked.is_some() {
             self.note(actor, shelf.object(id), row.patient, None).await?;
         }
@@ -167,10 +167,10 @@ impl Requests {
         after: Option<ImageCursor>,
         limit: usize,
     ) -> Result<Vec<(ImageId, ImageRow)>, Error> {
-        let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
+        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Images, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
-        let list = |id| rows::images_of_patient(&**self.state(), id, None, order, after, limit);
-        Ok(super::read::of_person(&**self.state(), patient, (order, limit), list, |(id, row)| (row.taken_at, *id))?)
+        let list = |id| rows::images_of_patient(self.view(), id, None, order, after, limit);
+        Ok(super::read::of_person(self.view(), patient, (order, limit), list, |(id, row)| (row.taken_at, *id))?)
     }
 }

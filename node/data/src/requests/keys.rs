@@ -36,7 +36,7 @@ impl Requests {
 
     /// The key of `owner`, or `None` when there is no such owner on this node.
     pub(super) fn key(&self, owner: KeyOwner) -> Result<Option<Arc<DataKey>>, Error> {
-        match rows::data_key(&**self.state(), owner)? {
+        match rows::data_key(self.view(), owner)? {
             None => Ok(None),
             Some(wrapped) => self.open_key(owner, &wrapped).map(Some),
         }

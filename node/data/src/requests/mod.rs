@@ -3,6 +3,7 @@
 //!
 //! ```text
 //! write: Draft ─► rights ─► seal ─► Envelope ─► forward to the leader ─► Outcome
+//!        a unit that is cut off: Draft ─► forecast ─► outbox (`outbox`)
 //! read:  rights ─► read index or staleness ─► rows ─► note in the journal (synced) ─► open ─► answer
 //! ```
 //! Content is opened only here. No service writes a row, and none reads sealed bytes.
@@ -23,6 +24,7 @@ mod keys;
 mod late;
 mod merges;
 mod names;
+pub mod outbox;
 mod patient_labels;
 pub mod people;
 mod phones;
@@ -93,14 +95,15 @@ pub struct Parts {
     pub requests_max: usize,
     /// See [`PeopleSettings`].
     pub treats_within: Duration,
+    pub outbox: outbox::Outbox,
 }
 
 /// The actor of a read, and the log position that its answer reflects.
 pub type Asked = (Actor, Reading);
 
-/// A handle to the request layer. Cheap to clone.
+/// A handle to the request layer. Cheap to clone. It sees the node's rows, or a forecast: see [`Requests::seeing`].
 #[derive(Clone)]
-pub struct Requests(Arc<Inner>);
+pub struct Requests(Arc<Inner>, Option<outbox::Sight>);
 
 struct Inner {
     parts: Parts,
@@ -113,20 +116,21 @@ struct Inner {
 impl Requests {
     pub fn new(parts: Parts) -> Self {
         let permits = Semaphore::new(parts.requests_max);
-        Self(Arc::new(Inner {
+        let inner = Inner {
             parts,
             permits,
             index: search::Index::default(),
             sessions: sessions::Local::default(),
             earlier: clock_ahead::DecidedRequestsCache::default(),
-        }))
+        };
+        Self(Arc::new(inner), None)
     }
 
     pub fn node(&self) -> NodeId {
         self.0.parts.node
     }
 
-    /// The rows.
+    /// The rows that the network has decided. A read for a caller uses [`Requests::view`].
     pub fn state(&self) -> &Arc<dyn StateStore> {
         &self.0.parts.state
     }

@@ -30,10 +30,10 @@ impl Requests {
             return Ok(PatientId::from_bytes(*id.as_bytes()));
         }
         let secret = PatientId::from_bytes(self.with_keys(|| self.keyring().patient_id(label))?);
-        if rows::patient(&**self.state(), secret)?.is_some() {
+        if rows::patient(self.view(), secret)?.is_some() {
             return Ok(secret);
         }
         let public = PatientId::from_bytes(*id_for_label(LabelKind::Patient, label).as_bytes());
-        Ok(if rows::patient(&**self.state(), public)?.is_some() { public } else { secret })
+        Ok(if rows::patient(self.view(), public)?.is_some() { public } else { secret })
     }
 }

@@ -21,7 +21,7 @@ pub(super) const SECRETS: u32 = 2;
 pub(super) const EMERGENCY_VERSION: u32 = 0;
 
 /// Who a person is.
-#[derive(Default, Encode, Decode)]
+#[derive(Clone, Default, Encode, Decode)]
 pub struct Profile {
     #[n(0)]
     pub login: String,
@@ -42,8 +42,8 @@ impl Requests {
     pub async fn people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
         self.may_read(actor, Module::People, None, Object::Many, None).await?;
         let mut found = Vec::new();
-        for row in rows::people(&**self.state())? {
-            if oversees(&**self.state(), actor, &row.units)? {
+        for row in rows::people(self.view())? {
+            if oversees(self.view(), actor, &row.units)? {
                 let profile = self.profile(&row)?;
                 found.push((row, profile));
             }
@@ -59,8 +59,8 @@ impl Requests {
             return Err(Error::Denied);
         }
         let mut found = Vec::new();
-        for row in rows::emergencies(&**self.state(), ClusterTime::default())? {
-            if !oversees(&**self.state(), actor, row.actor.unit.as_slice())? {
+        for row in rows::emergencies(self.view(), ClusterTime::default())? {
+            if !oversees(self.view(), actor, row.actor.unit.as_slice())? {
                 continue;
             }
             let mut reason = Vec::new();
@@ -85,7 +85,7 @@ impl Requests {
 
     /// When each was declared. No two share a time.
     pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
-        let all = rows::emergencies(&**self.state(), ClusterTime::default())?;
+        let all = rows::emergencies(self.view(), ClusterTime::default())?;
         Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
     }
 
@@ -97,7 +97,7 @@ impl Requests {
     pub(super) async fn invite_command(&self, invite: Invite, mut profile: Profile) -> Result<Command, Error> {
         let id = self.person_id("login", &profile.login)?;
         self.catch_up().await?;
-        if let Some(row) = rows::person(&**self.state(), id)?.filter(|row| row.ended_at.is_some()) {
+        if let Some(row) = rows::person(self.view(), id)?.filter(|row| row.ended_at.is_some()) {
             let former = self.profile(&row)?;
             if fold(&former.name) != fold(&profile.name) {
                 let taken = Rejection::Exists { what: What::Person };
@@ -111,7 +111,7 @@ impl Requests {
     /// The rule refuses a person who is not known, after it has checked the caller's right.
     pub(super) async fn amend_command(&self, mut amend: Amend, name: Option<String>) -> Result<Command, Error> {
         self.catch_up().await?;
-        let profile = rows::person(&**self.state(), amend.id)?.map(|row| self.profile(&row)).transpose()?;
+        let profile = rows::person(self.view(), amend.id)?.map(|row| self.profile(&row)).transpose()?;
         if let Some((profile, name)) = profile.zip(name).filter(|(profile, name)| profile.name != *name) {
             amend.profile = Some(self.seal_person(amend.id, PROFILE, &self.renamed(profile, name))?);
         }
@@ -130,8 +130,7 @@ impl Requests {
 
     /// Of a person of the page, or of one whom a program named.
     pub(super) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
-        let sealed =
-            rows::person(&**self.state(), id)?.map(|row| row.profile).or(rows::asserted_name(&**self.state(), id)?);
+        let sealed = rows::person(self.view(), id)?.map(|row| row.profile).or(rows::asserted_name(self.view(), id)?);
         sealed.map(|sealed| self.open_person(id, PROFILE, &sealed)).transpose()
     }
 

@@ -3,13 +3,14 @@
 
 use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 use super::images::{CONTENT_VERSION, FOUND_VERSION, REASON_VERSION};
+use super::outbox::{Entry, step_binding};
 use super::people::{self, PROFILE, Profile};
 use super::seal::{Binding, ENCAIXE_VERSION};
 use super::{Error, keys};
 use bytes::Bytes;
 use minicbor::Decode;
 use plantao_domain::command::{KeyOwner, Sealed};
-use plantao_domain::rows::{self, ImageRow, PersonRow};
+use plantao_domain::rows::{self, ImageRow, PendingRow, PersonRow};
 use plantao_domain::{AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
 use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
 use std::sync::Arc;
@@ -71,6 +72,15 @@ impl<'a> Plaintext<'a> {
             Some(frame) => self.open(row.owner(), id.as_bytes(), REASON_VERSION, Kind::Image, frame),
             None => Ok(Zeroizing::default()),
         }
+    }
+
+    /// The requests that a pending item holds, in their order.
+    pub fn pending_steps(&self, item: &PendingRow) -> Result<Vec<Entry>, Error> {
+        let open = |step: rows::StepRow| {
+            let context = step_binding(step.owner, &step.request).context(self.keyring.cluster());
+            decoded(&self.keyring.open(&*self.key(step.owner)?, &context, &step.content).map_err(|_| Error::Damaged)?)
+        };
+        rows::pending_steps(self.view, item.id)?.into_iter().map(open).collect()
     }
 
     /// A piece of an image or a document.

@@ -40,6 +40,8 @@ pub struct Reading {
     pub consistency: Consistency,
     /// Milliseconds since a leader was heard; 0 for linearizable.
     pub staleness_ms: u64,
+    /// The answer shows a forecast.
+    pub is_provisional: bool,
 }
 
 /// A patient, opened.
@@ -71,6 +73,8 @@ pub struct OpenRecord {
     pub author: ActorId,
     /// At this version, it is not part of the chart.
     pub is_withdrawn: bool,
+    /// When a unit that was cut off took this version.
+    pub made_at: Option<ClusterTime>,
     /// Of an amendment.
     pub reason: String,
     /// The sender's bytes.
@@ -81,8 +85,11 @@ pub struct OpenRecord {
 pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
 impl Requests {
-    /// Waits until this node has applied what any node had committed when the call began.
+    /// Waits until this node has applied what any node had committed when the call began. A forecast does not wait.
     pub(super) async fn catch_up(&self) -> Result<u64, Error> {
+        if self.is_local() {
+            return Ok(self.consensus().progress().index);
+        }
         let deadline = deadline::bounded(REQUEST_TIME_MAX);
         let index = self
             .0
@@ -107,6 +114,9 @@ impl Requests {
     /// No leader answers, or this node is older than allowed.
     pub fn settle(&self, consistency: Consistency) -> BoxFuture<'_, Result<Reading, Error>> {
         Box::pin(async move {
+            let any_age = Consistency::Local { staleness_ms_max: None };
+            let consistency =
+                if self.is_local() && consistency == Consistency::Linearizable { any_age } else { consistency };
             let staleness_ms = match consistency {
                 Consistency::Linearizable if planted(Bug::ReadWithoutIndex) => 0,
                 Consistency::Linearizable => {
@@ -126,7 +136,9 @@ impl Requests {
             if planted(Bug::AsOfAhead) {
                 progress.index += 20;
             }
-            Ok(Reading { index: progress.index, time: progress.time, consistency, staleness_ms })
+            let is_provisional = self.is_provisional();
+            let consistency = if is_provisional { any_age } else { consistency };
+            Ok(Reading { index: progress.index, time: progress.time, consistency, staleness_ms, is_provisional })
         })
     }
 
@@ -168,7 +180,7 @@ impl Requests {
     pub(super) fn treats(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().time();
-        Ok(plantao_domain::people::may_open_chart(&**self.state(), actor, patient, now, reach_ms)?)
+        Ok(plantao_domain::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?)
     }
 
     /// `shown` is the version that the answer opens; `None`: the read is refused.
@@ -199,7 +211,7 @@ impl Requests {
     /// # Errors
     /// See [`Error`].
     pub async fn patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<OpenPatient, Error> {
-        let row = rows::patient(&**self.state(), id)?;
+        let row = rows::patient(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.unit);
         self.may_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
         let row = row.ok_or(Error::NotFound(What::Patient))?;
@@ -210,7 +222,7 @@ impl Requests {
 
     /// The current version of a registration, with what its duplicates add.
     pub(super) fn open_with_duplicates(&self, id: PatientId, row: &rows::PatientRow) -> Result<OpenPatient, Error> {
-        let (view, mut open) = (&**self.state(), self.open_patient(id, row, row.version)?);
+        let (view, mut open) = (self.view(), self.open_patient(id, row, row.version)?);
         if open.merged_into.is_some() {
             return Ok(open);
         }
@@ -230,9 +242,9 @@ impl Requests {
         row: &rows::PatientRow,
         version: u32,
     ) -> Result<OpenPatient, Error> {
-        let kept = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Patient))?;
+        let kept = rows::patient_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Patient))?;
         let content = self.open_demographics(id, version, &kept.content)?;
-        let merged_into = rows::same_person(&**self.state(), id)?.first().copied().filter(|main| *main != id);
+        let merged_into = rows::same_person(self.view(), id)?.first().copied().filter(|main| *main != id);
         Ok(OpenPatient { id, unit: row.unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
     }
 
@@ -247,7 +259,7 @@ impl Requests {
         limit: usize,
     ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
-        Ok(rows::patients(&**self.state(), after, limit)?)
+        Ok(rows::patients(self.view(), after, limit)?)
     }
 
     /// A booking, with its document and service when `content`. These need the right to read patients.
@@ -260,7 +272,7 @@ impl Requests {
         id: AppointmentId,
         content: bool,
     ) -> Result<(rows::AppointmentRow, Vec<u8>, String), Error> {
-        let row = rows::appointment(&**self.state(), id)?;
+        let row = rows::appointment(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
         let row = row.ok_or(Error::NotFound(What::Appointment))?;
@@ -288,7 +300,7 @@ impl Requests {
         after: Option<AgendaCursor>,
         limit: usize,
     ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
-        let view = &**self.state();
+        let view = self.view();
         let unit = match of {
             AgendaOf::Unit(unit) => Some(unit),
             AgendaOf::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
@@ -300,7 +312,7 @@ impl Requests {
         // At one index: a page is many reads, and a booking that is moved or cancelled between them would show twice, or as
         // it never was beside the others.
         let mut page = Ok(Vec::new());
-        self.state().read(&mut |view, _| {
+        self.read_at_once(&mut |view| {
             let list = |of| rows::agenda(view, of, interval, AgendaShow::All, after, limit);
             page = match of {
                 AgendaOf::Patient(patient) => of_person(
@@ -380,7 +392,7 @@ impl Requests {
 
     /// Who will see which version of whose record, as far as this node's rows tell.
     fn foreseen(&self, caller: &Caller, id: RecordId, version: u32) -> Result<Option<(Actor, PatientId, u32)>, Error> {
-        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(&**self.state(), id)?) else {
+        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(self.view(), id)?) else {
             return Ok(None);
         };
         let is_allowed = decide(&actor, Module::Records, Action::Read, Some(row.unit)) == Decision::Allowed;
@@ -390,7 +402,7 @@ impl Requests {
 
     /// A record and the version of it that the caller sees, if he may.
     async fn record_to_show(&self, actor: &Actor, id: RecordId, version: u32) -> Result<(rows::RecordRow, u32), Error> {
-        let row = rows::record(&**self.state(), id)?;
+        let row = rows::record(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.may_read(actor, Module::Records, unit, Object::Record(id), patient).await?;
         let row = row.ok_or(Error::NotFound(What::Record))?;
@@ -402,7 +414,7 @@ impl Requests {
     }
 
     pub(super) fn open_record(&self, id: RecordId, row: rows::RecordRow, version: u32) -> Result<OpenRecord, Error> {
-        let kept = rows::record_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Record))?;
+        let kept = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Record))?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
         let reason = match &kept.reason {
             Some(reason) => {
@@ -412,7 +424,8 @@ impl Requests {
             None => String::new(),
         };
         let is_withdrawn = kept.withdrawn_in.is_some();
-        Ok(OpenRecord { id, row, version, written_at: kept.at, author: kept.by, is_withdrawn, reason, document })
+        let (written_at, made_at, author) = (kept.at, kept.made_at, kept.by);
+        Ok(OpenRecord { id, row, version, written_at, made_at, author, is_withdrawn, reason, document })
     }
 
     /// A page of a patient's records, without content.
@@ -427,20 +440,19 @@ impl Requests {
         after: Option<RecordCursor>,
         limit: usize,
     ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
-        let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
+        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
-        let list = |id| rows::records_of_patient(&**self.state(), id, None, order, after, limit);
-        Ok(of_person(&**self.state(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
+        let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
+        Ok(of_person(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
     }
 
-    /// The step of a record that its head names: when it was written, and by whom.
+    /// The step of a record that its head names: when it was written, and by whom. Its content stays sealed.
     ///
     /// # Errors
     /// See [`Error`].
-    pub fn record_step(&self, id: RecordId, version: u32) -> Result<(ClusterTime, ActorId), Error> {
-        let kept = rows::record_version(&**self.state(), id, version)?.ok_or(Error::NotFound(What::Record))?;
-        Ok((kept.at, kept.by))
+    pub fn record_step(&self, id: RecordId, version: u32) -> Result<rows::RecordVersionRow, Error> {
+        rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Record))
     }
 
     /// A consent with its document.
@@ -448,12 +460,12 @@ impl Requests {
     /// # Errors
     /// See [`Error`].
     pub async fn consent(&self, actor: &Actor, id: ConsentId) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
-        let row = rows::consent(&**self.state(), id)?;
+        let row = rows::consent(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.may_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
         let row = row.ok_or(Error::NotFound(What::Consent))?;
         self.note(actor, Object::Consent(id), Some(row.patient), Some(row.version)).await?;
-        let kept = rows::consent_version(&**self.state(), id, 1)?.ok_or(Error::NotFound(What::Consent))?;
+        let kept = rows::consent_version(self.view(), id, 1)?.ok_or(Error::NotFound(What::Consent))?;
         let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &kept.content)?;
         Ok((row, document))
     }
@@ -469,11 +481,11 @@ impl Requests {
         after: Option<ConsentId>,
         limit: usize,
     ) -> Result<Vec<(ConsentId, rows::ConsentRow)>, Error> {
-        let unit = rows::patient(&**self.state(), patient)?.map(|row| row.unit);
+        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
-        let list = |id| rows::consents_of_patient(&**self.state(), id, after, limit);
-        Ok(of_person(&**self.state(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
+        let list = |id| rows::consents_of_patient(self.view(), id, after, limit);
+        Ok(of_person(self.view(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
     }
 }
 

@@ -15,7 +15,7 @@ impl Requests {
         if actor.through.is_none_or(|through| through.is_asserted) {
             return Ok(Vec::new());
         }
-        let row = rows::person(&**self.state(), actor.id)?.filter(|row| row.ended_at.is_none());
+        let row = rows::person(self.view(), actor.id)?.filter(|row| row.ended_at.is_none());
         let roles = row.map(|row| row.duties().roles_by_use()).unwrap_or_default();
         Ok(roles.into_iter().filter(|role| *role != actor.role).map(|role| Actor { role, ..*actor }).collect())
     }
@@ -42,7 +42,7 @@ impl Requests {
         }
         for actor in std::iter::once(first).chain(others) {
             envelope.actor = actor;
-            if is_allowed(&**self.state(), envelope)? {
+            if is_allowed(self.view(), envelope)? {
                 return Ok(());
             }
         }

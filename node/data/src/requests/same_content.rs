@@ -19,8 +19,8 @@ impl Requests {
         })
     }
 
-    fn compare(&self, draft: &Draft) -> Result<Option<bool>, Error> {
-        let view = &**self.state();
+    pub(super) fn compare(&self, draft: &Draft) -> Result<Option<bool>, Error> {
+        let view = self.view();
         Ok(match draft {
             Draft::Unit { id, content, .. } => match rows::unit(view, *id)? {
                 Some(row) => Some(is_same(self.open_directory(*id, id.as_bytes(), &row.content)?, content)),

@@ -4,7 +4,7 @@ use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
 use super::people::EMERGENCY_VERSION;
 use super::{Draft, Error, Requests};
 use plantao_domain::bounds::NO_TOKEN;
-use plantao_domain::command::{Command, KeyOwner, Overlap, Sealed, Tag};
+use plantao_domain::command::{Command, KeyOwner, Overlap, Sealed, Tag, WrappedKey};
 use plantao_domain::outcome::What;
 use plantao_domain::people::BreakGlass;
 use plantao_domain::*;
@@ -105,11 +105,11 @@ impl Requests {
         what: What,
         find: impl Fn(&dyn View) -> Result<Option<T>, ViewFault>,
     ) -> Result<T, Error> {
-        if let Some(found) = find(&**self.state())? {
+        if let Some(found) = find(self.view())? {
             return Ok(found);
         }
         let index = self.catch_up().await?;
-        find(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
+        find(self.view())?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
     }
 
     /// The row of a version that the caller saw, perhaps on a node that is ahead of this one.
@@ -118,11 +118,11 @@ impl Requests {
         version: u32,
         find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
     ) -> Result<Option<T>, Error> {
-        if let Some(found) = find(&**self.state(), version)? {
+        if let Some(found) = find(self.view(), version)? {
             return Ok(Some(found));
         }
         self.catch_up().await?;
-        Ok(find(&**self.state(), version)?)
+        Ok(find(self.view(), version)?)
     }
 
     /// An empty social name is none. Any other needs level 5, because an older node would drop it at the next amendment.
@@ -200,7 +200,7 @@ impl Requests {
             Draft::Unit { id, slug, content } => {
                 // A unit that is registered again keeps its key: the frame must open with what the state holds.
                 let owner = KeyOwner::Unit(id);
-                let (key, wrapped) = match rows::data_key(&**self.state(), owner)? {
+                let (key, wrapped) = match rows::data_key(self.view(), owner)? {
                     Some(wrapped) => (self.open_key(owner, &wrapped)?, wrapped),
                     None => self.with_keys(|| self.keyring().new_data_key(owner))?,
                 };
@@ -217,17 +217,7 @@ impl Requests {
                 let content = self.seal_directory(&key, unit, id.as_bytes(), &content);
                 Command::RegisterRoom { room: id, unit, content }
             }
-            Draft::Patient { id, unit, mut content } => {
-                self.settle_social_name(&mut content)?;
-                let owner = KeyOwner::Patient(id);
-                let (key, wrapped) = match rows::data_key(&**self.state(), owner)? {
-                    Some(wrapped) => (self.open_key(owner, &wrapped)?, wrapped),
-                    None => self.with_keys(|| self.keyring().new_data_key(owner))?,
-                };
-                let tokens = self.tokens(&content)?;
-                let content = self.seal_demographics(&key, id, 1, &content);
-                Command::RegisterPatient { patient: id, unit, key: wrapped, tokens, content }
-            }
+            Draft::Patient { id, unit, content } => self.registration(id, unit, content, None)?,
             Draft::AmendPatient { id, seen_version, mut content, reason } => {
                 let key = self.existing_key(KeyOwner::Patient(id), What::Patient).await?;
                 if content.social_name.is_none() {
@@ -312,6 +302,25 @@ impl Requests {
                 Command::RevokeConsent { consent: id, seen_version, reason: self.seal_text(&key, binding, &reason) }
             }
         })
+    }
+
+    /// A patient who is registered again keeps their key. A new one gets `made`, or a fresh key.
+    pub(super) fn registration(
+        &self,
+        id: PatientId,
+        unit: UnitId,
+        mut content: DemographicsContent,
+        made: Option<WrappedKey>,
+    ) -> Result<Command, Error> {
+        self.settle_social_name(&mut content)?;
+        let owner = KeyOwner::Patient(id);
+        let (key, wrapped) = match rows::data_key(self.view(), owner)?.or(made) {
+            Some(wrapped) => (self.open_key(owner, &wrapped)?, wrapped),
+            None => self.with_keys(|| self.keyring().new_data_key(owner))?,
+        };
+        let tokens = self.tokens(&content)?;
+        let content = self.seal_demographics(&key, id, 1, &content);
+        Ok(Command::RegisterPatient { patient: id, unit, key: wrapped, tokens, content })
     }
 
     pub(super) fn seal_directory(

@@ -125,7 +125,7 @@ impl Requests {
                 [self.with_cpf(&who.cpf)?, self.scan(&|one| one.is_like(&wanted)).await?].concat()
             }
         };
-        let (view, mut patients) = (&**self.state(), Vec::<OpenPatient>::new());
+        let (view, mut patients) = (self.view(), Vec::<OpenPatient>::new());
         for id in found.iter().take(FOUND_MAX) {
             let main = rows::same_person(view, *id)?.first().copied().unwrap_or(*id);
             if let Some(row) = rows::patient(view, main)?.filter(|_| patients.iter().all(|one| one.id != main)) {
@@ -151,13 +151,13 @@ impl Requests {
             return Ok(Vec::new());
         }
         let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, digits))?;
-        Ok(rows::patients_by_token(&**self.state(), &token, None, FOUND_MAX)?.into_iter().map(|(id, _)| id).collect())
+        Ok(rows::patients_by_token(self.view(), &token, None, FOUND_MAX)?.into_iter().map(|(id, _)| id).collect())
     }
 
     async fn scan(&self, fits: &(dyn Fn(&Traits) -> bool + Sync)) -> Result<Vec<PatientId>, Error> {
         let (mut found, mut after) = (Vec::new(), None);
         while found.len() <= FOUND_MAX {
-            let page = rows::patients(&**self.state(), after, 500)?;
+            let page = rows::patients(self.view(), after, 500)?;
             let Some((last, _)) = page.last() else { break };
             after = Some(*last);
             for (id, row) in &page {
@@ -170,7 +170,9 @@ impl Requests {
 
     fn fits(&self, id: PatientId, row: &rows::PatientRow, fits: &dyn Fn(&Traits) -> bool) -> Result<bool, Error> {
         let index = || self.0.index.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, traits)) = index().get(&id).filter(|(version, _)| *version == row.version) {
+        // The network's version of this number may become another one.
+        let is_decided = self.shown_version(Object::Patient(id), row.version) == row.version;
+        if let Some((_, traits)) = index().get(&id).filter(|(version, _)| is_decided && *version == row.version) {
             return Ok(fits(traits));
         }
         let traits = match self.open_patient(id, row, row.version) {
@@ -178,7 +180,7 @@ impl Requests {
             opened => Zeroizing::new(Traits::of(&opened?.content)),
         };
         let (does_fit, mut index) = (fits(&traits), index());
-        if index.len() < INDEXED_MAX || index.contains_key(&id) {
+        if is_decided && (index.len() < INDEXED_MAX || index.contains_key(&id)) {
             index.insert(id, (row.version, traits));
         }
         Ok(does_fit)

@@ -27,7 +27,7 @@ impl Requests {
     }
 }
 
-fn named_in(document: &[u8]) -> String {
+pub(super) fn named_in(document: &[u8]) -> String {
     let fhir: serde_json::Value = serde_json::from_slice(document).unwrap_or_default();
     let text = fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str());
     text.unwrap_or_default().chars().take(SERVICE_CHARS_MAX).collect()

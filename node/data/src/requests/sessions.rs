@@ -1,22 +1,22 @@
 //! Checks passwords, codes and sessions. `domain::people` decides what follows from a check.
 
+use super::outbox::Offer;
 use super::people::SECRETS;
-use super::{Caller, Error, Header, Requests, Written};
+use super::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::command::Tag;
 use plantao_domain::people::{Authenticate, Factor, Step, is_staff};
 use plantao_domain::rows::{self, PersonRow, Ticket};
-use plantao_domain::{ActorId, ClusterTime, Command, Outcome, Rejection, digest};
+use plantao_domain::{ActorId, Command, Outcome, Rejection, digest};
 use plantao_node_base::entropy::random;
 use plantao_node_store::crypto::factors::{Secrets, is_guessable};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-/// A node that is cut off does not learn who has left.
+/// A node that is cut off does not learn who has left. With provisional work, `outbox.accept_for` may allow more.
 const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
 const CHECKS_AT_ONCE: usize = 2;
 /// The lockout of a node that cannot count failures in the log.
@@ -26,18 +26,13 @@ const ALONE_LOCKOUT: Duration = Duration::from_secs(15 * 60);
 /// The sign-in state that one node keeps in memory.
 pub(super) struct Local {
     checks: Arc<Semaphore>,
-    confirmed_ms: AtomicI64,
     /// One entry for each person with a session at most.
     tries_alone: Mutex<BTreeMap<ActorId, (u32, Instant)>>,
 }
 
 impl Default for Local {
     fn default() -> Self {
-        Self {
-            checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)),
-            confirmed_ms: AtomicI64::new(0),
-            tries_alone: Mutex::default(),
-        }
+        Self { checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)), tries_alone: Mutex::default() }
     }
 }
 
@@ -82,31 +77,22 @@ pub struct Call<'a> {
 }
 
 impl Requests {
-    pub fn note_confirmed(&self, at: ClusterTime) {
-        self.0.sessions.confirmed_ms.store(at.millis(), Ordering::Relaxed);
-    }
-
-    /// Since a majority last confirmed this node's rows.
-    pub fn data_age_ms(&self) -> i64 {
-        let confirmed_ms =
-            self.0.sessions.confirmed_ms.load(Ordering::Relaxed).max(self.consensus().progress().time.millis());
-        self.consensus().time().millis() - confirmed_ms
-    }
-
     pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
-        let row = rows::person(&**self.state(), token.person)?.filter(|_| self.data_age_ms() <= CUT_OFF_MS_MAX);
+        let age_ms_max = if self.is_local() { CUT_OFF_MS_MAX.max(self.accept_for_ms()) } else { CUT_OFF_MS_MAX };
+        let row = rows::person(self.view(), token.person)?.filter(|_| self.data_age_ms() <= age_ms_max);
         row.and_then(|row| row.session(&token.digest, self.consensus().time()).map(|session| (row, session)))
             .ok_or(Error::NoSession)
     }
 
     pub async fn invitation(&self, token: &Token) -> Result<PersonRow, Error> {
         self.catch_up().await?;
-        rows::person(&**self.state(), token.person)?
+        rows::person(self.view(), token.person)?
             .filter(|row| row.is_invited(&token.digest, self.consensus().time()))
             .ok_or(Error::NoSession)
     }
 
     pub async fn enrol(&self, call: Call<'_>, enrolment: Enrolment) -> Result<Written, Error> {
+        self.require_majority(call.caller)?;
         let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
         let row = match self.invitation(&token).await {
             // The first try may have used the invitation and lost its answer.
@@ -132,12 +118,20 @@ impl Requests {
 
     /// Every attempt costs one hash and one log entry, whatever is wrong with it.
     pub async fn sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
+        // The right to come in from outside is checked against what the network knows now.
+        if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) {
+            self.require_majority(call.caller)?;
+        }
+        self.seeing(call.caller).check_sign_in(call, attempt).await
+    }
+
+    async fn check_sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
         let Attempt { claim, password, is_outside } = attempt;
         let id = match &claim {
             Claim::New { login, .. } => self.catch_up().await.and_then(|_| self.person_id("login", login))?,
             Claim::Unlock(token) => self.session(token)?.0.id,
         };
-        let row = rows::person(&**self.state(), id)?;
+        let row = rows::person(self.view(), id)?;
         let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
         let secrets: Secrets =
             if sealed.0.is_empty() { Secrets::default() } else { self.open_person(id, SECRETS, &sealed)? };
@@ -155,15 +149,22 @@ impl Requests {
         let checked = Tag(digest::of_bytes(&sealed.0));
         let step = factor.filter(|_| fits).map_or(Step::Fail, |factor| Step::SignIn { checked, factor, session });
         let is_read_only = self.consensus().status().leader.is_none() || self.consensus().disks_stop_writes().is_some();
-        match row.filter(|_| matches!(claim, Claim::Unlock(_)) && is_read_only) {
-            Some(row) => Ok((self.unlock_alone(&row, &step), id)),
-            None => Ok((self.authenticate(call, id, step).await?, id)),
+        let unlocking = row.filter(|_| matches!(claim, Claim::Unlock(_)));
+        if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
+            return Ok((self.unlock_alone(row, &step), id));
+        }
+        match (self.authenticate(call, id, step.clone()).await, unlocking) {
+            (Err(Error::CutOffTooLong | Error::OutboxFull { .. }), Some(row)) => {
+                Ok((self.unlock_alone(&row, &step), id))
+            }
+            (written, _) => Ok((written?, id)),
         }
     }
 
     /// A wrong old password counts as a failed sign-in, so an unlocked page is no way to guess it.
     pub async fn change_password(&self, call: Call<'_>, change: PasswordChange) -> Result<Written, Error> {
         let PasswordChange { token, password, new_password } = change;
+        self.require_majority(call.caller)?;
         self.catch_up().await?;
         let (row, _) = self.session(&token)?;
         self.check_password(&row, &new_password)?;
@@ -212,12 +213,13 @@ impl Requests {
 
     async fn authenticate(&self, call: Call<'_>, id: ActorId, step: Step) -> Result<Written, Error> {
         let tag = self.tag_of(call)?;
-        let (actor, command) = (self.own_actor(call.caller), Command::Authenticate(Authenticate(id, step)));
-        self.write_request(super::write::envelope(self.node(), call.header, tag, actor, command)).await
+        let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(Command::Authenticate(Authenticate(id, step))));
+        let _permit = self.admit()?;
+        self.send_or_keep(call.caller, Offer { header: call.header, tag, actor, draft }).await
     }
 
     fn first_answer(&self, call: Call<'_>) -> Result<Option<Written>, Error> {
-        let (tag, stored) = (self.tag_of(call)?, rows::outcome(&**self.state(), call.header.request_id)?);
+        let (tag, stored) = (self.tag_of(call)?, rows::outcome(self.view(), call.header.request_id)?);
         let index = self.consensus().progress().index;
         Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| Written::new(stored.outcome, index)))
     }

@@ -1,5 +1,6 @@
 //! Writes: from a draft to the outcome that all nodes agree on.
 
+use super::outbox::{Offer, Taken};
 use super::{Draft, Error, Late, REQUEST_TIME_MAX, Requests};
 use crate::deadline;
 use crate::requests::Caller;
@@ -29,15 +30,19 @@ pub struct Written {
     pub index: u64,
     /// For a refusal that the caller's clock explains.
     pub late: Option<Late>,
+    /// Only the forecast of this node has said so.
+    pub is_provisional: bool,
 }
 
 impl Written {
     pub(crate) fn new(outcome: Outcome, index: u64) -> Self {
-        Self { outcome, index, late: None }
+        Self { outcome, index, late: None, is_provisional: false }
     }
-}
 
-impl Written {
+    pub(crate) fn provisional(outcome: Outcome) -> Self {
+        Self { is_provisional: true, ..Self::new(outcome, 0) }
+    }
+
     /// The version, for callers who treat a refusal as an error.
     ///
     /// # Errors
@@ -68,7 +73,8 @@ impl Requests {
         Box::pin(async move {
             let _permit = self.admit()?;
             let actor = self.caller(caller).await?;
-            match self.write_as(actor, header, method, canonical, draft).await {
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, method, canonical))?;
+            match self.send_or_keep(caller, Offer { header, tag, actor, draft }).await {
                 // Found out by reading at the read index: the same answer as from the log, without an entry.
                 Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
                 other => other,
@@ -76,20 +82,19 @@ impl Requests {
         })
     }
 
-    async fn write_as(
-        &self,
-        actor: Actor,
-        header: Header,
-        method: &'static str,
-        canonical: &[u8],
-        draft: Draft,
-    ) -> Result<Written, Error> {
-        let content_tag = self.with_keys(|| tag(self.keyring(), &actor, method, canonical))?;
+    pub(super) async fn send_or_keep(&self, caller: &Caller, offer: Offer) -> Result<Written, Error> {
+        match self.offer(caller, offer).await? {
+            Taken::Answered(written) => Ok(written),
+            Taken::Passed(offer) => self.without_forecast().send(*offer).await,
+        }
+    }
+
+    pub(super) async fn send(&self, Offer { header, tag, actor, draft }: Offer) -> Result<Written, Error> {
         let command = self.command(draft).await?;
         if let Command::MergePatients(merge) = &command {
             Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
         }
-        self.propose(envelope(self.node(), header, content_tag, actor, command)).await
+        self.propose(envelope(self.node(), header, tag, actor, command)).await
     }
 
     /// Proposes a finished envelope, here or at the leader.
@@ -140,7 +145,7 @@ impl Requests {
             };
             let index = applied.index - u64::from(planted(Bug::EarlierIndexTold));
             let late = self.late(request, not_after, (&outcome, index)).await;
-            Ok(Written { outcome, index, late })
+            Ok(Written { late, ..Written::new(outcome, index) })
         })
     }
 }

@@ -17,11 +17,11 @@ writes! {
         &self,
         request: Request<v1::GetAppointmentRequest>,
     ) -> Result<Response<v1::GetAppointmentResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let id = convert::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
-        let (row, document, service) = self.0.appointment(&actor, id, request.get_ref().content).await.map_err(refuse)?;
-        let appointment = Some(v1::Appointment { service, ..convert::appointment(id, &row, document) });
-        let as_of = convert::as_of(&reading, self.0.node());
+        let (row, document, service) = requests.appointment(&actor, id, request.get_ref().content).await.map_err(refuse)?;
+        let appointment = Some(v1::Appointment { service, ..convert::appointment(&requests, id, &row, document) });
+        let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetAppointmentResponse { as_of, appointment }))
     }
 
@@ -29,16 +29,16 @@ writes! {
         &self,
         request: Request<v1::ListAppointmentsRequest>,
     ) -> Result<Response<v1::ListAppointmentsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
         let after = convert::agenda_cursor(&token).map_err(refuse)?;
         let of = convert::agenda_of(message.of.as_ref()).map_err(refuse)?;
         let interval = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
-        let (found, last) = self.0.agenda(&actor, of, interval, after, size).await.map_err(refuse)?;
+        let (found, last) = requests.agenda(&actor, of, interval, after, size).await.map_err(refuse)?;
         let next_page_token = last.as_ref().map(convert::agenda_token).unwrap_or_default();
-        let appointments = found.iter().map(|(id, row)| convert::appointment(*id, row, Vec::new())).collect();
-        let as_of = convert::as_of(&reading, self.0.node());
+        let appointments = found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect();
+        let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListAppointmentsResponse { as_of, appointments, next_page_token }))
     }
 
@@ -58,11 +58,11 @@ writes! {
         &self,
         request: Request<v1::OpenAgendaRequest>,
     ) -> Result<Response<v1::OpenAgendaResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
         let days = convert::interval(message.from_ms, message.to_ms).map_err(refuse)?;
-        let open = self.0.open_agenda(&actor, unit, days).await.map_err(refuse)?;
-        Ok(Response::new(convert::days(open, convert::as_of(&reading, self.0.node()))))
+        let open = requests.open_agenda(&actor, unit, days).await.map_err(refuse)?;
+        Ok(Response::new(convert::days(&requests, open, convert::as_of(&reading, requests.node()))))
     }
 }

@@ -42,6 +42,7 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
             follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
         Ok(Response::new(v1::GetConditionResponse {
             index,
+            outbox: super::outbox::condition(&self.requests).map_err(refuse)?,
             watches_pages: self.pages.is_some(),
             page_address: self.pages.as_ref().and_then(|pages| pages.own_address(self.node.node.0)).unwrap_or_default(),
             changed_unit_ids: changed

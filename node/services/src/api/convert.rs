@@ -28,7 +28,8 @@ use plantao_domain::rows::{self, AgendaCursor, AgendaOf, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 use plantao_node_data::requests::{
-    Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading, Written,
+    Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading,
+    Requests, Written,
 };
 pub use plantao_node_raft::refusal::error_status;
 use plantao_proto::public::v1;
@@ -56,6 +57,7 @@ pub(crate) fn status(error: &Error) -> Status {
         Error::NotFound(_) | Error::Rejected(..) | Error::NoCopy | Error::Erased => Code::NotFound,
         // Another node can do it, or knows better: clients ask each one once.
         Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,
+        Error::NeedsMajority | Error::OutboxFull { .. } | Error::CutOffTooLong => Code::FailedPrecondition,
         Error::Unavailable { .. } | Error::TooStale { .. } => Code::Unavailable,
         Error::Busy | Error::Journal(plantao_node_store::journal::NoteError::Full) => Code::ResourceExhausted,
         Error::Unknown => Code::DeadlineExceeded,
@@ -156,6 +158,7 @@ pub(crate) fn as_of(reading: &Reading, node: NodeId) -> Option<v1::AsOf> {
         consistency: consistency.into(),
         node_id: node.0,
         staleness_ms: reading.staleness_ms,
+        provisional: reading.is_provisional,
     })
 }
 
@@ -204,7 +207,7 @@ pub(crate) fn outcome(written: Written) -> Option<v1::WriteOutcome> {
 
 /// Whether everything was already as asked.
 pub(super) fn is_unchanged(written: &Written) -> bool {
-    matches!(written.outcome, Outcome::Confirmed { changed: false, .. })
+    !written.is_provisional && matches!(written.outcome, Outcome::Confirmed { changed: false, .. })
 }
 
 /// `is_kept`: whether what the network has is what the request brought, where that was compared.
@@ -216,15 +219,21 @@ pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Opti
         Some(false) => v1::KeptContent::Different,
     };
     let outcome = match written.outcome {
-        Outcome::Confirmed { version, changed, .. } => {
-            Wire::Confirmed(v1::Confirmed { version, changed, kept_content: kept_content.into() })
+        Outcome::Confirmed { version, changed, .. } if written.is_provisional => {
+            Wire::Provisional(v1::Provisional { version, changed })
         }
+        Outcome::Confirmed { version, changed, .. } => Wire::Confirmed(v1::Confirmed {
+            version,
+            changed,
+            kept_content: kept_content.into(),
+            unit_is_silent: false,
+        }),
         Outcome::ConfirmedWithConflict { resource: held, holder } => Wire::Conflict(v1::Conflict {
             resource: Some(resource(held)),
             holder_appointment_id: wire(holder.as_bytes()),
         }),
         Outcome::Rejected(rejected) => {
-            let mut wired = rejection(&rejected);
+            let mut wired = v1::Rejection { provisional: written.is_provisional, ..rejection(&rejected) };
             if let Some(late) = written.late {
                 late::explain_clock(&rejected, late, &mut wired);
             }
@@ -254,7 +263,7 @@ pub(super) fn rejection(rejection: &Rejection) -> v1::Rejection {
     wired
 }
 
-fn resource(resource: Resource) -> v1::Resource {
+pub(super) fn resource(resource: Resource) -> v1::Resource {
     let (kind, id) = match resource {
         Resource::Practitioner(id) => (v1::ResourceKind::Practitioner, *id.as_bytes()),
         Resource::Room(id) => (v1::ResourceKind::Room, *id.as_bytes()),

@@ -12,6 +12,7 @@ mod directory;
 mod files;
 mod history;
 mod images;
+mod outbox;
 mod patients;
 mod people;
 mod records;
@@ -19,6 +20,7 @@ mod records;
 pub use about::{Serving, add_reflection};
 pub use condition::ConditionServices;
 pub use images::ImageServices;
+pub use outbox::OutboxServices;
 
 use plantao_node_data::requests::Caller;
 use plantao_node_data::requests::{Asked, Error, Requests};
@@ -44,9 +46,21 @@ impl PublicServices {
 
     /// Who calls, how fresh the answer must be, and what it then reflects.
     async fn begin<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
+        self.open(request, read).await.map(|(_, asked)| asked)
+    }
+
+    /// The same, with the handle that sees the forecast if the call opts in to it.
+    async fn open<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<(Requests, Asked), Status> {
         let who = &caller(request)?;
-        let consistency = convert::consistency(read).map_err(refuse)?;
-        self.0.begin(who, consistency).await.map_err(refuse)
+        let (requests, consistency) = (self.seeing(who, read), convert::consistency(read).map_err(refuse)?);
+        let asked = requests.begin(who, consistency).await.map_err(refuse)?;
+        Ok((requests, asked))
+    }
+
+    /// A read that insists on being linearizable never sees a forecast.
+    fn seeing(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
+        let insists = read.is_some_and(|read| read.consistency() == v1::Consistency::Linearizable);
+        if insists { self.0.clone() } else { self.0.seeing(who) }
     }
 }
 
@@ -79,7 +93,7 @@ macro_rules! writes {
                 let header = convert::header(message.header.as_ref(), self.0.clock().now());
                 let header = header.map_err(crate::api::refuse)?;
                 let draft = $draft(&message).map_err(crate::api::refuse)?;
-                let canonical = prost::Message::encode_to_vec(&message);
+                let (canonical, slot) = (prost::Message::encode_to_vec(&message), draft.slot());
                 let written = self.0.write(&who, header, $label, &canonical, draft).await.map_err(crate::api::refuse)?;
                 let is_kept = if convert::is_unchanged(&written) {
                     // Rare enough to read the message again instead of keeping a copy of every draft.
@@ -88,7 +102,11 @@ macro_rules! writes {
                 } else {
                     None
                 };
-                Ok(tonic::Response::new(v1::$response { outcome: convert::outcome_comparing(written, is_kept) }))
+                let mut outcome = convert::outcome_comparing(written, is_kept);
+                if let Some(slot) = slot.filter(|_| who.accepts_provisional) {
+                    crate::api::outbox::warn_of_silence(&self.0, &slot, &mut outcome);
+                }
+                Ok(tonic::Response::new(v1::$response { outcome }))
             })*
             $($rest)*
         }

@@ -14,23 +14,23 @@ writes! {
         &self,
         request: Request<v1::GetPatientRequest>,
     ) -> Result<Response<v1::GetPatientResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let id = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(refuse)?;
-        let open = self.0.patient(&actor, id, request.get_ref().version).await.map_err(refuse)?;
-        let as_of = convert::as_of(&reading, self.0.node());
-        Ok(Response::new(v1::GetPatientResponse { as_of, patient: Some(convert::patient(open)) }))
+        let open = requests.patient(&actor, id, request.get_ref().version).await.map_err(refuse)?;
+        let as_of = convert::as_of(&reading, requests.node());
+        Ok(Response::new(v1::GetPatientResponse { as_of, patient: Some(convert::patient(&requests, open)) }))
     }
 
     async fn find_patients(
         &self,
         request: Request<v1::FindPatientsRequest>,
     ) -> Result<Response<v1::FindPatientsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let search = convert::search(request.get_ref().by.as_ref()).map_err(refuse)?;
-        let found = self.0.find_patients(&actor, &search).await.map_err(refuse)?;
+        let found = requests.find_patients(&actor, &search).await.map_err(refuse)?;
         let (more, approximate) = (found.has_more, found.is_approximate);
-        let patients = found.patients.into_iter().map(convert::patient).collect();
-        let as_of = convert::as_of(&reading, self.0.node());
+        let patients = found.patients.into_iter().map(|open| convert::patient(&requests, open)).collect();
+        let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::FindPatientsResponse { as_of, patients, more, approximate }))
     }
 
@@ -38,13 +38,13 @@ writes! {
         &self,
         request: Request<v1::ListPatientsRequest>,
     ) -> Result<Response<v1::ListPatientsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(refuse)?;
         let after = convert::optional(&token, |t| convert::patient_id("page.token", t)).map_err(refuse)?;
-        let found = self.0.list_patients(&actor, after, size).await.map_err(refuse)?;
+        let found = requests.list_patients(&actor, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, |(id, _)| id.as_bytes().to_vec().into());
-        let patients = found.iter().map(|(id, row)| convert::patient_summary(*id, row)).collect();
-        let as_of = convert::as_of(&reading, self.0.node());
+        let patients = found.iter().map(|(id, row)| convert::patient_summary(&requests, *id, row)).collect();
+        let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListPatientsResponse { as_of, patients, next_page_token }))
     }
 

@@ -28,15 +28,16 @@ writes! {
         let message = request.get_ref();
         let consistency = convert::consistency(message.read.as_ref()).map_err(refuse)?;
         let id = convert::record_id("record_id", &message.record_id).map_err(refuse)?;
-        let reading = self.0.fresh_record(who, consistency, id, message.version);
+        let requests = self.seeing(who, message.read.as_ref());
+        let reading = requests.fresh_record(who, consistency, id, message.version);
         let (open, reading) = reading.await.map_err(refuse)?;
         // Programs read records at a high rate, and the name of a certificate costs a scan.
         let authors = who.person.iter().map(|_| open.author);
-        let author_name = self.0.author_names(authors).map_err(refuse)?.into_values().next().unwrap_or_default();
+        let author_name = requests.author_names(authors).map_err(refuse)?.into_values().next().unwrap_or_default();
         Ok(Response::new(v1::GetRecordResponse {
             author_name,
             as_of: convert::as_of(&reading, self.0.node()),
-            head: Some(convert::open_record_head(&open)),
+            head: Some(convert::open_record_head(&requests, &open)),
             document: open.document.into(),
             reason: open.reason,
         }))
@@ -46,21 +47,18 @@ writes! {
         &self,
         request: Request<v1::ListRecordsRequest>,
     ) -> Result<Response<v1::ListRecordsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
         let after = convert::record_cursor(&token).map_err(refuse)?;
         let patient = convert::patient_id("patient_id", &message.patient_id).map_err(refuse)?;
         let order = convert::order(message.newest_first);
-        let found = self.0.records(&actor, patient, order, after, size).await.map_err(refuse)?;
+        let found = requests.records(&actor, patient, order, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, convert::record_token);
         let listed = found.iter().filter(|(_, row)| message.with_withdrawn || row.withdrawn_in.is_none());
-        let records = listed.map(|(id, row)| {
-            let (at, by) = self.0.record_step(*id, row.version)?;
-            Ok(convert::record_head(*id, row, row.version, at, by))
-        });
+        let records = listed.map(|(id, row)| convert::record_head(&requests, *id, row));
         let records = records.collect::<Result<_, Error>>().map_err(refuse)?;
-        let as_of = convert::as_of(&reading, self.0.node());
+        let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token }))
     }
 
@@ -68,13 +66,13 @@ writes! {
         &self,
         request: Request<v1::OpenChartRequest>,
     ) -> Result<Response<v1::OpenChartResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let patient = convert::patient_id("patient_id", &message.patient_id).map_err(refuse)?;
         let after = convert::record_cursor(&message.page_token).map_err(refuse)?;
         let kinds = convert::pinned_kinds(&message.pinned_kinds).map_err(refuse)?;
-        let chart = self.0.open_chart(&actor, patient, after, kinds).await.map_err(refuse)?;
-        Ok(Response::new(convert::chart(chart, convert::as_of(&reading, self.0.node()))))
+        let chart = requests.open_chart(&actor, patient, after, kinds).await.map_err(refuse)?;
+        Ok(Response::new(convert::chart(&requests, chart, convert::as_of(&reading, requests.node()))))
     }
 
     type ReadRecordsStream = Pin<Box<dyn Stream<Item = Result<v1::ReadRecordsResponse, Status>> + Send>>;
@@ -83,9 +81,8 @@ writes! {
         &self,
         request: Request<v1::ReadRecordsRequest>,
     ) -> Result<Response<Self::ReadRecordsStream>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let patient = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(refuse)?;
-        let requests = self.0.clone();
         let as_of = convert::as_of(&reading, requests.node());
         // The first page decides about rights, so that a refusal is the answer to the call and not the end of a stream.
         let order = convert::order(false);
@@ -98,7 +95,7 @@ writes! {
                 while let Some(open) = opened.next().await {
                     let answer = open.map_err(refuse).map(|open| v1::ReadRecordsResponse {
                         as_of,
-                        head: Some(convert::open_record_head(&open)),
+                        head: Some(convert::open_record_head(&requests, &open)),
                         document: open.document.into(),
                     });
                     let failed = answer.is_err();

@@ -88,6 +88,8 @@ kinds! {
     Image = 7, true;
     /// A person's login and name, or their secrets.
     Person = 8, true;
+    /// A provisional request, in an outbox or in a pending item.
+    Request = 9, true;
     /// A data key under an epoch key.
     WrappedDataKey = 16, false;
     /// An epoch key under the root key.
@@ -110,6 +112,8 @@ kinds! {
     Chunk = 48, false;
     /// A file of the archive.
     ArchiveFile = 49, false;
+    /// A piece of a file that waits in an outbox.
+    OutboxPart = 50, false;
 }
 
 /// To whom a sealed thing belongs: part of what its frame is bound to.

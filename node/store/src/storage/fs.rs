@@ -50,7 +50,7 @@ impl FsError {
     }
 }
 
-fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
+pub(crate) fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
     move |source| FsError::Io { operation, path: path.to_owned(), source }
 }
 
@@ -265,6 +265,11 @@ impl DataDir {
     /// Directory: audit entries on their way into the log.
     pub fn journal(&self) -> PathBuf {
         self.root.join("journal")
+    }
+
+    /// Directory: provisional work on its way into the log.
+    pub fn outbox(&self) -> PathBuf {
+        self.root.join("outbox")
     }
 
     /// Directory: sealed chunks of images.

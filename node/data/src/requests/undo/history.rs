@@ -45,7 +45,7 @@ impl Requests {
     /// # Errors
     /// See [`Error`].
     pub async fn appointment_history(&self, actor: &Actor, id: AppointmentId) -> Result<BookingHistory, Error> {
-        let view = &**self.state();
+        let view = self.view();
         let row = rows::appointment(view, id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
@@ -64,7 +64,12 @@ impl Requests {
                 reason = self.reason_of_change(row.patient, id, version, &kept)?;
                 service = self.service_of(id, &row, kept.service.as_ref())?;
             }
-            versions.push(BookingVersion { version, row: kept, reason, service });
+            versions.push(BookingVersion {
+                version: self.shown_version(Object::Appointment(id), version),
+                row: kept,
+                reason,
+                service,
+            });
         }
         Ok(BookingHistory { patient: row.patient, versions, older_missing: oldest > 1 })
     }

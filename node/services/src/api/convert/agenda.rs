@@ -14,7 +14,7 @@ pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Byte
     place_token(item.1.slot.interval.start, item.0.as_bytes())
 }
 
-fn slot(slot: Option<&v1::Slot>) -> Checked<command::Slot> {
+pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<command::Slot> {
     let Some(slot) = slot else { return invalid("slot", "is missing") };
     Ok(command::Slot {
         unit: unit_id("slot.unit_id", &slot.unit_id)?,
@@ -27,7 +27,7 @@ fn slot(slot: Option<&v1::Slot>) -> Checked<command::Slot> {
     })
 }
 
-fn encaixe_reason(text: &str) -> Checked<Option<String>> {
+pub(crate) fn encaixe_reason(text: &str) -> Checked<Option<String>> {
     if text.is_empty() { Ok(None) } else { line("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some) }
 }
 
@@ -105,14 +105,19 @@ pub(crate) fn wire_slot(slot: &command::Slot) -> v1::Slot {
     }
 }
 
-pub(crate) fn appointment(id: AppointmentId, row: &rows::AppointmentRow, document: Vec<u8>) -> v1::Appointment {
+pub(crate) fn appointment(
+    requests: &Requests,
+    id: AppointmentId,
+    row: &rows::AppointmentRow,
+    document: Vec<u8>,
+) -> v1::Appointment {
     v1::Appointment {
         id: wire(id.as_bytes()),
         patient_id: wire(row.patient.as_bytes()),
         slot: Some(wire_slot(&row.slot)),
         state: appointment_state(row.state).into(),
         encaixe: row.encaixe.is_some(),
-        version: row.version,
+        version: requests.shown_version(Object::Appointment(id), row.version),
         document: document.into(),
         confirmed: row.confirmed_at.is_some(),
         service: String::new(),
@@ -147,13 +152,14 @@ pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
 }
 
 pub(crate) fn days(
+    requests: &Requests,
     Days { bookings, patients, blocks, has_more }: Days,
     as_of: Option<v1::AsOf>,
 ) -> v1::OpenAgendaResponse {
     let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
         let (patient_name, phones) = patients.get(&row.patient).cloned().unwrap_or_default();
         v1::AgendaItem {
-            appointment: Some(appointment(id, &row, Vec::new())),
+            appointment: Some(appointment(requests, id, &row, Vec::new())),
             patient_name,
             phones,
             service,

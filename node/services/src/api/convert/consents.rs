@@ -36,7 +36,7 @@ pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> Checke
     })
 }
 
-pub(crate) fn consent(id: ConsentId, row: &rows::ConsentRow, document: Vec<u8>) -> v1::Consent {
+pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow, document: Vec<u8>) -> v1::Consent {
     let purposes = row.purposes.iter().map(|purpose| match purpose {
         command::Purpose::Treatment => v1::Purpose::Treatment.into(),
         command::Purpose::ClinicalImages => v1::Purpose::ClinicalImages.into(),
@@ -52,7 +52,7 @@ pub(crate) fn consent(id: ConsentId, row: &rows::ConsentRow, document: Vec<u8>) 
         valid_from_ms: row.valid_from.millis(),
         valid_until_ms: row.valid_until.map_or(0, ClusterTime::millis),
         revoked: row.revoked_at.is_some(),
-        version: row.version,
+        version: requests.shown_version(Object::Consent(id), row.version),
         document: document.into(),
     }
 }

@@ -24,7 +24,8 @@ mod tests {
     #[test]
     fn a_refusal_that_a_clock_explains_names_both_times() {
         let told = |late| {
-            let written = Written { outcome: Outcome::Rejected(Rejection::Expired), index: 7, late };
+            let written =
+                Written { outcome: Outcome::Rejected(Rejection::Expired), index: 7, late, is_provisional: false };
             match super::super::outcome(written).unwrap().outcome.unwrap() {
                 v1::write_outcome::Outcome::Rejection(rejection) => rejection,
                 other => panic!("{other:?}"),

@@ -38,12 +38,12 @@ pub(crate) fn amend_patient_draft(request: &v1::AmendPatientRequest) -> Checked<
     })
 }
 
-pub(crate) fn patient(open: OpenPatient) -> v1::Patient {
+pub(crate) fn patient(requests: &Requests, open: OpenPatient) -> v1::Patient {
     let OpenPatient { id, unit, version, content, merged_into, duplicates, combined } = open;
     v1::Patient {
         id: wire(id.as_bytes()),
         unit_id: wire(unit.as_bytes()),
-        version,
+        version: requests.shown_version(Object::Patient(id), version),
         merged_into_id: merged_into.map(|main| wire(main.as_bytes())).unwrap_or_default(),
         duplicate_ids: duplicates.iter().map(|duplicate| wire(duplicate.as_bytes())).collect(),
         demographics: Some(demographics(content)),
@@ -51,13 +51,17 @@ pub(crate) fn patient(open: OpenPatient) -> v1::Patient {
     }
 }
 
-fn demographics(content: DemographicsContent) -> v1::Demographics {
+pub(crate) fn demographics(content: DemographicsContent) -> v1::Demographics {
     let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = content;
     v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name }
 }
 
-pub(crate) fn patient_summary(id: PatientId, row: &rows::PatientRow) -> v1::PatientSummary {
-    v1::PatientSummary { id: wire(id.as_bytes()), unit_id: wire(row.unit.as_bytes()), version: row.version }
+pub(crate) fn patient_summary(requests: &Requests, id: PatientId, row: &rows::PatientRow) -> v1::PatientSummary {
+    v1::PatientSummary {
+        id: wire(id.as_bytes()),
+        unit_id: wire(row.unit.as_bytes()),
+        version: requests.shown_version(Object::Patient(id), row.version),
+    }
 }
 
 /// Labels of one request.

@@ -47,9 +47,9 @@ pub(crate) fn pinned_kinds(kinds: &[String]) -> Checked<&[String]> {
     if kinds.len() > PINNED_KINDS_MAX { invalid("pinned_kinds", "are more than 8") } else { Ok(kinds) }
 }
 
-pub(crate) fn chart(chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
+pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
     let record = |ChartRecord { open, author_name, first_author_name }| v1::ChartRecord {
-        head: Some(open_record_head(&open)),
+        head: Some(open_record_head(requests, &open)),
         document: open.document.into(),
         reason: open.reason,
         author_name,
@@ -67,13 +67,30 @@ pub(crate) fn chart(chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartRespo
     }
 }
 
-pub(crate) fn record_head(
-    id: RecordId,
-    row: &rows::RecordRow,
-    version: u32,
-    written_at: ClusterTime,
-    author: ActorId,
-) -> v1::RecordHead {
+/// The head of a record at its current version.
+pub(crate) fn record_head(requests: &Requests, id: RecordId, row: &rows::RecordRow) -> Checked<v1::RecordHead> {
+    let step = requests.record_step(id, row.version)?;
+    Ok(v1::RecordHead {
+        written_ms: step.at.millis(),
+        made_ms: step.made_at.map_or(0, ClusterTime::millis),
+        author_id: wire(step.by.as_bytes()),
+        withdrawn: row.withdrawn_in.is_some(),
+        ..head_at(requests, id, row, row.version)
+    })
+}
+
+pub(crate) fn open_record_head(requests: &Requests, open: &OpenRecord) -> v1::RecordHead {
+    v1::RecordHead {
+        written_ms: open.written_at.millis(),
+        made_ms: open.made_at.map_or(0, ClusterTime::millis),
+        author_id: wire(open.author.as_bytes()),
+        withdrawn: open.is_withdrawn,
+        ..head_at(requests, open.id, &open.row, open.version)
+    }
+}
+
+fn head_at(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
+    let version = requests.shown_version(Object::Record(id), number);
     v1::RecordHead {
         id: wire(id.as_bytes()),
         patient_id: wire(row.patient.as_bytes()),
@@ -81,13 +98,7 @@ pub(crate) fn record_head(
         kind: row.kind.clone(),
         authored_ms: row.authored_at.millis(),
         version,
-        written_ms: written_at.millis(),
-        author_id: wire(author.as_bytes()),
-        withdrawn: row.withdrawn_in.is_some(),
+        number: if version == number { 0 } else { number },
+        ..v1::RecordHead::default()
     }
-}
-
-pub(crate) fn open_record_head(open: &OpenRecord) -> v1::RecordHead {
-    let head = record_head(open.id, &open.row, open.version, open.written_at, open.author);
-    v1::RecordHead { withdrawn: open.is_withdrawn, ..head }
 }

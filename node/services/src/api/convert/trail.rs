@@ -2,7 +2,7 @@
 
 use super::*;
 
-const MODULES: [(audit::Module, v1::Module); 12] = [
+const MODULES: [(audit::Module, v1::Module); 13] = [
     (audit::Module::Directory, v1::Module::Directory),
     (audit::Module::Patients, v1::Module::Patients),
     (audit::Module::Agenda, v1::Module::Agenda),
@@ -15,6 +15,7 @@ const MODULES: [(audit::Module, v1::Module); 12] = [
     (audit::Module::Documents, v1::Module::Documents),
     (audit::Module::UnitDocuments, v1::Module::UnitDocuments),
     (audit::Module::People, v1::Module::People),
+    (audit::Module::Pending, v1::Module::Pending),
 ];
 
 pub(crate) fn module(module: audit::Module) -> i32 {
@@ -65,10 +66,11 @@ fn action(action: Action) -> &'static str {
         Action::Emergency => "emergency",
         Action::Block => "block",
         Action::Withdraw => "withdraw",
+        Action::Hold => "hold",
     }
 }
 
-fn object(object: Object) -> (&'static str, Bytes) {
+pub(crate) fn object(object: Object) -> (&'static str, Bytes) {
     match object {
         Object::Cluster => ("cluster", Bytes::new()),
         Object::Node(id) => ("node", Bytes::copy_from_slice(&id.0.to_be_bytes())),
@@ -81,6 +83,7 @@ fn object(object: Object) -> (&'static str, Bytes) {
         Object::Consent(id) => ("consent", wire(id.as_bytes())),
         Object::Person(id) => ("person", wire(id.as_bytes())),
         Object::Agenda { unit, .. } => ("agenda", wire(unit.as_bytes())),
+        Object::Pending(id) => ("pending", wire(id.as_bytes())),
         Object::Many => ("many", Bytes::new()),
         Object::Document(id) => ("document", wire(id.as_bytes())),
         Object::Image(id) => ("image", wire(id.as_bytes())),
@@ -127,6 +130,7 @@ pub(crate) fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
         program_id: some_wire(entry.actor.through.as_ref().map(|through| through.program.as_bytes())),
         asserted: entry.actor.through.is_some_and(|through| through.is_asserted),
         previous: Bytes::copy_from_slice(&entry.previous),
+        made_ms: entry.made_at.map_or(0, ClusterTime::millis),
     }
 }
 

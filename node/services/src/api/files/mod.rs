@@ -18,13 +18,13 @@ writes! {
         &self,
         request: Request<v1::ListFilesRequest>,
     ) -> Result<Response<v1::ListFilesResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let query = query(request.get_ref()).map_err(refuse)?;
-        let page = self.0.files(&actor, query).await.map_err(refuse)?;
-        let files = page.files.into_iter().map(|file| wire_file(file, &**self.0.state()));
+        let page = requests.files(&actor, query).await.map_err(refuse)?;
+        let files = page.files.into_iter().map(|file| wire_file(file, requests.view()));
         let next = page.next.map(|next| convert::place_token(next.at, next.image.as_bytes()));
         Ok(Response::new(v1::ListFilesResponse {
-            as_of: convert::as_of(&reading, self.0.node()),
+            as_of: convert::as_of(&reading, requests.node()),
             files: files.collect::<Checked<_>>().map_err(refuse)?,
             next_page_token: next.unwrap_or_default(),
         }))

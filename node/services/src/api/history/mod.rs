@@ -24,12 +24,12 @@ impl v1::history_service_server::HistoryService for PublicServices {
         &self,
         request: Request<v1::ListAppointmentVersionsRequest>,
     ) -> Result<Response<v1::ListAppointmentVersionsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(refuse)?;
-        let history = self.0.appointment_history(&actor, id).await.map_err(refuse)?;
-        let authors = self.0.authors(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
-        let names = self.0.author_names(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
-        Ok(Response::new(convert::history(common::as_of(&reading, self.0.node()), history, (&authors, &names))))
+        let history = requests.appointment_history(&actor, id).await.map_err(refuse)?;
+        let authors = requests.authors(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
+        let names = requests.author_names(history.versions.iter().map(|one| one.row.by)).map_err(refuse)?;
+        Ok(Response::new(convert::history(common::as_of(&reading, requests.node()), history, (&authors, &names))))
     }
 
     async fn list_unit_changes(

@@ -76,7 +76,7 @@ pub(super) fn sha256(field: &'static str, bytes: &[u8]) -> Checked<[u8; 32]> {
     }
 }
 
-pub(super) fn begin(request: &v1::BeginUploadRequest) -> Checked<Begin> {
+pub(in crate::api) fn begin(request: &v1::BeginUploadRequest) -> Checked<Begin> {
     if request.bytes == 0 {
         return invalid("bytes", "must not be zero: an image has at least one byte");
     }
@@ -188,6 +188,7 @@ pub(in crate::api) fn wire_image(
     let holders = Holders::read(view).map_err(requests::Error::State)?;
     let copies = Copies::of(view, &holders, row.upload).map_err(requests::Error::State)?;
     let status = match copies.status(&holders) {
+        _ if row.is_waiting() => v1::ImageStatus::Unspecified,
         ImageStatus::AtRisk => v1::ImageStatus::AtRisk,
         ImageStatus::Committed => v1::ImageStatus::Committed,
         ImageStatus::Replicated => v1::ImageStatus::Replicated,
@@ -196,6 +197,7 @@ pub(in crate::api) fn wire_image(
     let visit_id = row.visit.as_ref().map(|visit: &AppointmentId| wire(visit.as_bytes())).unwrap_or_default();
     Ok(v1::Image {
         id: wire(id.as_bytes()),
+        provisional: row.is_waiting(),
         upload_id: wire(row.upload.as_bytes()),
         patient_id: row.patient.map(|patient| wire(patient.as_bytes())).unwrap_or_default(),
         unit_id: wire(row.unit.as_bytes()),

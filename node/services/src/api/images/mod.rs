@@ -38,7 +38,7 @@ impl ImageServices {
     }
 }
 
-fn refuse(error: Error) -> Status {
+pub(super) fn refuse(error: Error) -> Status {
     match error {
         Error::Request(error) => super::refuse(error),
         error => convert::status(&error),
@@ -177,10 +177,10 @@ impl v1::image_service_server::ImageService for ImageServices {
     }
 
     async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Result<Response<v1::GetImageResponse>, Status> {
-        let (actor, reading) = self.common.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.common.open(&request, request.get_ref().read.as_ref()).await?;
         let id = convert::image(&request.get_ref().image_id).map_err(refuse_request)?;
-        let (row, content) = self.images.image(&actor, id).await.map_err(refuse)?;
-        let state = &**self.images.requests().state();
+        let (row, content) = self.images.seeing(requests.clone()).image(&actor, id).await.map_err(refuse)?;
+        let state = requests.view();
         let image = convert::wire_image(id, &row, Some(&content), state).map_err(refuse_request)?;
         Ok(Response::new(v1::GetImageResponse { as_of: common::as_of(&reading, self.node()), image: Some(image) }))
     }
@@ -189,16 +189,15 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<v1::ListImagesRequest>,
     ) -> Result<Response<v1::ListImagesResponse>, Status> {
-        let (actor, reading) = self.common.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.common.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let (size, token) = common::page(message.page.as_ref()).map_err(refuse_request)?;
         let after = convert::cursor(&token).map_err(refuse_request)?;
         let patient = convert::patient(&message.patient_id).map_err(refuse_request)?;
         let order = common::order(message.newest_first);
-        let requests = self.images.requests();
         let found = requests.images(&actor, patient, order, after, size).await.map_err(refuse_request)?;
         let next_page_token = common::next(&found, size, convert::token);
-        let state = &**requests.state();
+        let state = requests.view();
         let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
         let images = in_use.map(|(id, row)| convert::wire_image(*id, row, None, state));
         let images = images.collect::<Result<_, _>>().map_err(refuse_request)?;
@@ -213,12 +212,17 @@ impl v1::image_service_server::ImageService for ImageServices {
         request: Request<v1::ReadImageRequest>,
     ) -> Result<Response<Self::ReadImageStream>, Status> {
         use v1::read_image_response::Part;
-        let (actor, reading) = self.common.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, reading)) = self.common.open(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let id = convert::image(&message.image_id).map_err(refuse_request)?;
         let variant = convert::variant(message.variant).map_err(refuse_request)?;
-        let reader = self.images.read(&actor, id, variant, message.offset, message.length).await.map_err(refuse)?;
-        let state = &**self.images.requests().state();
+        let reader = self
+            .images
+            .seeing(requests.clone())
+            .read(&actor, id, variant, message.offset, message.length)
+            .await
+            .map_err(refuse)?;
+        let state = requests.view();
         let header = convert::header(id, &reader, &reading, state, self.node()).map_err(refuse_request)?;
         let answer = |part| v1::ReadImageResponse { part: Some(part) };
         let first = futures_util::stream::iter([Ok(answer(Part::Header(header)))]);

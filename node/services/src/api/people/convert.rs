@@ -17,6 +17,7 @@ use plantao_node_data::requests::sessions::{Attempt, Claim, Enrolment, PasswordC
 use plantao_node_data::requests::{Caller, Draft, Error, Requests, Written, role_of};
 use plantao_node_raft::transport::PeerIdentity;
 use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::provisional;
 use plantao_proto::public::v1::{self, PersonChange, PersonState};
 use tonic::metadata::MetadataMap;
 
@@ -42,6 +43,11 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
         leaf: peer.leaf.clone(),
         person,
         unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
+        accepts_provisional: match text(provisional::KEY) {
+            None => false,
+            Some(provisional::OPT_IN) => true,
+            Some(_) => return invalid(provisional::KEY, "must be 1, or be left out"),
+        },
     })
 }
 
@@ -257,6 +263,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
             name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
             slug: unit.slug,
             retired_ms: retired_ms(unit.retired_at),
+            pending: requests.pending_count(id, &row.duties().roles())?,
             time_zone: rows::unit_zone(view, id)?.unwrap_or_default(),
         })
     });

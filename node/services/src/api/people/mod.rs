@@ -22,9 +22,9 @@ writes! {
         &self,
         request: Request<v1::ListPeopleRequest>,
     ) -> Result<Response<v1::ListPeopleResponse>, Status> {
-        let (actor, _) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let found = self.0.people(&actor).await.map_err(refuse)?;
-        let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, &self.0));
+        let (requests, (actor, _)) = self.open(&request, request.get_ref().read.as_ref()).await?;
+        let found = requests.people(&actor).await.map_err(refuse)?;
+        let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, &requests));
         let people = people.collect::<Result<_, _>>().map_err(refuse)?;
         Ok(Response::new(v1::ListPeopleResponse { people }))
     }
@@ -33,8 +33,8 @@ writes! {
         &self,
         request: Request<v1::ListEmergenciesRequest>,
     ) -> Result<Response<v1::ListEmergenciesResponse>, Status> {
-        let (actor, _) = self.begin(&request, request.get_ref().read.as_ref()).await?;
-        let emergencies = self.0.emergencies(&actor).await.map_err(refuse)?.into_iter().map(convert::emergency).collect();
+        let (requests, (actor, _)) = self.open(&request, request.get_ref().read.as_ref()).await?;
+        let emergencies = requests.emergencies(&actor).await.map_err(refuse)?.into_iter().map(convert::emergency).collect();
         Ok(Response::new(v1::ListEmergenciesResponse { emergencies }))
     }
 }
@@ -57,7 +57,7 @@ impl v1::session_service_server::SessionService for PublicServices {
         &self,
         request: Request<v1::GetInvitationRequest>,
     ) -> Result<Response<v1::GetInvitationResponse>, Status> {
-        page(&request)?;
+        self.0.require_majority(&page(&request)?).map_err(refuse)?;
         let row =
             self.0.invitation(&convert::token(&request.get_ref().token).map_err(refuse)?).await.map_err(refuse)?;
         convert::invitation(&self.0, &row).map(Response::new).map_err(refuse)
@@ -115,8 +115,9 @@ impl v1::session_service_server::SessionService for PublicServices {
         &self,
         request: Request<v1::GetSessionRequest>,
     ) -> Result<Response<v1::GetSessionResponse>, Status> {
-        page(&request)?;
-        self.0.settle(convert::consistency(request.get_ref().read.as_ref()).map_err(refuse)?).await.map_err(refuse)?;
-        convert::session(&self.0, &request.get_ref().token).map(Response::new).map_err(refuse)
+        let read = request.get_ref().read.as_ref();
+        let requests = self.seeing(&page(&request)?, read);
+        requests.settle(convert::consistency(read).map_err(refuse)?).await.map_err(refuse)?;
+        convert::session(&requests, &request.get_ref().token).map(Response::new).map_err(refuse)
     }
 }

@@ -1,0 +1,136 @@
+//! Uploads the waiting files by the ordinary way, after all requests. An image's id makes a second attempt harmless.
+
+use crate::images::error::Error;
+use crate::images::{Finished, Images};
+use crate::requests::outbox::{Entry, Parts, Waiting, WaitingFile, derived_id};
+use crate::requests::{self, node_envelope};
+use plantao_domain::images::NewImage;
+use plantao_domain::outcome::What;
+use plantao_domain::provisional::{Verdict, has_lost_access};
+use plantao_domain::rows::{self, Fate};
+use plantao_domain::{ImageId, Rejection, UploadId};
+use plantao_node_base::entropy::random;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Each failed attempt is an entry of the trail, so the pauses grow up to this.
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+
+/// Delivers files, and follows what people decide about held ones, for as long as the node runs.
+pub async fn deliver_files(images: Images) {
+    let (requests, mut pause) = (images.requests().clone(), LOOK_EVERY);
+    loop {
+        sleep(pause).await;
+        let mut failure = None;
+        for waiting in requests.files_to_deliver() {
+            failure = images.tend_waiting(&waiting).await.err().or(failure);
+        }
+        pause = match failure.filter(|_| requests.has_majority()) {
+            Some(error) => {
+                warn!(%error, code = error.code(), "a file in the outbox is not delivered yet");
+                (pause * 2).min(PAUSE_MAX)
+            }
+            None => LOOK_EVERY,
+        };
+    }
+}
+
+impl Images {
+    async fn tend_waiting(&self, waiting: &Arc<Waiting>) -> Result<(), Error> {
+        let requests = self.requests();
+        let entry = requests.under_own_id(&waiting.entry)?;
+        let fate = || Ok::<_, Error>(rows::request_result(requests.view(), entry.origin.request)?.map(|row| row.fate));
+        if let (before @ (None | Some(Fate::Resolved)), Some(file)) = (fate()?, entry.file())
+            && requests.has_majority()
+        {
+            let verdict = self.deliver_file(&entry, (Parts::of(&waiting.entry, file), file), before).await?;
+            requests.note_delivery(self.identity(), &entry, verdict).await?;
+            if before.is_none() {
+                requests.count_delivered(&entry)?;
+            }
+        }
+        Ok(match fate()? {
+            None | Some(Fate::Resolved) => requests.set_file_held(waiting, false).await?,
+            Some(Fate::Held { .. }) => requests.set_file_held(waiting, true).await?,
+            Some(Fate::Confirmed { .. } | Fate::Discarded | Fate::Refused { .. }) => requests.forget(waiting).await?,
+        })
+    }
+
+    async fn deliver_file(
+        &self,
+        entry: &Entry,
+        (parts, file): (Parts, &WaitingFile),
+        before: Option<Fate>,
+    ) -> Result<Verdict, Error> {
+        let (requests, is_approved) = (self.requests(), before.is_some());
+        let (view, hold) = (requests.view(), |code| Ok(requests.hold(entry, code, None)?));
+        requests.up_to_date().await?;
+        let mut image =
+            if is_approved { requests.as_approved(&file.image)? } else { requests.without_lost_visit(&file.image)? };
+        // Both sides may have used one id for different files. A person's approval gives this one an id of its own.
+        let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
+        for id in [image.image, own] {
+            image.image = id;
+            let Some(row) = rows::image(view, id)? else { break };
+            match requests.is_same_file(&image, &row, &file.found.sha256) {
+                Ok(true) => return Ok(Verdict::Confirmed(1)),
+                Ok(false) if is_approved && id != own => {}
+                Ok(false) => return hold(Rejection::Exists { what: What::Image }.code()),
+                Err(error) if error.is_final() => return hold(error.code()),
+                Err(error) => return Err(error.into()),
+            }
+        }
+        if let Some(rejection) = image.refusal(view, requests.consensus().time(), &entry.actor)? {
+            return hold(rejection.code());
+        }
+        if !is_approved && has_lost_access(view, &entry.actor, &entry.origin.certificate)? {
+            return hold(Rejection::NeedsApproval.code());
+        }
+        match self.upload_parts(entry, (parts, file), image).await {
+            Ok(()) => Ok(Verdict::Confirmed(1)),
+            Err(Error::Request(error @ (requests::Error::Damaged | requests::Error::Erased))) => hold(error.code()),
+            // What the rules refuse for good, the next attempt finds above.
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Goes on with the upload that has claimed the image, which may be the client's own from before the cut.
+    async fn upload_parts(
+        &self,
+        entry: &Entry,
+        (parts, file): (Parts, &WaitingFile),
+        image: NewImage,
+    ) -> Result<(), Error> {
+        let (requests, entropy, actor) = (self.requests(), &*self.0.parts.entropy, entry.actor);
+        let upload =
+            rows::image_claim(requests.view(), image.image)?.unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
+        let command = self.opening(upload, image, &file.content).await?;
+        let intent = node_envelope(self.node(), actor, command, requests.consensus().time(), entropy);
+        let written = self.announce(Ok(intent)).await?.written;
+        let opened = self.opened(upload, &written).await?;
+        written.confirmed()?;
+        let mut next = opened.map_or(0, |view| view.next);
+        while next < file.chunks() {
+            if !requests.has_majority() {
+                return Err(requests::Error::Unavailable { why: "this node is cut off again" }.into());
+            }
+            let mut taking = self.take(&actor, upload).await?;
+            while next < file.chunks()
+                && Instant::now() < taking.deadline()
+                && taking.take(next, requests.read_part(&parts, next).await?).await?
+            {
+                next += 1;
+            }
+            next = taking.settle().await?.next;
+        }
+        let sha256 = file.found.sha256.as_slice().try_into().map_err(|_| requests::Error::Damaged)?;
+        match self.finish(actor, upload, sha256, file.image.bytes).await? {
+            Finished::Committed { .. } => Ok(()),
+            Finished::Waiting(_) => Err(requests::Error::Unavailable { why: "no second site has the file yet" }.into()),
+            Finished::Rejected(rejection) => Err(Error::Refused(rejection)),
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! Takes a file into the outbox, one chunk with each call. It gets the same checks as an upload.
+
+use crate::images::error::Error;
+use crate::images::session::{is_photograph_in_disguise, refused};
+use crate::images::thumbnails::THUMBNAIL_TIME_MAX;
+use crate::images::{Begin, Images, content_type};
+use crate::requests::outbox::{Parts, WaitingFile};
+use crate::requests::{self, Caller, ImageFound, Requests, Written};
+use bytes::Bytes;
+use plantao_domain::images::{FRAME_BYTES, NewImage, stored_bytes};
+use plantao_domain::{Actor, RequestId};
+use plantao_node_base::work;
+use plantao_node_store::chunks::ingest::{Cutter, Declared, IngestError};
+use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use tokio::time::timeout;
+
+/// Files that come in at once. Each holds up to one chunk in memory.
+const INTAKES_MAX: usize = 32;
+
+/// One call's share of a file.
+pub struct FileChunk {
+    pub request: RequestId,
+    pub file: Begin,
+    pub sequence: u32,
+    /// Empty only asks where to go on.
+    pub data: Bytes,
+}
+
+pub enum Kept {
+    /// This chunk comes next.
+    Next(u32),
+    Answered(Written),
+    /// The node works with the network.
+    UploadInstead,
+}
+
+/// The hash of what has come of one file, with the digest that its sender declared.
+type Intake = Arc<tokio::sync::Mutex<Option<(Cutter, [u8; 32])>>>;
+
+#[derive(Default)]
+pub(in crate::images) struct Intakes(Mutex<BTreeMap<RequestId, Intake>>);
+
+impl Intakes {
+    /// A file that nobody is sending right now makes room, and its sender begins again.
+    fn of(&self, request: RequestId) -> Result<Intake, Error> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
+            let idle = all.iter().find(|(_, intake)| Arc::strong_count(intake) == 1).map(|(request, _)| *request);
+            all.remove(&idle.ok_or(Error::Busy)?);
+        }
+        Ok(Arc::clone(all.entry(request).or_default()))
+    }
+
+    fn end(&self, request: RequestId) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&request);
+    }
+}
+
+impl Images {
+    /// # Errors
+    /// See [`Error`].
+    pub async fn keep(&self, caller: &Caller, chunk: FileChunk) -> Result<Kept, Error> {
+        let requests = self.requests().seeing(caller);
+        if !requests.is_local() {
+            return Ok(Kept::UploadInstead);
+        }
+        let actor = requests.caller(caller).await?;
+        let Some(actor) = requests.keeper_of_file(&actor, &chunk.file.image)? else { return Ok(Kept::UploadInstead) };
+        if chunk.data.is_empty() {
+            return Ok(Kept::Next(0));
+        }
+        if let Some(written) =
+            requests.known_file(chunk.request, &actor, &chunk.file.image, &chunk.file.content.sha256)?
+        {
+            return Ok(Kept::Answered(written));
+        }
+        // In a task of its own: a client that hangs up must not leave the hash behind the parts.
+        let (images, sender) = (self.seeing(requests), (actor, caller.leaf.serial.clone()));
+        work::spawn(async move { images.take_in(sender, chunk).await }).await.map_err(|_| Error::Busy)?
+    }
+
+    async fn take_in(&self, sender: (Actor, String), chunk: FileChunk) -> Result<Kept, Error> {
+        let FileChunk { request, file: Begin { image, content, .. }, sequence, data } = chunk;
+        let (requests, parts) = (self.requests(), Parts { request, unit: image.unit, bytes: image.bytes });
+        let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
+            .map_err(|_| requests::Error::Invalid { field: "file.sha256", why: "is missing" })?;
+        check_chunk(&image, sequence, &data)?;
+        let intake = self.0.waiting.of(request)?;
+        let mut intake = intake.lock().await;
+        let cutter = match intake.take().filter(|(_, declared)| *declared == sha256) {
+            _ if sequence == 0 => {
+                let declared =
+                    Declared { bytes: image.bytes, content_type: content_type(image.media_type), sha256: Some(sha256) };
+                Cutter::new(declared).map_err(|error| refused(error, 0))?
+            }
+            Some((cutter, _)) if sequence == requests.next_part(&parts) => cutter,
+            known => {
+                *intake = known;
+                return Ok(Kept::Next(if intake.is_some() { requests.next_part(&parts) } else { 0 }));
+            }
+        };
+        let cutter = hash(cutter, data.clone()).await?.map_err(|error| refused(error, sequence))?;
+        requests.write_part(&parts, sequence, &data).await?;
+        if cutter.bytes() < image.bytes {
+            *intake = Some((cutter, sha256));
+            return Ok(Kept::Next(sequence + 1));
+        }
+        self.0.waiting.end(request);
+        let whole = cutter.finish(None).map_err(|error| refused(error, sequence))?;
+        let export_sha256 = whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default();
+        let found = ImageFound { sha256: whole.sha256.to_vec(), export_sha256 };
+        let mut file = WaitingFile { image, content, found, thumbnail_bytes: None };
+        if let Ok(Some(small)) = timeout(THUMBNAIL_TIME_MAX, self.thumbnail_of(requests, &parts, &file)).await {
+            requests.write_part(&parts, file.chunks(), &small).await?;
+            file.thumbnail_bytes = u32::try_from(small.len()).ok();
+        }
+        Ok(Kept::Answered(requests.keep_file(request, sender, file).await?))
+    }
+
+    async fn thumbnail_of(&self, requests: &Requests, parts: &Parts, file: &WaitingFile) -> Option<Vec<u8>> {
+        if file.image.bytes > SOURCE_BYTES_MAX as u64
+            || !self.thumbnailer().decodes(content_type(file.image.media_type))
+        {
+            return None;
+        }
+        let mut making = self.thumbnailer().turn().await.ok()?.start().ok()?;
+        for number in 0..file.chunks() {
+            making.feed(&requests.read_part(parts, number).await.ok()?).await.ok()?;
+        }
+        Some(making.finish().await.ok()?.to_vec())
+    }
+}
+
+fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<(), Error> {
+    let expected = stored_bytes(image.bytes, sequence.into()).map_or(0, |stored| (stored - FRAME_BYTES) as usize);
+    if data.len() != expected {
+        return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
+    }
+    if sequence == 0 && is_photograph_in_disguise(image.shelf(), &image.kind, data) {
+        return Err(Error::Photograph);
+    }
+    Ok(())
+}
+
+async fn hash(mut cutter: Cutter, data: Bytes) -> Result<Result<Cutter, IngestError>, Error> {
+    let hashing = work::blocking(move || cutter.push(&data, |_| Ok::<_, IngestError>(())).map(|()| cutter));
+    hashing.await.map_err(|_| Error::Busy)
+}

@@ -1,0 +1,14 @@
+//! Images and documents of a unit that is cut off.
+//!
+//! ```text
+//! intake: chunk ─► type, size, SHA-256 ─► part in the outbox … ─► thumbnail ─► entry ─► answer: provisional
+//! deliver: parts ─► the ordinary upload, in its author's name ─► two sites ─► result
+//! ```
+//! A waiting file is never acknowledged. `requests::outbox` keeps its parts and shows it in the forecast.
+
+mod deliver;
+mod intake;
+
+pub use deliver::deliver_files;
+pub(super) use intake::Intakes;
+pub use intake::{FileChunk, Kept};

@@ -1,0 +1,284 @@
+//! Takes a request into the outbox. The forecast checks it first, and what the forecast refuses is refused at once.
+
+use super::entry::{Answer, Entry, Work};
+use super::forecast::Forecast;
+use super::queue::Waiting;
+use super::report::State;
+use super::shape::patient_of;
+use crate::requests::write::{Header, Written, envelope};
+use crate::requests::{Caller, Draft, Error, Late, Requests};
+use plantao_domain::audit::Object;
+use plantao_domain::command::Tag;
+use plantao_domain::outcome::What;
+use plantao_domain::provisional::Origin;
+use plantao_domain::rows::{self, Fate};
+use plantao_domain::{Actor, Command, Outcome, Rejection, RequestId, UnitId, early_answer, foresee, stays_in};
+use plantao_node_base::work;
+use plantao_proto::provisional::{VERSION_MIN, is_provisional};
+use std::sync::Arc;
+use tracing::error;
+
+/// The sealed changes that may wait. They are in memory too, and so are their rows in the forecast.
+pub(super) const CHANGE_BYTES_MAX: u64 = 64 << 20;
+/// Counted apart from changes, so that a full outbox locks nobody out.
+const SIGN_INS_MAX: u32 = 20_000;
+/// No object has it, so the rule refuses it as stale and names the current one.
+const NO_VERSION: u32 = 0;
+
+/// A write on its way to the log or into the outbox.
+pub(in crate::requests) struct Offer {
+    pub(in crate::requests) header: Header,
+    pub(in crate::requests) tag: Tag,
+    pub(in crate::requests) actor: Actor,
+    pub(in crate::requests) draft: Draft,
+}
+
+pub(in crate::requests) enum Taken {
+    Answered(Written),
+    /// It goes to the log as any other write.
+    Passed(Box<Offer>),
+}
+
+impl Requests {
+    /// Keeps the write if its caller opts in and this node is cut off or still delivers.
+    pub(in crate::requests) async fn offer(&self, caller: &Caller, offer: Offer) -> Result<Taken, Error> {
+        if !caller.accepts_provisional {
+            return Ok(Taken::Passed(Box::new(offer)));
+        }
+        if let Some(written) = self.repeated(offer.header.request_id, offer.tag)? {
+            return Ok(Taken::Answered(written));
+        }
+        if !self.seeing(caller).is_local() {
+            return self.pass(offer);
+        }
+        // In a task of its own: a client that hangs up must not leave a request on the disk that the queue lacks.
+        let (requests, certificate) = (self.without_forecast(), caller.leaf.serial.clone());
+        work::spawn(async move { requests.take(offer, certificate).await }).await.map_err(|_| Error::Unknown)?
+    }
+
+    /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
+    pub fn require_majority(&self, caller: &Caller) -> Result<(), Error> {
+        if self.seeing(caller).is_local() && self.is_cut_off() { Err(Error::NeedsMajority) } else { Ok(()) }
+    }
+
+    /// A form may still carry a provisional version whose request has been delivered.
+    fn pass(&self, mut offer: Offer) -> Result<Taken, Error> {
+        if let Some(((_, object), seen)) = offer.draft.shape().zip(offer.draft.seen_version())
+            && let Some(maker) = self.maker_of(object, seen)
+            && let Some(version) = self.without_forecast().version_of(maker)?
+        {
+            offer.draft.set_seen_version(version);
+        }
+        Ok(Taken::Passed(Box::new(offer)))
+    }
+
+    async fn take(&self, offer: Offer, certificate: String) -> Result<Taken, Error> {
+        let _turn = self.outbox().turn.lock().await;
+        if let Some(written) = self.repeated(offer.header.request_id, offer.tag)? {
+            return Ok(Taken::Answered(written));
+        }
+        let (state, unit) = self.outbox_state()?;
+        let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass(offer) };
+        let object = offer.draft.shape().filter(|_| offer.actor.unit.is_none_or(|own| own == unit));
+        let mut answer = None;
+        if let Some((_, object)) = object {
+            if state == State::CutOffTooLong {
+                return Err(Error::CutOffTooLong);
+            }
+            let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
+            let seeing = self.with_forecast(&forecast);
+            answer = match seeing.check_and_keep(&forecast, &offer, (unit, object), certificate).await {
+                Err(Error::Rejected(rejection, _)) => Some(seeing.refusal(object, rejection, &offer)),
+                other => other?,
+            };
+        }
+        match answer {
+            Some(written) => Ok(Taken::Answered(written)),
+            None if self.is_cut_off() => Err(Error::NeedsMajority),
+            None => self.pass(offer),
+        }
+    }
+
+    /// `None` if the request touches another unit.
+    async fn check_and_keep(
+        &self,
+        forecast: &Arc<Forecast>,
+        offer: &Offer,
+        (unit, object): (UnitId, Object),
+        certificate: String,
+    ) -> Result<Option<Written>, Error> {
+        let Offer { header, tag, actor, .. } = *offer;
+        // Before the kept answers are looked at: a copy that is applied in between is then found in the trail.
+        let since_index = self.consensus().progress().index;
+        let mut draft = offer.draft.clone();
+        if let Draft::Patient { content, .. } = &mut draft {
+            content.social_name.take_if(|name| name.is_empty());
+        }
+        let after = self.translate_version(forecast, object, &mut draft)?;
+        let mut request = envelope(self.node(), header, tag, actor, self.command(draft.clone()).await?);
+        self.choose_role(&mut request)?;
+        if let Some(written) = self.in_network_time(&mut request).await? {
+            return Ok(Some(written));
+        }
+        request.proposed_at = self.outbox_time();
+        match early_answer(&**self.state(), &request)? {
+            None => {}
+            Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
+            Some(outcome) => return Ok(Some(Written::new(outcome, self.consensus().progress().index))),
+        }
+        if !stays_in(self.view(), &request.command, unit)? {
+            return Ok(None);
+        }
+        let (outcome, rows) = foresee(self.view(), &request)?;
+        let answer = match &outcome {
+            Outcome::Rejected(Rejection::SignInRefused) => Answer::SignInRefused,
+            Outcome::Rejected(rejection) => return Err(Error::Rejected(rejection.clone(), 0)),
+            Outcome::Confirmed { version, changed: false, .. } => self.unchanged(&draft, object, *version)?,
+            _ => Answer::Changed,
+        };
+        let entry = Entry {
+            origin: Origin { request: header.request_id, tag, unit, made_at: request.proposed_at, certificate },
+            actor: request.actor,
+            patient: patient_of(self.view(), &draft, object)?,
+            not_after: request.not_after,
+            since_index,
+            after,
+            key: if let Command::RegisterPatient { key, .. } = request.command { Some(key) } else { None },
+            answer,
+            work: Work::Request(Box::new(draft)),
+        };
+        self.check_room(&entry)?;
+        let waiting = self.append(entry).await?;
+        forecast.add_request(&waiting, &outcome, rows);
+        self.publish(forecast, &waiting);
+        Ok(Some(answer_of(&waiting)))
+    }
+
+    /// The network would keep its own content without a word. Here that would become a pending item, so it is refused now.
+    fn unchanged(&self, draft: &Draft, object: Object, version: u32) -> Result<Answer, Error> {
+        if self.compare(draft)? == Some(false) {
+            return Err(Error::Rejected(exists(object), 0));
+        }
+        Ok(Answer::Unchanged(self.shown_version(object, version)))
+    }
+
+    /// Puts the forecast's own number into the draft, and returns the request that made this version.
+    fn translate_version(
+        &self,
+        forecast: &Forecast,
+        object: Object,
+        draft: &mut Draft,
+    ) -> Result<Option<RequestId>, Error> {
+        let Some(seen) = draft.seen_version() else { return Ok(None) };
+        if is_provisional(seen) {
+            let maker = self.maker_of(object, seen);
+            let version = maker.map(|maker| self.version_of(maker)).transpose()?.flatten();
+            draft.set_seen_version(version.unwrap_or(NO_VERSION));
+            return Ok(maker);
+        }
+        // The caller saw the network's version of this number, and the forecast has another one.
+        if let Some(maker) = forecast.maker(object, seen)
+            && self.without_forecast().version_of(maker)? != Some(seen)
+        {
+            draft.set_seen_version(NO_VERSION);
+        }
+        Ok(None)
+    }
+
+    fn maker_of(&self, object: Object, version: u32) -> Option<RequestId> {
+        self.outbox().queue().request_at(version.checked_sub(VERSION_MIN)?, object)
+    }
+
+    fn refusal(&self, object: Object, rejection: Rejection, offer: &Offer) -> Written {
+        let late = Late { not_after: offer.header.not_after, now: self.outbox_time() };
+        let late = (rejection == Rejection::LifetimeTooLong).then_some(late);
+        let rejection = match rejection {
+            Rejection::StaleVersion { current } => {
+                Rejection::StaleVersion { current: self.shown_version(object, current) }
+            }
+            other => other,
+        };
+        Written { late, ..Written::provisional(Outcome::Rejected(rejection)) }
+    }
+
+    /// The answer to a request that waits here, or that some outbox has delivered.
+    pub(super) fn repeated(&self, request: RequestId, tag: Tag) -> Result<Option<Written>, Error> {
+        let reused = || Written::provisional(Outcome::Rejected(Rejection::RequestIdReused));
+        // In this order: a request leaves the queue after it has got its result.
+        if let Some(waiting) = self.outbox().queue().get(request) {
+            return Ok(Some(if waiting.entry.origin.tag == tag { answer_of(&waiting) } else { reused() }));
+        }
+        let Some(result) = rows::request_result(&**self.state(), request)? else { return Ok(None) };
+        let index = self.consensus().progress().index;
+        Ok(Some(match result.fate {
+            _ if result.tag != tag => reused(),
+            Fate::Confirmed { version } => {
+                Written::new(Outcome::Confirmed { version, changed: true, node: None }, index)
+            }
+            Fate::Refused { .. } => Written::new(Outcome::Rejected(Rejection::SignInRefused), index),
+            Fate::Held { .. } | Fate::Resolved | Fate::Discarded => {
+                Written::provisional(Outcome::Confirmed { version: VERSION_MIN, changed: true, node: None })
+            }
+        }))
+    }
+
+    fn check_room(&self, entry: &Entry) -> Result<(), Error> {
+        let queue = self.outbox().queue();
+        match entry.is_change() {
+            true if queue.is_full(&self.outbox().settings) => Err(Error::OutboxFull { why: "has reached its limit" }),
+            false if queue.sign_ins() >= SIGN_INS_MAX => Err(Error::OutboxFull { why: "holds too many sign-ins" }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Seals an entry and syncs it at the next position. The caller has the turn, and puts it into the queue.
+    pub(super) async fn append(&self, entry: Entry) -> Result<Arc<Waiting>, Error> {
+        let bytes = self.seal_entry(&entry)?;
+        let position = {
+            let mut queue = self.outbox().queue();
+            queue.last_position = queue.last_position.saturating_add(1);
+            queue.last_position
+        };
+        let waiting = Waiting::new(position, bytes.len(), entry);
+        let name = waiting.name();
+        let write = move |files: &plantao_node_store::outbox::OutboxFiles| {
+            files.write(name, &bytes).inspect_err(|_| files.remove(name))
+        };
+        self.outbox().on_disk(write).await?.map_err(disk_fails)?;
+        Ok(waiting)
+    }
+
+    pub(super) fn publish(&self, forecast: &Arc<Forecast>, waiting: &Arc<Waiting>) {
+        let mut queue = self.outbox().queue();
+        queue.insert(waiting);
+        queue.forecast = Some(Arc::clone(forecast));
+        queue.revision += u64::from(waiting.entry.is_change());
+        self.outbox().news.notify_one();
+    }
+}
+
+pub(super) fn answer_of(waiting: &Waiting) -> Written {
+    Written::provisional(match waiting.entry.answer {
+        Answer::Changed => {
+            Outcome::Confirmed { version: VERSION_MIN.saturating_add(waiting.position), changed: true, node: None }
+        }
+        Answer::Unchanged(version) => Outcome::Confirmed { version, changed: false, node: None },
+        Answer::SignInRefused => Outcome::Rejected(Rejection::SignInRefused),
+    })
+}
+
+pub(super) fn exists(object: Object) -> Rejection {
+    let what = match object {
+        Object::Patient(_) => What::Patient,
+        Object::Appointment(_) => What::Appointment,
+        Object::Record(_) => What::Record,
+        Object::Consent(_) => What::Consent,
+        _ => What::Image,
+    };
+    Rejection::Exists { what }
+}
+
+pub(super) fn disk_fails(fault: plantao_node_store::storage::fs::FsError) -> Error {
+    error!(error = format!("{:#}", anyhow::Error::new(fault)), "the outbox cannot be written");
+    Error::OutboxFull { why: "cannot be written to its disk" }
+}

@@ -1,0 +1,190 @@
+//! A pending booking: how the unit left it, what stands in its way, and which requests bring it about now.
+
+use super::derived_id;
+use super::entry::Entry;
+use crate::requests::people::or_erased;
+use crate::requests::service::named_in;
+use crate::requests::{Draft, Error, Requests};
+use plantao_domain::agenda::{self, AmendAppointment, Amendment};
+use plantao_domain::command::{AppointmentState, Slot};
+use plantao_domain::outcome::Resource;
+use plantao_domain::rows::{self, AppointmentRow, Occupancy, PendingRow};
+use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};
+use plantao_node_store::crypto::Kind;
+
+/// A booking after all requests of its item.
+#[derive(Clone)]
+pub struct Wanted {
+    pub id: AppointmentId,
+    pub patient: PatientId,
+    pub slot: Slot,
+    pub state: AppointmentState,
+    pub encaixe_reason: Option<String>,
+    pub service: String,
+    pub is_confirmed: bool,
+    document: Vec<u8>,
+    state_reason: String,
+    /// Which parts the requests have set. The others stay as the network has them.
+    sets: Sets,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Sets {
+    slot: bool,
+    state: bool,
+    service: bool,
+    confirmation: bool,
+}
+
+/// What holds a wanted slot.
+pub struct Holder {
+    pub resource: Resource,
+    /// `None` for a block.
+    pub booking: Option<(Slot, ClusterTime)>,
+    pub unit_name: String,
+    /// With the patient, for a booking of the item's own unit.
+    pub patient: Option<(PatientId, String)>,
+}
+
+impl Wanted {
+    fn step(&mut self, draft: &Draft) {
+        match draft {
+            Draft::Book { slot, encaixe_reason, .. } | Draft::Move { slot, encaixe_reason, .. } => {
+                self.is_confirmed &= self.slot.interval.start == slot.interval.start;
+                (self.slot, self.encaixe_reason, self.sets.slot) = (*slot, encaixe_reason.clone(), true);
+            }
+            Draft::State { state, reason, .. } => {
+                (self.state, self.state_reason, self.sets.state) = (*state, reason.clone(), true)
+            }
+            Draft::Service { service, .. } => (self.service, self.sets.service) = (service.clone(), true),
+            Draft::Plain(Command::AmendAppointment(AmendAppointment {
+                amendment: Amendment::Confirmed(is), ..
+            })) => {
+                (self.is_confirmed, self.sets.confirmation) = (*is, true);
+            }
+            _ => {}
+        }
+    }
+
+    fn holds_slot(&self) -> bool {
+        Occupancy::of(self.state) == Occupancy::Held
+    }
+
+    /// A person's other choice. A patient who is to come at another time has neither arrived nor confirmed.
+    pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>) {
+        if let Some(slot) = slot.filter(|slot| *slot != self.slot) {
+            if slot.interval.start != self.slot.interval.start {
+                (self.state, self.is_confirmed, self.sets.state) = (AppointmentState::Booked, false, false);
+            }
+            (self.slot, self.encaixe_reason, self.sets.slot) = (slot, None, true);
+        }
+        if encaixe_reason.is_some() {
+            (self.encaixe_reason, self.sets.slot) = (encaixe_reason, true);
+        }
+    }
+
+    /// The requests that lead from the network's booking to this one. Their versions are filled in as they are sent.
+    pub(super) fn drafts(self, item: RequestId, current: Option<&AppointmentRow>) -> Vec<Draft> {
+        let is_live =
+            current.is_some_and(|row| row.patient == self.patient && Occupancy::of(row.state) == Occupancy::Held);
+        if !is_live && !self.holds_slot() {
+            return Vec::new();
+        }
+        // A cancelled booking never comes back, so the patient gets a new one.
+        let is_replaced = !is_live && current.is_some();
+        let id =
+            if is_replaced { AppointmentId::from_bytes(derived_id("rebooked", &[item.as_bytes()])) } else { self.id };
+        let (slot, encaixe_reason, seen_version) = (self.slot, self.encaixe_reason.clone(), 0);
+        let mut drafts = Vec::new();
+        if !is_live {
+            drafts.push(Draft::Book {
+                id,
+                patient: self.patient,
+                slot,
+                encaixe_reason,
+                document: self.document.clone(),
+            });
+        } else if self.sets.slot && self.holds_slot() {
+            drafts.push(Draft::Move { id, seen_version, slot, encaixe_reason });
+        }
+        if self.sets.service || (is_replaced && self.service != named_in(&self.document)) {
+            drafts.push(Draft::Service { id, seen_version, service: self.service.clone() });
+        }
+        if self.sets.confirmation && self.state == AppointmentState::Booked {
+            let amendment = Amendment::Confirmed(self.is_confirmed);
+            drafts.push(Draft::Plain(Command::AmendAppointment(AmendAppointment {
+                appointment: id,
+                seen_version,
+                amendment,
+            })));
+        }
+        if self.sets.state && self.state == AppointmentState::Closed {
+            drafts.push(Draft::State { id, seen_version, state: AppointmentState::Arrived, reason: String::new() });
+        }
+        if self.sets.state {
+            drafts.push(Draft::State { id, seen_version, state: self.state, reason: self.state_reason });
+        }
+        drafts
+    }
+}
+
+impl Requests {
+    /// `None` while the booking itself waits in another item.
+    pub(super) fn wanted(&self, id: AppointmentId, steps: &[Entry]) -> Result<Option<Wanted>, Error> {
+        let new = |patient, slot, document: Vec<u8>| Wanted {
+            id,
+            patient,
+            slot,
+            state: AppointmentState::Booked,
+            encaixe_reason: None,
+            service: named_in(&document),
+            is_confirmed: false,
+            document,
+            state_reason: String::new(),
+            sets: Sets::default(),
+        };
+        let mut wanted = match (steps.first().and_then(Entry::draft), rows::appointment(self.view(), id)?) {
+            (Some(Draft::Book { patient, slot, document, .. }), _) => new(*patient, *slot, document.clone()),
+            (Some(first), Some(row)) => {
+                let seen = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
+                let seen = seen.unwrap_or_else(|| rows::AppointmentVersionRow::of(&row));
+                let document =
+                    or_erased(self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content))?;
+                Wanted {
+                    state: seen.state,
+                    service: self.service_of(id, &row, seen.service.as_ref())?,
+                    is_confirmed: seen.confirmed_at.is_some(),
+                    ..new(row.patient, seen.slot, document)
+                }
+            }
+            _ => return Ok(None),
+        };
+        steps.iter().filter_map(Entry::draft).for_each(|draft| wanted.step(draft));
+        Ok(Some(wanted))
+    }
+
+    /// Asks in the order of the rule: professional, room, patient.
+    pub(super) fn holder_of(&self, item: &PendingRow, wanted: &Wanted) -> Result<Option<Holder>, Error> {
+        let (view, slot) = (self.view(), wanted.slot);
+        let patients = rows::same_person(view, wanted.patient)?.into_iter().map(Resource::Patient);
+        let resources =
+            [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)].into_iter().chain(patients);
+        for resource in resources.filter(|_| wanted.holds_slot()) {
+            let other = agenda::first_overlap(view, resource, slot.interval, Some(wanted.id))?;
+            if let Some(row) = other.map(|id| rows::appointment(view, id)).transpose()?.flatten() {
+                let is_own = row.slot.unit == item.unit;
+                let name = is_own.then(|| or_erased(self.contact_of(row.patient))).transpose()?;
+                return Ok(Some(Holder {
+                    resource,
+                    booking: Some((row.slot, row.booked_at)),
+                    unit_name: self.unit_name(row.slot.unit)?,
+                    patient: name.map(|(name, _)| (row.patient, name)),
+                }));
+            }
+            if !agenda::blocks(view, resource, slot.interval)?.is_empty() {
+                return Ok(Some(Holder { resource, booking: None, unit_name: String::new(), patient: None }));
+            }
+        }
+        Ok(None)
+    }
+}

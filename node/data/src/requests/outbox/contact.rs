@@ -1,0 +1,95 @@
+//! Whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
+
+use super::{Requests, Round};
+use plantao_domain::ClusterTime;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A read that has waited longer is not merely on its way.
+const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
+
+pub(super) struct Contact {
+    /// Set while a read waits for its confirmation.
+    waiting_since: Option<Instant>,
+    /// Running time without a majority before this start. A clock that is set back does not shorten it.
+    waited_before: Duration,
+    /// Since this start.
+    was_confirmed: bool,
+    confirmed_at: Option<ClusterTime>,
+    pub(super) round: Round,
+}
+
+impl Contact {
+    pub(super) fn new() -> Self {
+        Self {
+            waiting_since: Some(Instant::now()),
+            waited_before: Duration::ZERO,
+            was_confirmed: false,
+            confirmed_at: None,
+            round: Round::default(),
+        }
+    }
+
+    fn waited(&self) -> Duration {
+        self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+}
+
+impl Requests {
+    /// What an earlier run of this node knew: its last confirmation, and for how long it ran on without another.
+    pub fn recall_contact(&self, confirmed_at: ClusterTime, waited: Duration) {
+        let mut contact = self.outbox().contact();
+        (contact.confirmed_at, contact.waited_before) = (Some(confirmed_at), waited);
+    }
+
+    /// A read has been waiting for a majority since then.
+    pub fn note_waiting(&self, since: Instant) {
+        self.outbox().contact().waiting_since = Some(since);
+    }
+
+    /// A majority has confirmed a read.
+    pub fn note_confirmed(&self, at: ClusterTime) {
+        let has_work = self.outbox().queue().has_changes();
+        let mut contact = self.outbox().contact();
+        if contact.waited() >= self.outbox().settings.after || (has_work && !contact.was_confirmed) {
+            contact.round = Round { back_at: Some(at), ..Round::default() };
+        }
+        (contact.waiting_since, contact.waited_before) = (None, Duration::ZERO);
+        (contact.was_confirmed, contact.confirmed_at) = (true, Some(at));
+        if has_work {
+            self.outbox().news.notify_one();
+        }
+    }
+
+    /// For how long this node has run since a majority last confirmed it, over all its starts.
+    pub fn running_unconfirmed(&self) -> Duration {
+        let contact = self.outbox().contact();
+        contact.waited_before + contact.waited()
+    }
+
+    /// Since a majority last confirmed this node's rows: by the clock or by running time, whichever says more.
+    pub fn data_age_ms(&self) -> i64 {
+        let by_clock = self.consensus().time().millis() - self.confirmed_at().millis();
+        by_clock.max(i64::try_from(self.running_unconfirmed().as_millis()).unwrap_or(i64::MAX))
+    }
+
+    pub(super) fn confirmed_at(&self) -> ClusterTime {
+        let confirmed_at = self.outbox().contact().confirmed_at;
+        confirmed_at.unwrap_or_default().max(self.consensus().progress().time)
+    }
+
+    /// The time of provisional work. A clock that was reset does not date it before the cut.
+    pub(super) fn outbox_time(&self) -> ClusterTime {
+        self.consensus().time().max(self.confirmed_at())
+    }
+
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.outbox().contact().waited() >= self.outbox().settings.after
+    }
+
+    /// Whether a delivery is worth trying.
+    pub(crate) fn has_majority(&self) -> bool {
+        let contact = self.outbox().contact();
+        contact.was_confirmed && contact.waited() < CONFIRMED_WITHIN
+    }
+}

@@ -1,0 +1,84 @@
+//! Searches the trail for decisions about waiting requests.
+//!
+//! A client may have sent a request just before the link fell, lost the answer, and sent it again into the outbox. The network
+//! keeps answers for minutes only, and the trail for good.
+
+use super::queue::Waiting;
+use crate::requests::clock_ahead::is_decision;
+use crate::requests::{Error, Requests};
+use plantao_domain::audit::Object;
+use plantao_domain::rows::{self, AuditFrom, PAGE_ROWS_MAX};
+use plantao_domain::{Outcome, RequestId, View, ViewFault};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// What the rules said to a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Decision {
+    Confirmed { version: u32 },
+    Refused { code: u16 },
+}
+
+impl From<&Outcome> for Decision {
+    fn from(outcome: &Outcome) -> Self {
+        match outcome {
+            Outcome::Confirmed { version, .. } => Self::Confirmed { version: *version },
+            Outcome::ConfirmedWithConflict { .. } => Self::Confirmed { version: 1 },
+            Outcome::Rejected(rejection) => Self::Refused { code: rejection.code() },
+        }
+    }
+}
+
+/// One pass over the trail serves all requests that waited when it began.
+#[derive(Default)]
+pub(super) struct Decisions {
+    /// Each with its object: a client that uses an id twice must not make the second request look decided.
+    sought: BTreeMap<RequestId, (Object, Option<Decision>)>,
+    /// The trail is searched up to this log index.
+    index: u64,
+}
+
+impl Decisions {
+    /// The first decision about a request, up to a log index that is applied here.
+    pub(super) async fn find(
+        &mut self,
+        requests: &Requests,
+        waiting: &Waiting,
+        index: u64,
+    ) -> Result<Option<Decision>, Error> {
+        let request = waiting.entry.origin.request;
+        if !self.sought.contains_key(&request) {
+            let queue = requests.outbox().queue();
+            let entries = || queue.requests.values().map(|waiting| &waiting.entry);
+            self.sought = entries().map(|entry| (entry.origin.request, (entry.object(), None))).collect();
+            self.index = entries().map(|entry| entry.since_index).min().unwrap_or(index);
+        }
+        let (state, mut this) = (Arc::clone(requests.state()), std::mem::take(self));
+        let searching = plantao_node_base::work::blocking(move || this.search(&*state, index).map(|()| this));
+        *self = searching.await.map_err(|_| Error::Busy)??;
+        Ok(self.sought.get(&request).and_then(|(_, decision)| *decision))
+    }
+
+    fn search(&mut self, view: &dyn View, index: u64) -> Result<(), ViewFault> {
+        let mut from = AuditFrom::Index(self.index.saturating_add(1));
+        loop {
+            let page = rows::audit(view, from, index.saturating_add(1), PAGE_ROWS_MAX)?;
+            for (_, entry) in page.iter().filter(|(_, entry)| is_decision(entry.refusal)) {
+                if let Some((object, decision)) = entry.request_id.and_then(|request| self.sought.get_mut(&request))
+                    && *object == entry.object
+                {
+                    decision.get_or_insert(match entry.refusal {
+                        0 => Decision::Confirmed { version: entry.version },
+                        code => Decision::Refused { code },
+                    });
+                }
+            }
+            match page.last() {
+                Some((place, _)) if page.len() == PAGE_ROWS_MAX => from = AuditFrom::After(*place),
+                _ => break,
+            }
+        }
+        self.index = index;
+        Ok(())
+    }
+}

@@ -1,0 +1,229 @@
+//! Delivers the waiting requests, one at a time and in order.
+//!
+//! # Why each takes effect once
+//! - **Deliveries among each other**: the entry that applies a request writes its result, and the rule refuses a request that
+//!   has one. A request leaves the disk only after its result is applied here.
+//! - **A copy that was applied before**: the trail is searched up to the applied index.
+//! - **A copy that is still on its way**: it can be applied only until its time limit. While that limit lies ahead, the delivery
+//!   has the same id and the same limit, so the later of the two gets the kept answer of the earlier.
+
+use super::decisions::{Decision, Decisions};
+use super::entry::Entry;
+use super::queue::Waiting;
+use crate::deadline;
+use crate::requests::clock_ahead::is_decision;
+use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests, Written, node_envelope, propose_as_node};
+use plantao_client_core::identity::Identity;
+use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::planted::{Bug, planted};
+use plantao_domain::provisional::ServeUnit;
+use plantao_domain::rows::{self, Fate};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, codec};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{info, warn};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+const RETRY: Duration = Duration::from_millis(500);
+/// A fault that lasts is logged this often.
+const WARN_EVERY: Duration = Duration::from_secs(60);
+/// While the rows change, the forecast is built again after this time, or after ten times what its building took.
+const FORECAST_AGE_MIN: Duration = Duration::from_millis(500);
+
+/// Delivers requests and keeps the forecast fresh, for as long as the node runs.
+pub async fn deliver_requests(requests: Requests, identity: Identity) {
+    let mut courier = Courier {
+        requests,
+        identity,
+        decisions: Decisions::default(),
+        rebuild_at: Instant::now(),
+        forecast_keys: BTreeMap::new(),
+    };
+    let mut warned: Option<Instant> = None;
+    loop {
+        match courier.step().await {
+            Ok(Step::Delivered) => {}
+            Ok(Step::Idle) => drop(timeout(LOOK_EVERY, courier.requests.outbox().news.notified()).await),
+            Err(error) => {
+                let is_link = matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown);
+                if !is_link && warned.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
+                    warn!(%error, code = error.code(), "provisional work is not delivered yet");
+                    warned = Some(Instant::now());
+                }
+                sleep(RETRY).await;
+            }
+        }
+    }
+}
+
+enum Step {
+    Delivered,
+    Idle,
+}
+
+struct Courier {
+    requests: Requests,
+    identity: Identity,
+    decisions: Decisions,
+    rebuild_at: Instant,
+    /// Empty, except in the planted build.
+    forecast_keys: BTreeMap<PatientId, WrappedKey>,
+}
+
+impl Courier {
+    async fn step(&mut self) -> Result<Step, Error> {
+        let requests = self.requests.clone();
+        if requests.keyring().is_sealed() {
+            return Ok(Step::Idle);
+        }
+        requests.tend_files().await?;
+        self.refresh_forecast().await?;
+        if !requests.has_majority() || requests.level()? < LEVEL_HISTORIES {
+            return Ok(Step::Idle);
+        }
+        let next = requests.outbox().queue().requests.values().next().cloned();
+        let Some(waiting) = next else {
+            self.decisions = Decisions::default();
+            requests.report_damaged(&self.identity).await?;
+            self.announce_unit().await?;
+            return Ok(Step::Idle);
+        };
+        let entry = requests.under_own_id(&waiting.entry)?;
+        if rows::request_result(&**requests.state(), entry.origin.request)?.is_none() {
+            self.deliver(&waiting, &entry).await?;
+        }
+        requests.count_delivered(&entry)?;
+        requests.forget(&waiting).await?;
+        Ok(Step::Delivered)
+    }
+
+    async fn refresh_forecast(&mut self) -> Result<(), Error> {
+        let (forecast, has_work, is_drained) = {
+            let queue = self.requests.outbox().queue();
+            (queue.forecast.clone(), queue.has_changes() || !queue.requests.is_empty(), queue.requests.is_empty())
+        };
+        let Some(forecast) = forecast else { return Ok(()) };
+        let has_moved = has_work && forecast.index != self.requests.consensus().progress().index;
+        let has_ended = is_drained && forecast.has_requests();
+        if has_ended || (has_moved && Instant::now() >= self.rebuild_at) {
+            let began = Instant::now();
+            self.requests.rebuild_forecast().await?;
+            self.rebuild_at = Instant::now() + FORECAST_AGE_MIN.max(began.elapsed() * 10);
+        }
+        if has_ended {
+            let round = self.requests.outbox().contact().round;
+            info!(confirmed = round.confirmed, held = round.held, "the waiting requests are delivered");
+        }
+        Ok(())
+    }
+
+    /// Returns once the request has its result in this node's rows.
+    async fn deliver(&mut self, waiting: &Arc<Waiting>, entry: &Entry) -> Result<(), Error> {
+        let requests = self.requests.clone();
+        let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
+        if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
+            match rows::request_result(&**requests.state(), after)?.map(|row| row.fate) {
+                Some(Fate::Confirmed { version }) => draft.set_seen_version(version),
+                failed => {
+                    let verdict = requests.hold_behind(entry, failed)?;
+                    return requests.note_delivery(&self.identity, entry, verdict).await;
+                }
+            }
+        }
+        let decision = match self.decide(waiting, entry, &draft).await {
+            Err(error) if error.is_final() => Decision::Refused { code: error.code() },
+            other => other?,
+        };
+        if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
+            return Ok(());
+        }
+        requests.note_delivery(&self.identity, entry, requests.verdict(entry, &draft, decision)?).await
+    }
+
+    async fn decide(&mut self, waiting: &Waiting, entry: &Entry, draft: &Draft) -> Result<Decision, Error> {
+        let requests = self.requests.clone();
+        let (progress, now) = (requests.consensus().progress(), requests.consensus().time());
+        let is_searched = entry.origin.request == waiting.entry.origin.request && !planted(Bug::TrailNotSearched);
+        let earlier = if is_searched { self.decisions.find(&requests, waiting, progress.index).await? } else { None };
+        let decision = match earlier {
+            Some(decision) => decision,
+            None => {
+                let latest = later(now, Envelope::AHEAD_MS_MAX);
+                let is_alive = (progress.time..=latest).contains(&entry.not_after);
+                let not_after = if is_alive { entry.not_after } else { later(now, Envelope::LIFETIME_MS / 2) };
+                let delivery = self.sealer(entry).delivery(entry, draft.clone(), not_after).await?;
+                requests.propose_and_apply(delivery).await?
+            }
+        };
+        // That was the answer to a copy from before the cut. A delivery registers the patient all the same.
+        let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
+        if matches!(draft, Draft::Patient { .. }) && decision == (Decision::Refused { code: duplicate.code() }) {
+            let command = requests.delivery(entry, draft.clone(), now).await?.command;
+            let again = node_envelope(requests.node(), entry.actor, command, now, &*requests.0.parts.entropy);
+            return requests.propose_and_apply(again).await;
+        }
+        Ok(decision)
+    }
+
+    /// The network's keys seal a delivery: both sides may have registered one patient, each with a key of its own.
+    fn sealer(&mut self, entry: &Entry) -> Requests {
+        if planted(Bug::ForecastKeyKept)
+            && let Some(patient) = entry.patient
+        {
+            self.forecast_keys.extend(entry.key.clone().map(|key| (patient, key)));
+            let forecast = self.requests.empty_forecast();
+            let row = |key| (rows::data_key_key(KeyOwner::Patient(patient)), Some(codec::encode_row(key)));
+            forecast.add_rows(self.forecast_keys.get(&patient).map(row).into_iter().collect::<Changes>());
+            return self.requests.with_forecast(&forecast);
+        }
+        self.requests.clone()
+    }
+
+    /// Other nodes must know whose work this one takes, to warn before they book for that unit.
+    async fn announce_unit(&self) -> Result<(), Error> {
+        let (requests, view) = (&self.requests, &**self.requests.state());
+        let named = requests.outbox().settings.unit.as_deref();
+        let unit = named.map(|slug| rows::unit_by_slug(view, slug)).transpose()?.flatten();
+        if rows::served_unit(view, requests.node())? != unit {
+            let written = propose_as_node(requests, &self.identity, Command::ServeUnit(ServeUnit(unit))).await?;
+            requests.applied(written).await?.confirmed()?;
+        }
+        Ok(())
+    }
+}
+
+impl Requests {
+    async fn propose_and_apply(&self, envelope: Envelope) -> Result<Decision, Error> {
+        match Decision::from(&self.applied(self.propose(envelope).await?).await?.outcome) {
+            // An expiry is no decision. It has moved the network's time, so the next try gets another limit.
+            Decision::Refused { code } if !is_decision(code) && code != Rejection::RequestIdReused.code() => {
+                Err(Error::Busy)
+            }
+            decision => Ok(decision),
+        }
+    }
+
+    /// Waits until this node's rows have what was written.
+    pub(crate) async fn applied(&self, written: Written) -> Result<Written, Error> {
+        let waited = self.consensus().wait_applied(written.index, deadline::bounded(REQUEST_TIME_MAX)).await;
+        waited.map(|_| written).map_err(|_| Error::Unknown)
+    }
+
+    pub(crate) fn count_delivered(&self, entry: &Entry) -> Result<(), Error> {
+        let result = rows::request_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
+        let round = &mut self.outbox().contact().round;
+        match result.fate {
+            Fate::Confirmed { .. } if entry.is_change() => round.confirmed += 1,
+            Fate::Held { .. } => round.held += 1,
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn later(time: ClusterTime, by_ms: i64) -> ClusterTime {
+    ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
+}

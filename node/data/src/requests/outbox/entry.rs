@@ -1,0 +1,181 @@
+//! One provisional request, and how it is sealed. Its field numbers are a stored format (docs/formats.md).
+//!
+//! ```text
+//! file of a request = "PLTO" | version u8 (1) | unit[16] | request[16] | frame of the entry, under the unit's key
+//! ```
+//! The frame names no node, so every unit's node of the network can import it.
+
+use super::shape::Action;
+use crate::requests::content::{self, ImageContent, ImageFound};
+use crate::requests::seal::Binding;
+use crate::requests::{Draft, Error, Requests};
+use minicbor::{Decode, Encode};
+use plantao_domain::audit::Object;
+use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::images::{NewImage, chunk_count};
+use plantao_domain::outcome::What;
+use plantao_domain::provisional::Origin;
+use plantao_domain::rows::StepRow;
+use plantao_domain::{Actor, ClusterTime, PatientId, RequestId, Sealed, UnitId};
+use plantao_node_store::crypto::Kind;
+use zeroize::Zeroizing;
+
+const MAGIC: &[u8; 5] = b"PLTO\x01";
+
+#[derive(Clone, Encode, Decode)]
+pub struct Entry {
+    #[n(0)]
+    pub origin: Origin,
+    #[n(1)]
+    pub actor: Actor,
+    #[n(2)]
+    pub patient: Option<PatientId>,
+    #[n(3)]
+    pub work: Work,
+    /// Until then, a copy that the client sent before the cut may still be applied.
+    #[n(4)]
+    pub(crate) not_after: ClusterTime,
+    /// No copy was applied up to this log index.
+    #[n(5)]
+    pub(crate) since_index: u64,
+    /// The request that made the version which this one saw. Its real version replaces the draft's.
+    #[n(6)]
+    pub(crate) after: Option<RequestId>,
+    /// The key that the forecast gave a new patient. It stays, unless the network has another one by then.
+    #[n(7)]
+    pub(crate) key: Option<WrappedKey>,
+    /// What the client was told, for a retry.
+    #[n(8)]
+    pub(crate) answer: Answer,
+}
+
+#[derive(Clone, Encode, Decode)]
+pub enum Work {
+    #[n(0)]
+    Request(#[n(0)] Box<Draft>),
+    #[n(1)]
+    File(#[n(0)] Box<WaitingFile>),
+}
+
+/// An image or a document. Its bytes are in the parts beside the entry.
+#[derive(Clone, Encode, Decode)]
+pub struct WaitingFile {
+    /// Without its sealed content.
+    #[n(0)]
+    pub image: NewImage,
+    #[n(1)]
+    pub content: ImageContent,
+    #[n(2)]
+    pub found: ImageFound,
+    /// The size of the last part, if that is a thumbnail.
+    #[n(3)]
+    pub thumbnail_bytes: Option<u32>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub(crate) enum Answer {
+    #[n(0)]
+    Changed,
+    /// The forecast had everything as asked, at this version.
+    #[n(1)]
+    Unchanged(#[n(0)] u32),
+    /// A failed sign-in, which is kept so that it counts.
+    #[n(2)]
+    SignInRefused,
+}
+
+impl WaitingFile {
+    pub(crate) fn chunks(&self) -> u32 {
+        u32::try_from(chunk_count(self.image.bytes)).unwrap_or(u32::MAX)
+    }
+
+    pub(crate) fn parts(&self) -> u32 {
+        self.chunks().saturating_add(self.thumbnail_bytes.is_some().into())
+    }
+}
+
+impl Entry {
+    pub fn action(&self) -> Option<Action> {
+        match &self.work {
+            Work::Request(draft) => draft.shape().map(|(action, _)| action),
+            Work::File(_) => Some(Action::AddFile),
+        }
+    }
+
+    pub fn object(&self) -> Object {
+        match &self.work {
+            Work::Request(draft) => draft.shape().map_or(Object::Many, |(_, object)| object),
+            Work::File(file) => file.image.shelf().object(file.image.image),
+        }
+    }
+
+    pub fn draft(&self) -> Option<&Draft> {
+        match &self.work {
+            Work::Request(draft) => Some(draft),
+            Work::File(_) => None,
+        }
+    }
+
+    pub fn file(&self) -> Option<&WaitingFile> {
+        match &self.work {
+            Work::Request(_) => None,
+            Work::File(file) => Some(file),
+        }
+    }
+
+    /// Whether people count it as a change, which a sign-in is not.
+    pub(super) fn is_change(&self) -> bool {
+        !matches!(self.action(), Some(Action::SignIn | Action::NoteName))
+    }
+}
+
+/// Why the file of a request does not open.
+pub(super) enum Unopened {
+    /// This node's rows may still be catching up.
+    UnknownUnit,
+    Damaged,
+}
+
+impl Requests {
+    pub(super) fn seal_entry(&self, entry: &Entry) -> Result<Vec<u8>, Error> {
+        let Origin { unit, request, .. } = entry.origin;
+        let frame = self.seal_step(KeyOwner::Unit(unit), entry)?;
+        Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), &frame.0].concat())
+    }
+
+    pub(super) fn open_entry(&self, bytes: &[u8]) -> Result<Result<Entry, Unopened>, Error> {
+        let Some((unit, request, frame)) = split(bytes) else { return Ok(Err(Unopened::Damaged)) };
+        match self.open_step(&StepRow { request, owner: KeyOwner::Unit(unit), content: Sealed(frame.to_vec()) }) {
+            Ok(entry) => Ok(Ok(entry)),
+            Err(Error::NotFound(_)) => Ok(Err(Unopened::UnknownUnit)),
+            Err(Error::Damaged) => Ok(Err(Unopened::Damaged)),
+            Err(other) => Err(other),
+        }
+    }
+
+    pub(super) fn seal_step(&self, owner: KeyOwner, entry: &Entry) -> Result<Sealed, Error> {
+        let key = self.key(owner)?.ok_or(Error::NotFound(What::Unit))?;
+        Ok(self.seal(&key, step_binding(owner, &entry.origin.request), &Zeroizing::new(content::encode(entry))))
+    }
+
+    pub(super) fn open_step(&self, step: &StepRow) -> Result<Entry, Error> {
+        let key = self.key(step.owner)?.ok_or(Error::NotFound(What::Unit))?;
+        content::decode(&self.open(&key, step_binding(step.owner, &step.request), &step.content)?).ok_or(Error::Damaged)
+    }
+}
+
+pub(in crate::requests) fn step_binding(owner: KeyOwner, request: &RequestId) -> Binding<'_> {
+    Binding { owner: owner.into(), object: request.as_bytes(), version: 0, kind: Kind::Request }
+}
+
+fn split(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {
+    let (unit, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
+    let (request, frame) = rest.split_first_chunk()?;
+    Some((UnitId::from_bytes(*unit), RequestId::from_bytes(*request), frame))
+}
+
+/// Reads any bytes as the file of a request and as an opened entry. Whether either fits.
+#[doc(hidden)]
+pub fn fuzz_decode(bytes: &[u8]) -> bool {
+    split(bytes).is_some() | content::decode::<Entry>(bytes).is_some_and(|entry| entry.action().is_some())
+}

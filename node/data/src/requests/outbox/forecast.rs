@@ -1,0 +1,287 @@
+//! The forecast: this node's rows with the waiting requests applied by the real rules.
+//!
+//! A forecast only grows. When the rows below it change, a new one is built and takes its place. A call keeps the one that it began
+//! with, so it never sees a provisional row without knowing that the row is provisional.
+
+use super::entry::{Entry, WaitingFile, Work};
+use super::queue::Waiting;
+use super::report::State;
+use crate::requests::write::{Header, envelope};
+use crate::requests::{Caller, Draft, Error, Requests};
+use plantao_domain::audit::Object;
+use plantao_domain::rows::{self, Fate, prefix};
+use plantao_domain::view::{Order, Row, range_over};
+use plantao_domain::{Changes, ClusterTime, Command, Envelope, Outcome, RequestId, View, ViewFault, foresee};
+use plantao_node_store::storage::state::StateStore;
+use plantao_proto::provisional::VERSION_MIN;
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+
+pub(super) struct Forecast {
+    below: Arc<dyn StateStore>,
+    /// The log index at which its building began.
+    pub(super) index: u64,
+    layer: RwLock<Layer>,
+}
+
+#[derive(Default)]
+struct Layer {
+    rows: Changes,
+    /// The version that each request came to.
+    versions: BTreeMap<RequestId, u32>,
+    /// The position and the request that made each provisional version.
+    makers: BTreeMap<(Object, u32), (u32, RequestId)>,
+    /// New writes queue behind these, until a forecast without any takes over.
+    has_requests: bool,
+    has_files: bool,
+    /// When the last entry was made.
+    time: ClusterTime,
+}
+
+/// What one call sees.
+#[derive(Clone)]
+pub(in crate::requests) struct Sight {
+    forecast: Arc<Forecast>,
+    /// The call asks no leader: the node is cut off, or requests still wait.
+    is_local: bool,
+}
+
+/// Changes on top of rows at one index.
+struct Over<'a>(&'a Changes, &'a dyn View);
+
+impl View for Over<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        self.0.get(key).map_or_else(|| self.1.get(key), |value| Ok(value.clone()))
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        range_over(self.0, from..to, order, limit, |limit| self.1.range(from, to, order, limit))
+    }
+}
+
+impl View for Forecast {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        Over(&self.layer().rows, &*self.below).get(key)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        Over(&self.layer().rows, &*self.below).range(from, to, order, limit)
+    }
+}
+
+impl Forecast {
+    fn layer(&self) -> RwLockReadGuard<'_, Layer> {
+        self.layer.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Layer)) {
+        change(&mut self.layer.write().unwrap_or_else(PoisonError::into_inner));
+    }
+
+    pub(super) fn add_request(&self, waiting: &Waiting, outcome: &Outcome, rows: Changes) {
+        let request = waiting.entry.origin.request;
+        // Results and pending items are the network's alone.
+        let is_own = |key: &[u8]| {
+            key.first().is_none_or(|first| !(prefix::REQUEST_RESULT..=prefix::PENDING_STEP).contains(first))
+        };
+        self.change(|layer| {
+            layer.rows.extend(rows.into_iter().filter(|(key, _)| is_own(key)));
+            (layer.has_requests, layer.time) = (true, layer.time.max(waiting.entry.origin.made_at));
+            if let Outcome::Confirmed { version, changed, .. } = *outcome {
+                layer.versions.insert(request, version);
+                if changed
+                    && waiting.entry.draft().is_some_and(|draft| draft.is_creation() || draft.seen_version().is_some())
+                {
+                    layer.makers.insert((waiting.entry.object(), version), (waiting.position, request));
+                }
+            }
+        });
+    }
+
+    pub(super) fn add_rows(&self, rows: Changes) {
+        self.change(|layer| layer.rows.extend(rows));
+    }
+
+    pub(super) fn maker(&self, object: Object, version: u32) -> Option<RequestId> {
+        self.layer().makers.get(&(object, version)).map(|(_, request)| *request)
+    }
+
+    pub(super) fn has_requests(&self) -> bool {
+        self.layer().has_requests
+    }
+}
+
+impl Requests {
+    /// The handle for one call. It sees the forecast if the caller opts in and there is provisional work, or could be.
+    #[must_use]
+    pub fn seeing(&self, caller: &Caller) -> Self {
+        if self.1.is_some() || !caller.accepts_provisional {
+            return self.clone();
+        }
+        let forecast = self.outbox().queue().forecast.clone();
+        let is_alone = self.is_cut_off() && self.outbox_state().is_ok_and(|(state, _)| state.is_able());
+        let is_local = is_alone || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
+        let forecast = forecast.or_else(|| is_alone.then(|| self.empty_forecast()));
+        Self(Arc::clone(&self.0), forecast.map(|forecast| Sight { forecast, is_local }))
+    }
+
+    /// The handle that sees only what the network has decided.
+    #[must_use]
+    pub(crate) fn without_forecast(&self) -> Self {
+        Self(Arc::clone(&self.0), None)
+    }
+
+    pub(super) fn with_forecast(&self, forecast: &Arc<Forecast>) -> Self {
+        Self(Arc::clone(&self.0), Some(Sight { forecast: Arc::clone(forecast), is_local: true }))
+    }
+
+    pub(super) fn empty_forecast(&self) -> Arc<Forecast> {
+        let (below, index) = (Arc::clone(self.state()), self.consensus().progress().index);
+        Arc::new(Forecast { below, index, layer: RwLock::default() })
+    }
+
+    /// The rows that this handle sees.
+    pub fn view(&self) -> &(dyn View + Sync) {
+        match &self.1 {
+            Some(sight) => &*sight.forecast,
+            None => &**self.state(),
+        }
+    }
+
+    /// Runs short reads at one index, and says when the last change that they see was made.
+    pub(in crate::requests) fn read_at_once(&self, reader: &mut dyn FnMut(&dyn View)) -> ClusterTime {
+        let Some(sight) = &self.1 else {
+            self.state().read(&mut |view, _| reader(view));
+            return ClusterTime::default();
+        };
+        let layer = sight.forecast.layer();
+        self.state().read(&mut |view, _| reader(&Over(&layer.rows, view)));
+        layer.time
+    }
+
+    /// Whether this handle answers without asking a leader.
+    pub(crate) fn is_local(&self) -> bool {
+        self.1.as_ref().is_some_and(|sight| sight.is_local)
+    }
+
+    /// Whether its answers may show what the network does not have.
+    pub(in crate::requests) fn is_provisional(&self) -> bool {
+        self.1.as_ref().is_some_and(|sight| sight.is_local || sight.forecast.layer().has_files)
+    }
+
+    /// The number by which clients know a version. The forecast's version 2 need not become the network's version 2.
+    pub fn shown_version(&self, object: Object, version: u32) -> u32 {
+        let maker = self.1.as_ref().and_then(|sight| sight.forecast.layer().makers.get(&(object, version)).copied());
+        maker.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
+    }
+
+    /// The version that a provisional request came to, in this handle's forecast or else in the network.
+    pub(super) fn version_of(&self, request: RequestId) -> Result<Option<u32>, Error> {
+        if let Some(version) = self.1.as_ref().and_then(|sight| sight.forecast.layer().versions.get(&request).copied())
+        {
+            return Ok(Some(version));
+        }
+        Ok(match rows::request_result(&**self.state(), request)?.map(|row| row.fate) {
+            Some(Fate::Confirmed { version }) => Some(version),
+            _ => None,
+        })
+    }
+
+    /// Whether a write that opts in goes into the outbox.
+    pub(super) fn is_queueing(&self, state: State) -> bool {
+        let forecast = self.outbox().queue().forecast.clone();
+        state.is_able() && (self.is_cut_off() || forecast.is_some_and(|forecast| forecast.has_requests()))
+    }
+
+    /// Builds a forecast on the rows as they are now. Requests are accepted meanwhile, and added at the end.
+    pub(super) async fn rebuild_forecast(&self) -> Result<(), Error> {
+        let _building = self.outbox().building.lock().await;
+        let forecast = self.empty_forecast();
+        let seeing = self.with_forecast(&forecast);
+        let early = self.outbox().queue().after(None);
+        for waiting in &early {
+            seeing.replay(&forecast, waiting).await?;
+            tokio::task::consume_budget().await;
+        }
+        let _turn = self.outbox().turn.lock().await;
+        let late = self.outbox().queue().after(early.last().map(|waiting| waiting.position));
+        for waiting in &late {
+            seeing.replay(&forecast, waiting).await?;
+        }
+        let mut queue = self.outbox().queue();
+        forecast.change(|layer| layer.has_requests |= !queue.requests.is_empty());
+        queue.forecast = (!early.is_empty() || !late.is_empty()).then_some(forecast);
+        queue.revision += 1;
+        Ok(())
+    }
+
+    /// Leaves out a request that the rules refuse by now. It stays in the outbox, and its delivery decides.
+    pub(super) async fn replay(&self, forecast: &Forecast, waiting: &Waiting) -> Result<(), Error> {
+        let entry = &waiting.entry;
+        let replayed = match &entry.work {
+            Work::File(file) => self.foresee_file(forecast, waiting, file).await,
+            Work::Request(draft) => self.foresee_delivery(entry, draft).await.map(|foreseen| {
+                foreseen.into_iter().for_each(|(outcome, rows)| forecast.add_request(waiting, &outcome, rows));
+            }),
+        };
+        match replayed {
+            Err(error) if error.is_final() => Ok(()),
+            other => other,
+        }
+    }
+
+    async fn foresee_delivery(&self, entry: &Entry, draft: &Draft) -> Result<Option<(Outcome, Changes)>, Error> {
+        if rows::request_result(&**self.state(), entry.origin.request)?.is_some() {
+            return Ok(None);
+        }
+        let mut draft = draft.clone();
+        if let Some(after) = entry.after {
+            let Some(version) = self.version_of(after)? else { return Ok(None) };
+            draft.set_seen_version(version);
+        }
+        let delivery = self.delivery(entry, draft, entry.not_after).await?;
+        Ok(Some(foresee(self.view(), &Envelope { proposed_at: entry.origin.made_at, ..delivery })?))
+    }
+
+    /// Seals a request with the keys that this handle sees, under its own id and actor.
+    pub(super) async fn delivery(
+        &self,
+        entry: &Entry,
+        draft: Draft,
+        not_after: ClusterTime,
+    ) -> Result<Envelope, Error> {
+        let command = match draft {
+            Draft::Patient { id, unit, content } => self.registration(id, unit, content, entry.key.clone())?,
+            other => self.command(other).await?,
+        };
+        let delivery = Command::Deliver { origin: entry.origin.clone(), command: Box::new(command) };
+        let header = Header { request_id: entry.origin.request, not_after };
+        Ok(envelope(self.node(), header, entry.origin.tag, entry.actor, delivery))
+    }
+
+    /// A file that waits for a person is in no list, and opens by its id so that the person can look at it.
+    pub(super) async fn foresee_file(
+        &self,
+        forecast: &Forecast,
+        waiting: &Waiting,
+        file: &WaitingFile,
+    ) -> Result<(), Error> {
+        let id = file.image.image;
+        if rows::image(self.view(), id)?.is_some() {
+            return Ok(());
+        }
+        let row = self.waiting_row(&waiting.entry, file).await?;
+        forecast.add_rows(if waiting.is_held() { row.unlisted_rows(id) } else { row.listed_rows(id) });
+        forecast.change(|layer| layer.has_files |= !waiting.is_held());
+        Ok(())
+    }
+
+    async fn waiting_row(&self, entry: &Entry, file: &WaitingFile) -> Result<rows::ImageRow, Error> {
+        let (mut image, owner) = (file.image.clone(), file.image.owner());
+        let key = self.key_of_owner(owner).await?;
+        image.content = self.seal_image(&key, owner, image.image, &file.content);
+        let found = self.seal_found(&key, owner, image.image, &file.found);
+        let row = image.waiting_row(entry.actor.id, entry.origin.made_at, found);
+        Ok(rows::ImageRow { thumbnail: file.thumbnail_bytes.is_some(), ..row })
+    }
+}

@@ -1,0 +1,238 @@
+//! Between the queue and the disk: reads the outbox at a start, imports requests of another one, and removes what is delivered.
+
+use super::entry::{Entry, Unopened};
+use super::parts::Parts;
+use super::queue::Waiting;
+use super::{Mirror, accept, derived_request};
+use crate::requests::{Error, Requests};
+use bytes::Bytes;
+use plantao_client_core::identity::Identity;
+use plantao_domain::audit::Object;
+use plantao_domain::rows::{self, Fate};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{Interval, Rejection};
+use plantao_node_base::work;
+use plantao_node_store::outbox::{Name, OutboxFiles};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tracing::{error, info};
+
+/// An import may fill the outbox this far, beyond the limits of new work.
+const IMPORTED_MAX: usize = 100_000;
+
+/// What became of one request of another outbox.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Imported {
+    Taken,
+    AlreadyWaiting,
+    AlreadyDelivered,
+    /// The file of this name must come first.
+    NeedsPart(String),
+    /// Damaged, or of another network.
+    Unreadable,
+}
+
+/// What a directory holds beyond the queue.
+#[derive(Default)]
+struct Found {
+    entries: Vec<Arc<Waiting>>,
+    damaged: Vec<Name>,
+    position: u32,
+}
+
+impl Requests {
+    /// Reads the files that the queue lacks, from the outbox and from its mirror.
+    ///
+    /// # Errors
+    /// The directory cannot be read, or this node does not have its keys and rows yet.
+    pub async fn load_outbox(&self) -> Result<(), Error> {
+        let turn = self.outbox().turn.lock().await;
+        let requests = self.clone();
+        let found = self.outbox().on_disk(move |files| requests.read_files(files)).await??;
+        let is_news = !found.entries.is_empty();
+        {
+            let mut queue = self.outbox().queue();
+            found.entries.iter().for_each(|waiting| queue.insert(waiting));
+            queue.damaged.extend(found.damaged);
+            queue.last_position = queue.last_position.max(found.position);
+        }
+        drop(turn);
+        if is_news {
+            info!(requests = found.entries.len(), "provisional work waits in the outbox");
+        }
+        if is_news || !self.outbox().queue().is_loaded {
+            self.rebuild_forecast().await?;
+        }
+        self.outbox().queue().is_loaded = true;
+        Ok(())
+    }
+
+    fn read_files(&self, files: &OutboxFiles) -> Result<Found, Error> {
+        let names = files.reconcile().map_err(accept::disk_fails)?;
+        let (mut found, mut seen) = (Found { position: files.position(), ..Found::default() }, BTreeSet::new());
+        for name in &names {
+            let Name::Request { position, request } = *name else { continue };
+            found.position = found.position.max(position);
+            let known = self.outbox().queue().get(request);
+            if known.as_ref().is_some_and(|known| known.position == position) {
+                seen.insert(request);
+                continue;
+            }
+            match self.read_entry(files, *name)? {
+                // The same request at a second position, from a mirror and from an import.
+                Some(_) if !seen.insert(request) || known.is_some() => files.remove(*name),
+                Some((entry, bytes)) => {
+                    let fate = rows::request_result(&**self.state(), request)?.map(|row| row.fate);
+                    let waiting = Waiting::new(position, bytes, entry);
+                    waiting.set_held(waiting.entry.file().is_some() && matches!(fate, Some(Fate::Held { .. })));
+                    found.entries.push(waiting);
+                }
+                None => found.damaged.push(*name),
+            }
+        }
+        seen.extend(found.damaged.iter().map(|name| name.request()));
+        seen.extend(self.outbox().queue().arrivals.keys());
+        // Parts of a file whose sender never got an answer.
+        names.iter().filter(|name| !seen.contains(&name.request())).for_each(|name| files.remove(*name));
+        Ok(found)
+    }
+
+    /// `None` if no copy of the file opens.
+    fn read_entry(&self, files: &OutboxFiles, name: Name) -> Result<Option<(Entry, usize)>, Error> {
+        let opened = files.read(name, |bytes| match self.open_entry(&bytes) {
+            Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
+            Ok(Err(Unopened::UnknownUnit)) if self.may_lag() => Some(Err(Error::Unavailable { why: "this node lags" })),
+            Ok(Err(_)) => None,
+            Err(error) => Some(Err(error)),
+        });
+        opened.transpose()
+    }
+
+    /// A node that has just joined finds the mirror of its predecessor before it has any row.
+    fn may_lag(&self) -> bool {
+        !self.has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
+    }
+
+    /// Loads what a start could not, mends the mirror, and drops files that nobody finishes.
+    pub(super) async fn tend_files(&self) -> Result<(), Error> {
+        let is_due = {
+            let mut queue = self.outbox().queue();
+            !queue.is_loaded || (self.outbox().files.mirror() == Mirror::Failing && queue.is_mending_due())
+        };
+        if self.drop_idle_arrivals() || is_due {
+            self.load_outbox().await?;
+        }
+        Ok(())
+    }
+
+    /// A file that does not open is kept aside, and a pending item says that work may be lost.
+    pub(super) async fn report_damaged(&self, identity: &Identity) -> Result<(), Error> {
+        let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
+        let (view, now) = (&**self.state(), self.consensus().time());
+        let unit = self.outbox_state()?.1.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
+        if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
+            error!(file = %name, "a request in the outbox is damaged, or of another network; it is set aside");
+            // An id of its own, so that a good copy of the request can still be imported.
+            let id = derived_request("damaged", &[name.request().as_bytes()]);
+            let written_at = self.outbox().on_disk(move |files| files.written_at(name)).await?.unwrap_or(now).min(now);
+            self.note_lost(
+                identity,
+                (id, Object::Node(self.node())),
+                unit,
+                Interval { start: written_at, end: written_at },
+            )
+            .await?;
+        }
+        let position = self.outbox().queue().last_position;
+        let set_aside = move |files: &OutboxFiles| files.save_position(position).map(|()| files.set_aside(name));
+        let _turn = self.outbox().turn.lock().await;
+        self.outbox().on_disk(set_aside).await?.map_err(accept::disk_fails)?;
+        self.outbox().queue().damaged.remove(&name);
+        Ok(())
+    }
+
+    /// Removes an entry that has its result.
+    pub(crate) async fn forget(&self, waiting: &Arc<Waiting>) -> Result<(), Error> {
+        let (name, request) = (waiting.name(), waiting.entry.origin.request);
+        let parts = waiting.entry.file().map_or(0, |file| file.parts());
+        let turn = self.outbox().turn.lock().await;
+        let is_last = self.outbox().queue().last_position == waiting.position;
+        let position = waiting.position;
+        let remove = move |files: &OutboxFiles| {
+            if is_last {
+                files.save_position(position)?;
+            }
+            files.remove(name);
+            Ok(())
+        };
+        self.outbox().on_disk(remove).await?.map_err(accept::disk_fails)?;
+        self.outbox().queue().remove(waiting);
+        drop(turn);
+        if parts > 0 {
+            // Readers of the old forecast still need the parts.
+            self.rebuild_forecast().await?;
+            let remove =
+                move |files: &OutboxFiles| (0..parts).for_each(|number| files.remove(Name::Part { request, number }));
+            self.outbox().on_disk(remove).await?;
+        }
+        Ok(())
+    }
+
+    /// Takes one request of another outbox. `part` is the file that the previous answer asked for, or empty.
+    ///
+    /// # Errors
+    /// This node has no keys, the network is below level 5, or the outbox has no room.
+    pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<Imported, Error> {
+        let requests = self.without_forecast();
+        work::spawn(async move { requests.import(&request, part).await }).await.map_err(|_| Error::Unknown)?
+    }
+
+    async fn import(&self, request: &[u8], part: Bytes) -> Result<Imported, Error> {
+        let (needs, level) = (LEVEL_HISTORIES, self.level()?);
+        if level < needs {
+            return Err(Error::Rejected(Rejection::LevelTooLow { needs, level }, 0));
+        }
+        if self.keyring().is_sealed() || !self.outbox().queue().is_loaded {
+            return Err(Error::Sealed);
+        }
+        let Ok(entry) = self.open_entry(request)? else { return Ok(Imported::Unreadable) };
+        let _turn = self.outbox().turn.lock().await;
+        let known = self.outbox().queue().get(entry.origin.request);
+        match known {
+            Some(known) if known.entry.origin.tag == entry.origin.tag => return Ok(Imported::AlreadyWaiting),
+            Some(_) => return Err(Error::Busy),
+            None => {}
+        }
+        match rows::request_result(&**self.state(), self.under_own_id(&entry)?.origin.request)?.map(|row| row.fate) {
+            // A file that waits for a person, or was approved, has its bytes nowhere else.
+            Some(Fate::Held { .. } | Fate::Resolved) if entry.file().is_some() => {}
+            Some(_) => return Ok(Imported::AlreadyDelivered),
+            None => {}
+        }
+        if self.outbox().queue().requests.len() >= IMPORTED_MAX {
+            return Err(Error::OutboxFull { why: "has reached its limit" });
+        }
+        if let Some(file) = entry.file() {
+            let parts = Parts::of(&entry, file);
+            let mut next = self.next_part(&parts);
+            if !part.is_empty() && next < file.parts() {
+                let Ok(plaintext) = self.open_part(&parts, next, part.to_vec()) else {
+                    return Ok(Imported::Unreadable);
+                };
+                self.store_part(&parts, next, &plaintext).await?;
+                next += 1;
+            }
+            if next < file.parts() {
+                return Ok(Imported::NeedsPart(Name::Part { request: parts.request, number: next }.to_string()));
+            }
+        }
+        // A recovered quorum may have a shorter log than the node that took the request.
+        let since_index = entry.since_index.min(self.consensus().progress().index);
+        let waiting = self.append(Entry { since_index, ..entry }).await?;
+        let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
+        self.outbox().queue().arrivals.remove(&waiting.entry.origin.request);
+        let shown = self.with_forecast(&forecast).replay(&forecast, &waiting).await;
+        self.publish(&forecast, &waiting);
+        shown.map(|()| Imported::Taken)
+    }
+}

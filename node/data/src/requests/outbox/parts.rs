@@ -1,0 +1,256 @@
+//! Images and documents in the outbox. Their bytes wait in parts, sealed with the unit's key and outside of the chunk store, which
+//! deletes chunks that no image names.
+
+use super::accept::{answer_of, disk_fails, exists};
+use super::entry::{Answer, Entry, WaitingFile, Work};
+use super::queue::Waiting;
+use super::report::State;
+use crate::requests::seal::Binding;
+use crate::requests::{Error, Requests, Written};
+use bytes::Bytes;
+use plantao_domain::audit::Action;
+use plantao_domain::command::{KeyOwner, Purpose};
+use plantao_domain::images::{NewImage, Shelf};
+use plantao_domain::outcome::What;
+use plantao_domain::provisional::Origin;
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::{Actor, ImageId, Outcome, Rejection, RequestId, Sealed, UnitId, consents};
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::outbox::Name;
+use plantao_proto::provisional::VERSION_MIN;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// All files together.
+const FILE_BYTES_MAX: u64 = 2 << 30;
+const FILES_MAX: usize = 5_000;
+/// Files leave this much of the disk to requests, the journal of reads and the log.
+const FREE_BYTES_MIN: u64 = 512 << 20;
+/// The parts of a file whose sender does not come back are dropped.
+const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// Names the parts of one file.
+#[derive(Clone, Copy)]
+pub(crate) struct Parts {
+    pub(crate) request: RequestId,
+    pub(crate) unit: UnitId,
+    /// Of the whole file.
+    pub(crate) bytes: u64,
+}
+
+impl Parts {
+    pub(crate) fn of(entry: &Entry, file: &WaitingFile) -> Self {
+        Self { request: entry.origin.request, unit: entry.origin.unit, bytes: file.image.bytes }
+    }
+
+    fn binding(&self, number: u32) -> Binding<'_> {
+        let (owner, object) = (KeyOwner::Unit(self.unit).into(), self.request.as_bytes());
+        Binding { owner, object, version: number, kind: Kind::OutboxPart }
+    }
+}
+
+/// A file whose parts are still coming. Its size is reserved.
+pub(super) struct Arrival {
+    bytes: u64,
+    next: u32,
+    touched: Instant,
+}
+
+impl Requests {
+    /// The actor in the role that may add this file, if the outbox takes it now. `None`: it takes the ordinary way.
+    pub(crate) fn keeper_of_file(&self, actor: &Actor, image: &NewImage) -> Result<Option<Actor>, Error> {
+        let (state, unit) = self.outbox_state()?;
+        let is_own = unit == Some(image.unit) && actor.unit.is_none_or(|own| own == image.unit);
+        match state {
+            _ if !self.is_local() || !state.is_able() => Ok(None),
+            State::CutOffTooLong => Err(Error::CutOffTooLong),
+            _ if is_own => Ok(Some(self.in_role_for(actor, image.shelf().module(), Action::Create)?)),
+            _ if self.is_cut_off() => Err(Error::NeedsMajority),
+            _ => Ok(None),
+        }
+    }
+
+    /// The answer to a file that the forecast refuses, or has already.
+    pub(crate) fn known_file(
+        &self,
+        request: RequestId,
+        actor: &Actor,
+        image: &NewImage,
+        sha256: &[u8],
+    ) -> Result<Option<Written>, Error> {
+        let refused = |rejection| Ok(Some(Written::provisional(Outcome::Rejected(rejection))));
+        if let Some(rejection) = image.refusal(self.view(), self.outbox_time(), actor)? {
+            return refused(rejection);
+        }
+        let waiting = self.outbox().queue().get(request);
+        let is_delivered = rows::request_result(&**self.state(), request)?.is_some();
+        let Some(row) = rows::image(self.view(), image.image)?.filter(|row| !(row.is_waiting() && is_delivered)) else {
+            return match (is_delivered, waiting) {
+                (true, _) => refused(Rejection::Delivered),
+                (false, Some(_)) => refused(Rejection::RequestIdReused),
+                (false, None) => Ok(None),
+            };
+        };
+        if !self.is_same_file(image, &row, sha256)? {
+            return refused(exists(image.shelf().object(image.image)));
+        }
+        if row.withdrawal.is_some() {
+            return refused(Rejection::FileWithdrawn);
+        }
+        let unchanged = |version| Outcome::Confirmed { version, changed: false, node: None };
+        Ok(Some(match row.is_waiting() {
+            true => Written::provisional(unchanged(VERSION_MIN)),
+            false => Written::new(unchanged(1), self.consensus().progress().index),
+        }))
+    }
+
+    pub(crate) fn is_same_file(&self, image: &NewImage, row: &rows::ImageRow, sha256: &[u8]) -> Result<bool, Error> {
+        if row.owner() != image.owner() {
+            return Ok(false);
+        }
+        let key = self.key(row.owner())?.ok_or(Error::NotFound(What::Patient))?;
+        Ok(self.open_image_found(&key, image.image, row)?.sha256 == sha256)
+    }
+
+    /// The first part that is not on the disk yet.
+    pub(crate) fn next_part(&self, parts: &Parts) -> u32 {
+        self.outbox().queue().arrivals.get(&parts.request).map_or(0, |arrival| arrival.next)
+    }
+
+    /// Part 0 begins the file anew.
+    pub(crate) async fn write_part(&self, parts: &Parts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
+        let _turn = self.outbox().turn.lock().await;
+        self.store_part(parts, number, plaintext).await
+    }
+
+    /// The caller has the turn.
+    pub(super) async fn store_part(&self, parts: &Parts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
+        let is_waiting = self.outbox().queue().get(parts.request).is_some();
+        if is_waiting || (number > 0 && number != self.next_part(parts)) {
+            return Err(Error::Busy);
+        }
+        if number == 0 {
+            self.check_room_for(parts).await?;
+        }
+        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(What::Unit))?;
+        let (name, frame) =
+            (Name::Part { request: parts.request, number }, self.seal(&key, parts.binding(number), plaintext));
+        self.outbox().on_disk(move |files| files.write(name, &frame.0)).await?.map_err(disk_fails)?;
+        let arrival = Arrival { bytes: parts.bytes, next: number + 1, touched: Instant::now() };
+        self.outbox().queue().arrivals.insert(parts.request, arrival);
+        Ok(())
+    }
+
+    async fn check_room_for(&self, parts: &Parts) -> Result<(), Error> {
+        let free_bytes = self.outbox().on_disk(|files| files.free_bytes()).await?;
+        let queue = self.outbox().queue();
+        let arriving =
+            queue.arrivals.iter().filter(|(request, _)| **request != parts.request).map(|(_, arrival)| arrival.bytes);
+        let bytes: u64 = queue.files.values().map(|file| file.file_bytes()).chain(arriving).sum();
+        if bytes + parts.bytes > FILE_BYTES_MAX || queue.files.len() + queue.arrivals.len() >= FILES_MAX {
+            return Err(Error::OutboxFull { why: "has no room for this file: 5,000 files of 2 GiB together may wait" });
+        }
+        if free_bytes.is_some_and(|free| free < parts.bytes + FREE_BYTES_MIN) {
+            return Err(Error::OutboxFull { why: "has no room for this file: its disk is nearly full" });
+        }
+        Ok(())
+    }
+
+    /// From the outbox, or else from its mirror.
+    pub(crate) async fn read_part(&self, parts: &Parts, number: u32) -> Result<Bytes, Error> {
+        let (requests, parts) = (self.clone(), *parts);
+        let name = Name::Part { request: parts.request, number };
+        let open = move |frame| requests.open_part(&parts, number, frame).ok();
+        self.outbox().on_disk(move |files| files.read(name, open)).await?.ok_or(Error::Damaged)
+    }
+
+    pub(super) fn open_part(&self, parts: &Parts, number: u32, frame: Vec<u8>) -> Result<Bytes, Error> {
+        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(What::Unit))?;
+        Ok(Bytes::copy_from_slice(&self.open(&key, parts.binding(number), &Sealed(frame))?))
+    }
+
+    /// Whether there were any. The next load removes their parts.
+    pub(super) fn drop_idle_arrivals(&self) -> bool {
+        let arrivals = &mut self.outbox().queue().arrivals;
+        let before = arrivals.len();
+        arrivals.retain(|_, arrival| arrival.touched.elapsed() < IDLE_TIME_MAX);
+        arrivals.len() < before
+    }
+
+    /// Makes a file whose parts are all synced wait.
+    pub(crate) async fn keep_file(
+        &self,
+        request: RequestId,
+        (actor, certificate): (Actor, String),
+        file: WaitingFile,
+    ) -> Result<Written, Error> {
+        let _turn = self.outbox().turn.lock().await;
+        let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
+        let seeing = self.with_forecast(&forecast);
+        if let Some(written) = seeing.known_file(request, &actor, &file.image, &file.found.sha256)? {
+            return Ok(written);
+        }
+        if self.outbox().queue().arrivals.get(&request).is_none_or(|arrival| arrival.next != file.parts()) {
+            return Err(Error::Busy);
+        }
+        let canonical = [file.image.image.as_bytes().as_slice(), &file.found.sha256].concat();
+        let tag = self.with_keys(|| crate::requests::write::tag(self.keyring(), &actor, "KeepFile", &canonical))?;
+        let made_at = self.outbox_time();
+        let entry = Entry {
+            origin: Origin { request, tag, unit: file.image.unit, made_at, certificate },
+            actor,
+            patient: file.image.patient,
+            work: Work::File(Box::new(file.clone())),
+            not_after: made_at,
+            since_index: self.consensus().progress().index,
+            after: None,
+            key: None,
+            answer: Answer::Changed,
+        };
+        let waiting = self.append(entry).await?;
+        self.outbox().queue().arrivals.remove(&request);
+        let shown = seeing.foresee_file(&forecast, &waiting, &file).await;
+        self.publish(&forecast, &waiting);
+        shown.map(|()| answer_of(&waiting)).map_err(|_| Error::Unknown)
+    }
+
+    /// The entry of a file that only the outbox has.
+    pub(crate) fn waiting_file(&self, id: ImageId) -> Option<Arc<Waiting>> {
+        let queue = self.outbox().queue();
+        queue.files.values().find(|waiting| waiting.entry.file().is_some_and(|file| file.image.image == id)).cloned()
+    }
+
+    /// The files that may be delivered now. They follow last, because they name patients and consents of the requests.
+    pub(crate) fn files_to_deliver(&self) -> Vec<Arc<Waiting>> {
+        let queue = self.outbox().queue();
+        queue.files.values().filter(|_| queue.is_loaded && queue.changes == 0).cloned().collect()
+    }
+
+    /// A held file leaves the lists, and an approved one returns to them.
+    pub(crate) async fn set_file_held(&self, waiting: &Waiting, is_held: bool) -> Result<(), Error> {
+        if waiting.set_held(is_held) { self.rebuild_forecast().await } else { Ok(()) }
+    }
+
+    /// The file without a visit that the network has refused: the photograph must not wait for that booking.
+    pub(crate) fn without_lost_visit(&self, image: &NewImage) -> Result<NewImage, Error> {
+        let Some((visit, patient)) = image.visit.zip(image.patient) else { return Ok(image.clone()) };
+        let own = rows::same_person(self.view(), patient)?;
+        let is_there = rows::appointment(self.view(), visit)?.is_some_and(|row| own.contains(&row.patient));
+        Ok(NewImage { visit: is_there.then_some(visit), ..image.clone() })
+    }
+
+    /// The file as a person approves it: under another consent of its patient, if its own has ended.
+    pub(crate) fn as_approved(&self, image: &NewImage) -> Result<NewImage, Error> {
+        let (view, now, image) = (self.view(), self.consensus().time(), self.without_lost_visit(image)?);
+        let Some(patient) = image.patient.filter(|_| image.shelf() == Shelf::Images) else { return Ok(image) };
+        let mut covering = Vec::new();
+        for id in rows::same_person(view, patient)? {
+            let given = rows::consents_of_patient(view, id, None, PAGE_ROWS_MAX)?.into_iter();
+            covering
+                .extend(given.filter(|(_, row)| consents::covers(row, Purpose::ClinicalImages, now)).map(|(id, _)| id));
+        }
+        let own = image.consent.filter(|own| covering.contains(own));
+        Ok(NewImage { consent: own.or(covering.first().copied()).or(image.consent), ..image })
+    }
+}

@@ -1,0 +1,159 @@
+//! Lists pending items. Who may decide about an item sees its content, as an audited read. Others see only that it is there.
+
+use super::booking::{Holder, Wanted};
+use super::entry::{Entry, Work};
+use crate::requests::people::or_erased;
+use crate::requests::{Draft, Error, ImageContent, Requests};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::rows::{self, AppointmentRow, PAGE_ROWS_MAX, PendingRow};
+use plantao_domain::{Actor, PatientId, RequestId, Role, UnitId};
+use plantao_node_store::crypto::SearchTerm;
+
+const OPENED_MAX: usize = 20;
+/// With one more item of the largest size, an answer stays below the 4 MiB of a message.
+const OPENED_BYTES_MAX: usize = 2 << 20;
+
+#[derive(Clone, Copy)]
+pub struct PendingQuery {
+    pub unit: Option<UnitId>,
+    pub only: Option<RequestId>,
+    pub with_content: bool,
+    pub after: Option<RequestId>,
+    pub limit: usize,
+}
+
+pub struct Pending {
+    pub row: PendingRow,
+    pub may_apply: bool,
+    pub may_discard: bool,
+    pub content: Option<PendingContent>,
+}
+
+#[derive(Default)]
+pub struct PendingContent {
+    pub author_name: String,
+    pub patient_name: String,
+    pub phones: Vec<String>,
+    pub steps: Vec<Entry>,
+    pub wanted: Option<Wanted>,
+    /// With its service.
+    pub current: Option<(AppointmentRow, String)>,
+    pub holder: Option<Holder>,
+    pub existing_patient: Option<PatientId>,
+}
+
+impl Requests {
+    /// A page of open items, and where the next one begins.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn pending(
+        &self,
+        actor: &Actor,
+        query: PendingQuery,
+    ) -> Result<(Vec<Pending>, Option<RequestId>), Error> {
+        let actor = &self.in_role_for(actor, Module::Pending, Action::Confirm)?;
+        let (view, unit) = (&**self.state(), query.unit.or(actor.unit));
+        if decide(actor, Module::Pending, Action::Confirm, unit) == Decision::Denied {
+            return Err(Error::Denied);
+        }
+        let limit = if query.with_content { query.limit.min(OPENED_MAX) } else { query.limit };
+        let found = match query.only {
+            Some(id) => {
+                Vec::from_iter(rows::pending_item(view, id)?.filter(|row| unit.is_none_or(|unit| unit == row.unit)))
+            }
+            None => rows::pending_items(view, unit, query.after, limit)?,
+        };
+        let mut next = found.last().filter(|_| query.only.is_none() && found.len() == limit).map(|row| row.id);
+        let (mut items, mut bytes) = (Vec::new(), 0);
+        for row in found {
+            let applier = self.in_role(actor, |role| row.may_apply(role))?;
+            let discarder = self.in_role(actor, |role| row.may_discard(role))?;
+            let (may_apply, may_discard) = (row.may_apply(applier.role), row.may_discard(discarder.role));
+            let mut content = None;
+            if query.with_content && (may_apply || may_discard) {
+                let steps = rows::pending_steps(view, row.id)?;
+                bytes += steps.iter().map(|step| step.content.0.len()).sum::<usize>();
+                content = Some(self.open_item(if may_apply { &applier } else { &discarder }, &row, &steps).await?);
+            }
+            let id = row.id;
+            items.push(Pending { row, may_apply, may_discard, content });
+            if bytes > OPENED_BYTES_MAX {
+                next = Some(id);
+                break;
+            }
+        }
+        Ok((items, next))
+    }
+
+    /// How many open items of a unit somebody with these roles may decide about.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn pending_count(&self, unit: UnitId, roles: &[Role]) -> Result<u32, Error> {
+        let items = rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)?;
+        let is_theirs = |item: &&PendingRow| roles.iter().any(|role| item.may_apply(*role) || item.may_discard(*role));
+        Ok(u32::try_from(items.iter().filter(is_theirs).count()).unwrap_or(u32::MAX))
+    }
+
+    async fn open_item(
+        &self,
+        reader: &Actor,
+        row: &PendingRow,
+        steps: &[rows::StepRow],
+    ) -> Result<PendingContent, Error> {
+        let author_name = self.author_names([row.author.id].into_iter())?.into_values().next().unwrap_or_default();
+        let mut content =
+            PendingContent { author_name, existing_patient: row.other_patient, ..PendingContent::default() };
+        if row.patient.is_some() || !steps.is_empty() {
+            self.note(reader, Object::Pending(row.id), row.patient, Some(row.count)).await?;
+        }
+        content.steps = or_erased(steps.iter().map(|step| self.open_step(step)).collect())?;
+        if let Some(patient) = row.patient
+            && rows::patient(self.view(), patient)?.is_some()
+        {
+            (content.patient_name, content.phones) = or_erased(self.contact_of(patient))?;
+        }
+        for step in &mut content.steps {
+            match &mut step.work {
+                // The officer decides about the copy of a photograph, and has no right to what describes it.
+                Work::File(file) if reader.role == Role::Dpo => file.content = ImageContent::default(),
+                Work::File(_) => {}
+                Work::Request(draft) => {
+                    if let Draft::Patient { id, content: who, .. } | Draft::AmendPatient { id, content: who, .. } =
+                        &**draft
+                    {
+                        content.existing_patient = self.other_with_cpf(*id, &who.cpf)?;
+                    }
+                }
+            }
+        }
+        if let Object::Appointment(id) = row.object {
+            content.wanted = self.wanted(id, &content.steps)?;
+            content.holder = content.wanted.as_ref().map(|wanted| self.holder_of(row, wanted)).transpose()?.flatten();
+            // A booking that has moved to another unit shows its time there, and not what it is for.
+            if let Some(current) =
+                rows::appointment(self.view(), id)?.filter(|current| Some(current.patient) == row.patient)
+            {
+                let is_own = current.slot.unit == row.unit;
+                let service = is_own.then(|| self.service_of(id, &current, current.service.as_ref())).transpose()?;
+                content.current = Some((current, service.unwrap_or_default()));
+            }
+        }
+        if let Some((patient, _)) = content.holder.as_ref().and_then(|holder| holder.patient.as_ref()) {
+            self.note(reader, Object::Pending(row.id), Some(*patient), Some(row.count)).await?;
+        }
+        Ok(content)
+    }
+
+    fn other_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
+        if cpf.is_empty() {
+            return Ok(None);
+        }
+        let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, cpf))?;
+        let (own, holders) =
+            (rows::same_person(self.view(), patient)?, rows::patients_by_token(self.view(), &token, None, 16)?);
+        Ok(holders.into_iter().find(|(id, row)| row.unique && !own.contains(id)).map(|(id, _)| id))
+    }
+}

@@ -1,0 +1,149 @@
+//! What waits, in memory. The files on disk are the truth, and a start reads this from them.
+
+use super::entry::Entry;
+use super::forecast::Forecast;
+use super::parts::Arrival;
+use plantao_domain::RequestId;
+use plantao_domain::audit::Object;
+use plantao_node_store::outbox::Name;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A form that is still open may name a provisional version after its delivery. An older one counts as stale.
+const DELIVERED_KEPT: usize = 20_000;
+const MEND_EVERY: Duration = Duration::from_secs(30);
+
+/// The position, and the request. Two requests share a position only if they come from two copies of one outbox.
+pub(super) type Place = (u32, RequestId);
+
+/// An entry in its place.
+pub(crate) struct Waiting {
+    pub(super) position: u32,
+    /// Of its sealed request, without the parts of a file.
+    pub(super) bytes: u64,
+    pub(crate) entry: Entry,
+    /// A file that the network has refused. It stays here until a person decides.
+    is_held: AtomicBool,
+}
+
+impl Waiting {
+    pub(super) fn new(position: u32, bytes: usize, entry: Entry) -> Arc<Self> {
+        Arc::new(Self { position, bytes: bytes as u64, entry, is_held: AtomicBool::new(false) })
+    }
+
+    pub(super) fn place(&self) -> Place {
+        (self.position, self.entry.origin.request)
+    }
+
+    pub(super) fn name(&self) -> Name {
+        Name::Request { position: self.position, request: self.entry.origin.request }
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        self.is_held.load(Ordering::Relaxed)
+    }
+
+    /// Whether that is news.
+    pub(super) fn set_held(&self, is_held: bool) -> bool {
+        self.is_held.swap(is_held, Ordering::Relaxed) != is_held
+    }
+
+    pub(super) fn file_bytes(&self) -> u64 {
+        self.entry.file().map_or(0, |file| file.image.bytes)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Queue {
+    /// Until then the node takes nothing: it could not keep the order.
+    pub(super) is_loaded: bool,
+    pub(super) requests: BTreeMap<Place, Arc<Waiting>>,
+    pub(super) files: BTreeMap<Place, Arc<Waiting>>,
+    by_request: BTreeMap<RequestId, Arc<Waiting>>,
+    /// Files whose parts are still coming.
+    pub(super) arrivals: BTreeMap<RequestId, Arrival>,
+    /// Requests that do not open, until a pending item says so.
+    pub(super) damaged: BTreeSet<Name>,
+    delivered: BTreeMap<Place, Object>,
+    pub(super) last_position: u32,
+    /// Of `requests`: those that are changes, and their bytes.
+    pub(super) changes: u32,
+    pub(super) change_bytes: u64,
+    /// `None` while nothing waits.
+    pub(super) forecast: Option<Arc<Forecast>>,
+    /// Grows whenever the forecast shows something else.
+    pub(super) revision: u64,
+    /// When a failing mirror was last tried.
+    mended_at: Option<Instant>,
+}
+
+impl Queue {
+    pub(super) fn insert(&mut self, waiting: &Arc<Waiting>) {
+        self.last_position = self.last_position.max(waiting.position);
+        self.by_request.insert(waiting.entry.origin.request, Arc::clone(waiting));
+        if waiting.entry.file().is_some() {
+            self.files.insert(waiting.place(), Arc::clone(waiting));
+            return;
+        }
+        self.requests.insert(waiting.place(), Arc::clone(waiting));
+        if waiting.entry.is_change() {
+            (self.changes, self.change_bytes) = (self.changes + 1, self.change_bytes + waiting.bytes);
+        }
+    }
+
+    pub(super) fn remove(&mut self, waiting: &Waiting) {
+        self.by_request.remove(&waiting.entry.origin.request);
+        self.files.remove(&waiting.place());
+        if self.requests.remove(&waiting.place()).is_some() && waiting.entry.is_change() {
+            (self.changes, self.change_bytes) = (self.changes - 1, self.change_bytes - waiting.bytes);
+            self.delivered.insert(waiting.place(), waiting.entry.object());
+            if self.delivered.len() > DELIVERED_KEPT {
+                self.delivered.pop_first();
+            }
+        }
+    }
+
+    pub(super) fn get(&self, request: RequestId) -> Option<Arc<Waiting>> {
+        self.by_request.get(&request).cloned()
+    }
+
+    /// The request about this object that has, or had, this position.
+    pub(super) fn request_at(&self, position: u32, object: Object) -> Option<RequestId> {
+        let places = (position, RequestId::default())..=(position, RequestId::from_bytes([u8::MAX; 16]));
+        let waiting = self.requests.range(places.clone()).map(|(place, waiting)| (place, waiting.entry.object()));
+        let delivered = self.delivered.range(places).map(|(place, object)| (place, *object));
+        waiting.chain(delivered).find(|(_, found)| *found == object).map(|((_, request), _)| *request)
+    }
+
+    /// Requests and files in the order in which they were made, beyond a position.
+    pub(super) fn after(&self, position: Option<u32>) -> Vec<Arc<Waiting>> {
+        let from = (position.map_or(0, |position| position.saturating_add(1)), RequestId::default());
+        let mut all: Vec<_> = self.requests.range(from..).chain(self.files.range(from..)).collect();
+        all.sort_by_key(|(place, _)| **place);
+        all.into_iter().map(|(_, waiting)| Arc::clone(waiting)).collect()
+    }
+
+    /// Says yes once in [`MEND_EVERY`].
+    pub(super) fn is_mending_due(&mut self) -> bool {
+        let is_due = self.mended_at.is_none_or(|at| at.elapsed() >= MEND_EVERY);
+        if is_due {
+            self.mended_at = Some(Instant::now());
+        }
+        is_due
+    }
+
+    pub(super) fn sign_ins(&self) -> u32 {
+        u32::try_from(self.requests.len()).unwrap_or(u32::MAX) - self.changes
+    }
+
+    pub(super) fn unheld_files(&self) -> impl Iterator<Item = &Arc<Waiting>> {
+        self.files.values().filter(|file| !file.is_held())
+    }
+
+    pub(super) fn has_changes(&self) -> bool {
+        self.changes > 0 || self.unheld_files().next().is_some()
+    }
+}

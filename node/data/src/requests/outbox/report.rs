@@ -1,0 +1,192 @@
+//! What the outbox says about itself: whether it takes work, what waits, and what became of a request.
+
+use super::Mirror;
+use super::accept::CHANGE_BYTES_MAX;
+use super::queue::Queue;
+use super::settings::OutboxSettings;
+use super::shape::Action;
+use crate::requests::{Error, Requests};
+use plantao_domain::rows::{self, Fate, ResultRow};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{ClusterTime, RequestId, UnitId};
+use plantao_node_raft::consensus::is_removed;
+
+/// Whether a node takes provisional work.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum State {
+    /// It has a majority, and would take work without one.
+    Ready,
+    /// It is cut off, and takes work.
+    Accepting,
+    TurnedOff,
+    LevelTooLow,
+    NoUnit,
+    /// It cannot open its outbox.
+    Sealed,
+    /// The network has refused or removed this directory, so nothing would ever be delivered from here.
+    OldCopy,
+    CutOffTooLong,
+    Full,
+}
+
+impl State {
+    /// In the other states, a call that opts in gets the same answers as any other.
+    pub const fn is_able(self) -> bool {
+        matches!(self, Self::Ready | Self::Accepting | Self::CutOffTooLong | Self::Full)
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Report {
+    pub state: State,
+    pub unit: Option<UnitId>,
+    /// The last confirmation, while the node is cut off.
+    pub cut_off_since: Option<ClusterTime>,
+    /// When work and sign-ins end, while the node is cut off and still has time.
+    pub until: Option<ClusterTime>,
+    /// Changes, without files and sign-ins.
+    pub requests: u32,
+    pub files: u32,
+    pub file_bytes: u64,
+    pub sign_ins: u32,
+    pub held_files: u32,
+    /// When the oldest change or file that waits was made.
+    pub oldest: Option<ClusterTime>,
+    pub mirror: Mirror,
+    pub revision: u64,
+    pub round: Round,
+}
+
+/// The changes that were delivered since the link last came back.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Round {
+    pub back_at: Option<ClusterTime>,
+    pub confirmed: u32,
+    pub held: u32,
+}
+
+/// An entry, without anything personal.
+#[derive(Clone, Copy, Debug)]
+pub struct Listed {
+    pub position: u32,
+    pub request: RequestId,
+    pub action: &'static str,
+    pub made_at: ClusterTime,
+    pub bytes: u64,
+    pub is_held: bool,
+}
+
+/// What one node knows of a provisional request.
+#[derive(Clone, Copy, Debug)]
+pub enum RequestState {
+    Unknown,
+    Waiting { made_at: ClusterTime },
+    Delivered(ResultRow),
+}
+
+impl Queue {
+    pub(super) fn is_full(&self, settings: &OutboxSettings) -> bool {
+        self.changes >= settings.requests_max || self.change_bytes >= CHANGE_BYTES_MAX
+    }
+}
+
+impl Requests {
+    /// With the node's home unit.
+    pub(super) fn outbox_state(&self) -> Result<(State, Option<UnitId>), Error> {
+        let (view, settings) = (&**self.state(), &self.outbox().settings);
+        let named = settings.unit.as_deref().filter(|_| !self.keyring().is_sealed());
+        let unit = match named {
+            Some(slug) => rows::unit_by_slug(view, slug)?,
+            None => rows::home_unit(view, self.node())?,
+        };
+        let (is_loaded, is_full) = {
+            let queue = self.outbox().queue();
+            (queue.is_loaded, queue.is_full(settings))
+        };
+        let state = if settings.accept_for.is_zero() {
+            State::TurnedOff
+        } else if self.level()? < LEVEL_HISTORIES {
+            State::LevelTooLow
+        } else if unit.is_none() {
+            State::NoUnit
+        } else if self.keyring().is_sealed() || !is_loaded {
+            State::Sealed
+        } else if self.consensus().recognition().suspension().is_some() || is_removed(view, self.node().0) {
+            State::OldCopy
+        } else if self.is_cut_off() && self.data_age_ms() > self.accept_for_ms() {
+            State::CutOffTooLong
+        } else if is_full {
+            State::Full
+        } else if self.is_cut_off() {
+            State::Accepting
+        } else {
+            State::Ready
+        };
+        Ok((state, unit))
+    }
+
+    pub(in crate::requests) fn accept_for_ms(&self) -> i64 {
+        i64::try_from(self.outbox().settings.accept_for.as_millis()).unwrap_or(i64::MAX)
+    }
+
+    /// # Errors
+    /// The state cannot be read.
+    pub fn outbox_report(&self) -> Result<Report, Error> {
+        let ((state, unit), round) = (self.outbox_state()?, self.outbox().contact().round);
+        let (now_ms, age_ms) = (self.consensus().time().millis(), self.data_age_ms());
+        let since_ms = self.is_cut_off().then_some(now_ms.saturating_sub(age_ms));
+        let until_ms = since_ms.filter(|_| matches!(state, State::Accepting | State::Full));
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        let queue = self.outbox().queue();
+        let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());
+        let files = queue.unheld_files().count();
+        Ok(Report {
+            state,
+            unit,
+            cut_off_since: since_ms.map(ClusterTime::saturating_from_millis),
+            until: until_ms.map(|ms| ClusterTime::saturating_from_millis(ms.saturating_add(self.accept_for_ms()))),
+            requests: queue.changes,
+            files: count(files),
+            file_bytes: queue.unheld_files().map(|file| file.file_bytes()).sum(),
+            sign_ins: queue.sign_ins(),
+            held_files: count(queue.files.len() - files),
+            oldest: first_change
+                .into_iter()
+                .chain(queue.unheld_files().next())
+                .map(|one| one.entry.origin.made_at)
+                .min(),
+            mirror: self.outbox().files.mirror(),
+            revision: queue.revision,
+            round,
+        })
+    }
+
+    /// The first entries, in the order of their delivery.
+    pub fn outbox_entries(&self, limit: usize) -> Vec<Listed> {
+        let queue = self.outbox().queue();
+        let listed = queue.requests.values().chain(queue.files.values()).take(limit).map(|waiting| Listed {
+            position: waiting.position,
+            request: waiting.entry.origin.request,
+            action: waiting.entry.action().map_or("", Action::name),
+            made_at: waiting.entry.origin.made_at,
+            bytes: waiting.bytes + waiting.file_bytes(),
+            is_held: waiting.is_held(),
+        });
+        listed.collect()
+    }
+
+    /// # Errors
+    /// The state cannot be read.
+    pub fn request_state(&self, request: RequestId) -> Result<RequestState, Error> {
+        // In this order: a request leaves the queue after it has got its result.
+        let waiting = self.outbox().queue().get(request);
+        Ok(match (rows::request_result(&**self.state(), request)?, waiting) {
+            // An approved file still has to be uploaded.
+            (None | Some(ResultRow { fate: Fate::Resolved, .. }), Some(waiting)) => {
+                RequestState::Waiting { made_at: waiting.entry.origin.made_at }
+            }
+            (Some(result), _) => RequestState::Delivered(result),
+            (None, None) => RequestState::Unknown,
+        })
+    }
+}

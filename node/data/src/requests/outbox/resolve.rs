@@ -1,0 +1,134 @@
+//! Resolves a pending item. To apply it, the node sends its requests again as ordinary ones of the person who decides, and then
+//! closes the item. If that is interrupted, the item stays open, and a second attempt skips what already holds.
+
+use super::entry::Entry;
+use super::shape::head;
+use super::{Offer, derived_id, derived_request};
+use crate::requests::write::{Header, Written, envelope, tag};
+use crate::requests::{Caller, Draft, Error, Requests};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::command::Slot;
+use plantao_domain::outcome::What;
+use plantao_domain::patients::Merge;
+use plantao_domain::provisional::{Resolve, Topic};
+use plantao_domain::rows::{self, PendingRow};
+use plantao_domain::{Actor, Command, ConsentId, Outcome, RecordId, Rejection};
+
+/// What a person has decided.
+pub struct Resolution {
+    pub resolve: Resolve,
+    /// For a booking: instead of the one that the unit wanted.
+    pub slot: Option<Slot>,
+    pub encaixe_reason: Option<String>,
+}
+
+impl Requests {
+    /// # Errors
+    /// As [`Requests::write`].
+    pub async fn resolve_pending(
+        &self,
+        caller: &Caller,
+        header: Header,
+        canonical: &[u8],
+        resolution: Resolution,
+    ) -> Result<Written, Error> {
+        let _permit = self.admit()?;
+        self.require_majority(caller)?;
+        let mut actor = self.caller(caller).await?;
+        self.catch_up().await?;
+        let resolve = resolution.resolve;
+        // Without an item the rule answers, or the answer that was kept for a retry.
+        if let Some(item) = rows::pending_item(self.view(), resolve.id)?.filter(|item| item.count == resolve.seen_count)
+        {
+            let may = |role| if resolve.discard { item.may_discard(role) } else { item.may_apply(role) };
+            actor = self.in_role(&actor, may)?;
+            let is_own = decide(&actor, Module::Pending, Action::Confirm, Some(item.unit)) == Decision::Allowed;
+            if may(actor.role) && is_own && !resolve.discard {
+                match self.apply_item(actor, header, &item, resolution).await {
+                    Err(Error::Rejected(rejection, index)) => {
+                        return Ok(Written::new(Outcome::Rejected(rejection), index));
+                    }
+                    other => other?,
+                }
+            }
+        }
+        let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", canonical))?;
+        let written = self.propose(envelope(self.node(), header, tag, actor, Command::ResolvePending(resolve))).await?;
+        self.applied(written).await
+    }
+
+    async fn apply_item(
+        &self,
+        actor: Actor,
+        header: Header,
+        item: &PendingRow,
+        resolution: Resolution,
+    ) -> Result<(), Error> {
+        let steps = rows::pending_steps(self.view(), item.id)?;
+        let steps: Vec<Entry> = steps.iter().map(|step| self.open_step(step)).collect::<Result<_, _>>()?;
+        for (number, mut draft) in (0_u32..).zip(self.drafts_of(item, &steps, resolution)?) {
+            if self.holds_already(&draft)? {
+                continue;
+            }
+            if let Some((_, object)) = draft.shape() {
+                draft.set_seen_version(head(self.view(), object)?.map_or(0, |(version, _)| version));
+            }
+            let request_id = derived_request("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
+            let written = self.send(Offer { header: Header { request_id, ..header }, tag, actor, draft }).await?;
+            self.applied(written).await?.confirmed()?;
+        }
+        Ok(())
+    }
+
+    fn drafts_of(&self, item: &PendingRow, steps: &[Entry], resolution: Resolution) -> Result<Vec<Draft>, Error> {
+        let refused = |rejection| Error::Rejected(rejection, self.consensus().progress().index);
+        if item.topic != Topic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some()) {
+            return Err(Error::Invalid { field: "slot", why: "is given, and this item is no booking" });
+        }
+        match (item.topic, item.object) {
+            (Topic::Booking, Object::Appointment(id)) => {
+                let unknown = || refused(Rejection::Unknown { what: What::Appointment });
+                let mut wanted = self.wanted(id, steps)?.ok_or_else(unknown)?;
+                wanted.rebook(resolution.slot, resolution.encaixe_reason);
+                Ok(wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref()))
+            }
+            (Topic::SameCpf, Object::Patient(duplicate)) => {
+                let merge = |main| Draft::Plain(Command::MergePatients(Merge { duplicate, main, undo: false }));
+                Ok(Vec::from_iter(item.other_patient.map(merge)))
+            }
+            // The node that has the bytes uploads them once the item is closed.
+            (Topic::File, _) => {
+                for (step, file) in steps.iter().filter_map(|step| Some((step, step.file()?))) {
+                    let refusal =
+                        self.as_approved(&file.image)?.refusal(self.view(), self.consensus().time(), &step.actor)?;
+                    refusal.map_or(Ok(()), |rejection| Err(refused(rejection)))?;
+                }
+                Ok(Vec::new())
+            }
+            _ => {
+                let is_created = steps.first().and_then(Entry::draft).is_some_and(Draft::is_creation);
+                let is_taken = is_created && item.code == Rejection::Exists { what: What::Record }.code();
+                let drafts = steps.iter().filter_map(Entry::draft).cloned();
+                Ok(drafts.map(|draft| if is_taken { beside_the_other(item, draft) } else { draft }).collect())
+            }
+        }
+    }
+}
+
+/// Both sides have used one id for different contents. A patient is corrected, and a record or a consent gets an id of its own.
+fn beside_the_other(item: &PendingRow, mut draft: Draft) -> Draft {
+    let own = derived_id("beside", &[item.id.as_bytes()]);
+    match &mut draft {
+        Draft::Patient { id, content, .. } => {
+            return Draft::AmendPatient { id: *id, seen_version: 0, content: content.clone(), reason: String::new() };
+        }
+        Draft::Record { id, .. } | Draft::AmendRecord { id, .. } | Draft::WithdrawRecord { id, .. } => {
+            *id = RecordId::from_bytes(own);
+        }
+        Draft::Consent { id, .. } | Draft::RevokeConsent { id, .. } => *id = ConsentId::from_bytes(own),
+        _ => {}
+    }
+    draft
+}

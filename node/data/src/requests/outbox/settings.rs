@@ -1,0 +1,28 @@
+//! Settings of provisional work.
+
+use plantao_node_base::config::forms::{duration, number, path, text};
+use plantao_node_base::config::settings;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// For this long, a person who was dismissed elsewhere can still sign in at a unit that is cut off.
+pub(super) const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
+
+settings! {
+    /// What a unit may do while its node has no majority.
+    pub struct OutboxSettings in "outbox" {
+        /// Short name of the unit whose provisional work this node takes; absent: the unit named like the node's site, or like the node.
+        unit: Option<String> = "unit", optional("\"jardins\""), text("the short name of a unit", |text| {
+            let fits = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+            ((1..=32).contains(&text.len()) && text.bytes().all(fits)).then(|| text.to_owned())
+        });
+        /// The node takes provisional work once it has had no majority for this long.
+        after: Duration = "after", default("\"10s\""), duration(Duration::from_secs(1)..=Duration::from_secs(3_600));
+        /// Provisional work and sign-ins end this long after the last majority. 0s turns both off.
+        accept_for: Duration = "accept_for", default("\"72h\""), duration(Duration::ZERO..=ACCEPT_FOR_MAX);
+        /// Requests that may wait.
+        requests_max: u32 = "requests_max", default("20000"), number(1..=20_000);
+        /// A directory on a second disk, for a copy of all that waits. Each node needs one of its own.
+        mirror: Option<PathBuf> = "mirror", optional("\"/mnt/second/plantao-outbox\""), path();
+    }
+}

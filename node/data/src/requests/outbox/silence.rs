@@ -1,0 +1,72 @@
+//! Which units may be booking provisionally right now. Other units are warned, never refused: a silent node may as well be dead,
+//! and its staff working through another one.
+
+use super::settings::ACCEPT_FOR_MAX;
+use crate::requests::{Error, Requests};
+use plantao_domain::command::Slot;
+use plantao_domain::outcome::What;
+use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{ClusterTime, Interval, NodeId, UnitId};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// Half of what a unit usually waits before it takes work, and longer than a restart.
+const SILENCE_MIN: Duration = Duration::from_secs(5);
+/// A professional works in a unit that has a booking of theirs this close to the slot.
+const WORKS_WITHIN_MS: i64 = 30 * 86_400_000;
+
+impl Requests {
+    /// The silent units that may have given this slot away, each with the length of its silence.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn silent_units(&self, slot: &Slot) -> Result<BTreeMap<UnitId, Duration>, Error> {
+        let (view, status) = (&**self.state(), self.consensus().status());
+        let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+        let lasting = SILENCE_MIN.min(self.outbox().settings.after)..=ACCEPT_FOR_MAX;
+        let mut units = BTreeMap::new();
+        for link in self.consensus().reachability().links(&voters, Instant::now()) {
+            if link.from == status.node
+                && !link.reachable
+                && !link.cut
+                && lasting.contains(&link.lasting)
+                && self.level()? >= LEVEL_HISTORIES
+                && let Some(unit) = rows::home_unit(view, NodeId(link.to))?
+                && (unit == slot.unit || self.works_in(slot, unit)?)
+            {
+                units.insert(unit, link.lasting);
+            }
+        }
+        Ok(units)
+    }
+
+    fn works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {
+        let (view, practitioner) = (&**self.state(), slot.practitioner);
+        if rows::practitioner(view, practitioner)?.is_some_and(|row| row.unit == unit) {
+            return Ok(true);
+        }
+        let start = slot.interval.start;
+        let moved = |by_ms| ClusterTime::saturating_from_millis(start.millis().saturating_add(by_ms));
+        for near in
+            [Interval { start, end: moved(WORKS_WITHIN_MS) }, Interval { start: moved(-WORKS_WITHIN_MS), end: start }]
+        {
+            let bookings =
+                rows::agenda(view, AgendaOf::Practitioner(practitioner), near, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+            if bookings.iter().any(|(_, row)| row.slot.unit == unit) {
+                return Ok(true);
+            }
+        }
+        let people = rows::people(view)?;
+        Ok(people
+            .iter()
+            .any(|row| row.ended_at.is_none() && row.practitioner == Some(practitioner) && row.units.contains(&unit)))
+    }
+
+    /// # Errors
+    /// The unit is not known, or this node has no keys.
+    pub fn unit_name(&self, unit: UnitId) -> Result<String, Error> {
+        let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(What::Unit))?;
+        Ok(self.directory(unit, unit.as_bytes(), &row.content)?.name)
+    }
+}

@@ -1,0 +1,166 @@
+//! Judges a request that changed nothing at its delivery: it counts as done, or it waits for a person.
+
+use super::accept::exists;
+use super::decisions::Decision;
+use super::derived_request;
+use super::entry::Entry;
+use super::shape::Action;
+use crate::requests::{Draft, Error, Requests, node_actor};
+use plantao_client_core::identity::Identity;
+use plantao_domain::agenda::Amendment;
+use plantao_domain::audit::Object;
+use plantao_domain::command::{AppointmentState, KeyOwner, Tag};
+use plantao_domain::provisional::{Held, NoteDelivery, Origin, Verdict, has_lost_access};
+use plantao_domain::rows::{self, Fate};
+use plantao_domain::{Command, Interval, NodeId, Rejection, RequestId, UnitId};
+use std::borrow::Cow;
+
+impl Requests {
+    pub(super) fn verdict(&self, entry: &Entry, draft: &Draft, decision: Decision) -> Result<Verdict, Error> {
+        match decision {
+            // The id was taken on both sides. The rules keep the first content and cannot see that this one differs.
+            Decision::Confirmed { .. } if draft.is_creation() && self.compare(draft)? == Some(false) => {
+                self.hold(entry, exists(entry.object()).code(), None)
+            }
+            // What built on it has seen version 1, whatever the network has made of the object since.
+            Decision::Confirmed { .. } if draft.is_creation() => Ok(Verdict::Confirmed(1)),
+            Decision::Confirmed { version } => Ok(Verdict::Confirmed(version)),
+            Decision::Refused { .. } if self.holds_already(draft)? => {
+                Ok(Verdict::Confirmed(draft.seen_version().map_or(1, |seen| seen.saturating_add(1))))
+            }
+            Decision::Refused { code } => self.hold(entry, code, None),
+        }
+    }
+
+    /// For a request whose version was made by one that failed.
+    pub(super) fn hold_behind(&self, entry: &Entry, failed: Option<Fate>) -> Result<Verdict, Error> {
+        let has_left = has_lost_access(&**self.state(), &entry.actor, &entry.origin.certificate)?;
+        let rejection = if has_left { Rejection::NeedsApproval } else { Rejection::StaleVersion { current: 0 } };
+        let joins = if let Some(Fate::Held { pending, .. }) = failed { Some(pending) } else { None };
+        self.hold(entry, rejection.code(), joins)
+    }
+
+    /// Seals the request with its patient's key where the network has one, so that it ends with that key.
+    pub(crate) fn hold(&self, entry: &Entry, code: u16, joins: Option<RequestId>) -> Result<Verdict, Error> {
+        let Some(topic) = entry.action().and_then(Action::topic) else { return Ok(Verdict::Refused(code)) };
+        let of_patient = entry.patient.map(KeyOwner::Patient);
+        let key = of_patient.map(|owner| rows::data_key(&**self.state(), owner)).transpose()?.flatten();
+        let owner =
+            of_patient.filter(|_| key.is_some_and(|key| !key.is_erased())).unwrap_or(KeyOwner::Unit(entry.origin.unit));
+        let content = self.seal_step(owner, &Entry { key: None, ..entry.clone() })?;
+        let (author, patient, object) = (entry.actor, entry.patient, entry.object());
+        Ok(Verdict::Held(Box::new(Held { topic, code, author, patient, object, joins, owner, content })))
+    }
+
+    /// Whether the object is now as this change wants it.
+    pub(super) fn holds_already(&self, draft: &Draft) -> Result<bool, Error> {
+        let view = self.view();
+        let booking = |id, fits: &dyn Fn(&rows::AppointmentRow) -> bool| {
+            Ok(rows::appointment(view, id)?.is_some_and(|row| fits(&row)))
+        };
+        let holds = match draft {
+            Draft::Move { id, slot, .. } => {
+                booking(*id, &|row| row.slot == *slot && rows::Occupancy::of(row.state) == rows::Occupancy::Held)
+            }
+            Draft::State { id, state, .. } => booking(*id, &|row| {
+                row.state == *state || (*state, row.state) == (AppointmentState::Arrived, AppointmentState::Closed)
+            }),
+            Draft::Service { id, service, .. } => {
+                booking(*id, &|row| self.service_of(*id, row, row.service.as_ref()).is_ok_and(|now| now == *service))
+            }
+            Draft::Plain(Command::AmendAppointment(amend)) => {
+                booking(amend.appointment, &|row| amend.amendment == Amendment::Confirmed(row.confirmed_at.is_some()))
+            }
+            Draft::AmendPatient { id, content, .. } => match rows::patient(view, *id)? {
+                Some(row) => self.open_patient(*id, &row, row.version).map(|open| {
+                    let mut asked = content.clone();
+                    asked.social_name =
+                        asked.social_name.or(open.content.social_name.clone()).filter(|name| !name.is_empty());
+                    open.content == asked
+                }),
+                None => Ok(false),
+            },
+            Draft::AmendRecord { id, document, .. } => match rows::record(view, *id)? {
+                Some(row) => self.open_record(*id, row.clone(), row.version).map(|open| open.document == *document),
+                None => Ok(false),
+            },
+            Draft::WithdrawRecord { id, undo, .. } => {
+                Ok(rows::record(view, *id)?.is_some_and(|row| row.withdrawn_in.is_none() == *undo))
+            }
+            Draft::RevokeConsent { id, .. } => {
+                Ok(rows::consent(view, *id)?.is_some_and(|row| row.revoked_at.is_some()))
+            }
+            Draft::Plain(Command::ManagePerson(manage)) => {
+                Ok(rows::person(view, manage.0)?.is_some_and(|row| row.ended_at.is_some()))
+            }
+            _ => Ok(false),
+        };
+        match holds {
+            Err(error) if error.is_final() => Ok(false),
+            other => other,
+        }
+    }
+
+    /// The entry under an id whose result is its own. Two units may have taken two requests from a client that reuses ids.
+    pub(crate) fn under_own_id<'a>(&self, entry: &'a Entry) -> Result<Cow<'a, Entry>, Error> {
+        let Origin { request, tag, .. } = entry.origin;
+        if rows::request_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
+            return Ok(Cow::Borrowed(entry));
+        }
+        let request = derived_request("reused", &[request.as_bytes(), &tag.0]);
+        Ok(Cow::Owned(Entry { origin: Origin { request, ..entry.origin.clone() }, ..entry.clone() }))
+    }
+
+    /// Returns once this node's rows have the result.
+    pub(crate) async fn note_delivery(
+        &self,
+        identity: &Identity,
+        entry: &Entry,
+        verdict: Verdict,
+    ) -> Result<(), Error> {
+        let earlier = rows::request_result(&**self.state(), entry.origin.request)?;
+        let is_after_approval = entry.file().is_some() && earlier.is_some_and(|row| row.fate == Fate::Resolved);
+        self.propose_note(identity, NoteDelivery { origin: entry.origin.clone(), verdict, is_after_approval }).await
+    }
+
+    /// Opens an item which says that the work of a removed node may be lost. A second call changes nothing.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub async fn note_lost_outbox(
+        &self,
+        identity: &Identity,
+        node: NodeId,
+        unit: UnitId,
+        period: Interval,
+    ) -> Result<(), Error> {
+        self.note_lost(identity, (lost_node_id(node), Object::Node(node)), unit, period).await
+    }
+
+    /// # Errors
+    /// The state cannot be read.
+    pub fn has_noted_lost_outbox(&self, node: NodeId) -> Result<bool, Error> {
+        Ok(rows::request_result(&**self.state(), lost_node_id(node))?.is_some())
+    }
+
+    pub(super) async fn note_lost(
+        &self,
+        identity: &Identity,
+        (request, object): (RequestId, Object),
+        unit: UnitId,
+        period: Interval,
+    ) -> Result<(), Error> {
+        let origin = Origin { request, tag: Tag::default(), unit, made_at: period.start, certificate: String::new() };
+        let verdict = Verdict::Lost(period.end, object);
+        self.propose_note(identity, NoteDelivery { origin, verdict, is_after_approval: false }).await
+    }
+
+    async fn propose_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
+        let written = self.propose_once(node_actor(identity), Command::NoteDelivery(note)).await?;
+        self.applied(written).await?.confirmed().map(drop)
+    }
+}
+
+fn lost_node_id(node: NodeId) -> RequestId {
+    derived_request("lost node", &[&node.0.to_be_bytes()])
+}

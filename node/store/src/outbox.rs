@@ -1,0 +1,291 @@
+//! The files of an outbox, and their copies in a mirror. The caller seals and opens what is in them.
+//!
+//! ```text
+//! 0000000042-<request id>.request     one request; the number is its position
+//! <request id>-<number>.part          one chunk of a file that waits; they are written before their request
+//! position                            the last position that was given away
+//! ```
+//! A file gets its name after its bytes are synced, so a named file that does not open is damaged, never torn. One file for each
+//! request costs a second sync, and in return damage takes one request at most, and `cp` can rescue the rest.
+
+use crate::chunks::FileObserver;
+use crate::storage::fs::{self, FsError, TEMPORARY_SUFFIX, failed};
+use plantao_domain::planted::{Bug, planted};
+use plantao_domain::{ClusterTime, RequestId};
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tracing::warn;
+
+/// A chunk of a mebibyte with its frame is the largest content.
+pub const FILE_BYTES_MAX: u64 = 2 << 20;
+const POSITION: &str = "position";
+const DAMAGED_SUFFIX: &str = ".damaged";
+
+/// The name of a file in an outbox.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Name {
+    Request { position: u32, request: RequestId },
+    Part { request: RequestId, number: u32 },
+}
+
+impl Name {
+    /// `None` for any other file.
+    pub fn parse(text: &str) -> Option<Self> {
+        let name = match text.rsplit_once('.')? {
+            (stem, "request") => {
+                let (position, request) = stem.split_once('-')?;
+                Self::Request { position: position.parse().ok()?, request: request.parse().ok()? }
+            }
+            (stem, "part") => {
+                let (request, number) = stem.rsplit_once('-')?;
+                Self::Part { request: request.parse().ok()?, number: number.parse().ok()? }
+            }
+            _ => return None,
+        };
+        (name.to_string() == text).then_some(name)
+    }
+
+    pub const fn request(self) -> RequestId {
+        let (Self::Request { request, .. } | Self::Part { request, .. }) = self;
+        request
+    }
+}
+
+impl std::fmt::Display for Name {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Request { position, request } => write!(f, "{position:010}-{request}.request"),
+            Self::Part { request, number } => write!(f, "{request}-{number}.part"),
+        }
+    }
+}
+
+/// Whether the second directory has everything.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Mirror {
+    None,
+    Whole,
+    Failing,
+}
+
+/// The directory and its mirror. All methods block.
+pub struct OutboxFiles {
+    directory: PathBuf,
+    mirror: Option<PathBuf>,
+    /// A mirror that fails stops no work. [`Self::reconcile`] makes it whole again.
+    is_mirror_failing: AtomicBool,
+    observer: Option<Arc<dyn FileObserver>>,
+}
+
+impl OutboxFiles {
+    /// Touches nothing. The directory is made with its first file.
+    pub fn new(directory: PathBuf, mirror: Option<PathBuf>, observer: Option<Arc<dyn FileObserver>>) -> Self {
+        Self { directory, mirror, is_mirror_failing: AtomicBool::new(false), observer }
+    }
+
+    pub fn mirror(&self) -> Mirror {
+        match self.mirror {
+            None => Mirror::None,
+            Some(_) if self.is_mirror_failing.load(Ordering::Relaxed) => Mirror::Failing,
+            Some(_) => Mirror::Whole,
+        }
+    }
+
+    /// Gives each directory the files that only the other one has, and returns all names in order.
+    pub fn reconcile(&self) -> Result<BTreeSet<Name>, FsError> {
+        let mut own = list(&self.directory)?;
+        let Some(mirror) = &self.mirror else { return Ok(own) };
+        self.is_mirror_failing.store(false, Ordering::Relaxed);
+        // Only the last component is made: a missing parent is a disk that is not mounted.
+        let made = if mirror.parent().is_some_and(Path::is_dir) {
+            fs::create_dir_durably(mirror)
+        } else {
+            fs::sync_dir(mirror)
+        };
+        let Some(theirs) = self.in_mirror(made.and_then(|()| list(mirror))) else { return Ok(own) };
+        for name in own.difference(&theirs).map(Name::to_string) {
+            // A file that cannot be read is found and reported when its request is opened.
+            if let Ok(bytes) = read(&self.directory, &name) {
+                self.in_mirror(self.write_in(mirror, &name, &bytes));
+            }
+        }
+        for name in theirs.difference(&own.clone()) {
+            if let Some(bytes) = self.in_mirror(read(mirror, &name.to_string())) {
+                fs::create_dir_durably(&self.directory)?;
+                self.write_in(&self.directory, &name.to_string(), &bytes)?;
+                own.insert(*name);
+            }
+        }
+        Ok(own)
+    }
+
+    /// Returns when the file is durable in the directory, and in a mirror that works.
+    pub fn write(&self, name: Name, bytes: &[u8]) -> Result<(), FsError> {
+        self.write_named(&name.to_string(), bytes)
+    }
+
+    /// The first copy of a file that `open` accepts.
+    pub fn read<T>(&self, name: Name, open: impl Fn(Vec<u8>) -> Option<T>) -> Option<T> {
+        self.directories().find_map(|directory| open(read(directory, &name.to_string()).ok()?))
+    }
+
+    /// The removal is not synced: a delivered request that comes back has its result, and is removed again.
+    pub fn remove(&self, name: Name) {
+        for directory in self.directories() {
+            // A file that stays is removed at the next start.
+            let _ = std::fs::remove_file(directory.join(name.to_string()));
+        }
+    }
+
+    /// Keeps a file that does not open, under a name that no start reads.
+    pub fn set_aside(&self, name: Name) {
+        for directory in self.directories() {
+            let _ =
+                std::fs::rename(directory.join(name.to_string()), directory.join(format!("{name}{DAMAGED_SUFFIX}")));
+        }
+    }
+
+    /// When a file was written, by this computer's clock.
+    pub fn written_at(&self, name: Name) -> Option<ClusterTime> {
+        let modified = std::fs::metadata(self.directory.join(name.to_string())).ok()?.modified().ok()?;
+        ClusterTime::from_millis(modified.duration_since(std::time::UNIX_EPOCH).ok()?.as_millis().try_into().ok()?)
+    }
+
+    /// The last position that was saved; 0 if none was.
+    pub fn position(&self) -> u32 {
+        let saved = |directory| std::str::from_utf8(&read(directory, POSITION).ok()?).ok()?.trim().parse().ok();
+        self.directories().filter_map(saved).max().unwrap_or(0)
+    }
+
+    /// Called before the newest request is removed, so that no provisional version is ever given out twice.
+    pub fn save_position(&self, position: u32) -> Result<(), FsError> {
+        self.write_named(POSITION, format!("{position}\n").as_bytes())
+    }
+
+    /// Bytes that the directory's disk has left.
+    pub fn free_bytes(&self) -> Option<u64> {
+        let disk = rustix::fs::statvfs(self.directory.parent()?).ok()?;
+        Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+    }
+
+    fn directories(&self) -> impl Iterator<Item = &Path> {
+        std::iter::once(self.directory.as_path()).chain(self.mirror.as_deref())
+    }
+
+    fn write_named(&self, name: &str, bytes: &[u8]) -> Result<(), FsError> {
+        fs::create_dir_durably(&self.directory)?;
+        self.write_in(&self.directory, name, bytes)?;
+        if let Some(mirror) = &self.mirror {
+            self.in_mirror(self.write_in(mirror, name, bytes));
+        }
+        Ok(())
+    }
+
+    fn write_in(&self, directory: &Path, name: &str, bytes: &[u8]) -> Result<(), FsError> {
+        let (temporary, path) = (directory.join(format!("{name}{TEMPORARY_SUFFIX}")), directory.join(name));
+        let observe = |tell: &dyn Fn(&dyn FileObserver)| self.observer.as_deref().into_iter().for_each(tell);
+        let mut options = std::fs::OpenOptions::new();
+        let opened = options.write(true).create(true).truncate(true).mode(0o600).open(&temporary);
+        let mut file = opened.map_err(failed("create", &temporary))?;
+        observe(&|observer| observer.created(&temporary));
+        file.write_all(bytes).map_err(failed("write", &temporary))?;
+        if !planted(Bug::OutboxNotSynced) {
+            file.sync_data().map_err(failed("sync", &temporary))?;
+            observe(&|observer| observer.file_synced(&temporary));
+        }
+        std::fs::rename(&temporary, &path).map_err(failed("rename", &temporary))?;
+        observe(&|observer| observer.renamed(&temporary, &path));
+        fs::sync_dir(directory)?;
+        observe(&|observer| observer.directory_synced(directory));
+        Ok(())
+    }
+
+    fn in_mirror<T>(&self, result: Result<T, FsError>) -> Option<T> {
+        if let Err(error) = &result
+            && !self.is_mirror_failing.swap(true, Ordering::Relaxed)
+        {
+            warn!(%error, "the mirror of the outbox fails; provisional work is on one disk only");
+        }
+        result.ok()
+    }
+}
+
+fn read(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
+    fs::read_bounded(&directory.join(name), FILE_BYTES_MAX)
+}
+
+/// Also removes what a crash left half written, which nobody was told is kept.
+fn list(directory: &Path) -> Result<BTreeSet<Name>, FsError> {
+    let entries = match std::fs::read_dir(directory) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
+        entries => entries.map_err(failed("read", directory))?,
+    };
+    let mut names = BTreeSet::new();
+    for entry in entries {
+        let entry = entry.map_err(failed("read", directory))?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.strip_suffix(TEMPORARY_SUFFIX).is_some_and(|whole| Name::parse(whole).is_some()) {
+            let _ = std::fs::remove_file(entry.path());
+        }
+        names.extend(Name::parse(&name));
+    }
+    Ok(names)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn request(position: u32) -> Name {
+        Name::Request { position, request: RequestId::from_bytes([7; 16]) }
+    }
+
+    #[test]
+    fn only_the_exact_names_of_an_outbox_are_read() {
+        let part = Name::Part { request: RequestId::from_bytes([7; 16]), number: 3 };
+        for name in [request(42), part] {
+            assert_eq!(Name::parse(&name.to_string()), Some(name));
+            assert_eq!(Name::parse(&format!("{name}.damaged")), None);
+            assert_eq!(Name::parse(&format!("0{name}")), None);
+        }
+    }
+
+    #[test]
+    fn a_mirror_replaces_a_lost_directory_and_a_damaged_file() {
+        let root = tempfile::tempdir().unwrap();
+        let (own, mirror) = (root.path().join("own"), root.path().join("mirror"));
+        let files = OutboxFiles::new(own.clone(), Some(mirror), None);
+        files.reconcile().unwrap();
+        files.write(request(1), b"first").unwrap();
+        files.write(request(2), b"second").unwrap();
+        files.save_position(2).unwrap();
+        std::fs::remove_dir_all(&own).unwrap();
+
+        assert_eq!(files.reconcile().unwrap(), BTreeSet::from([request(1), request(2)]));
+        std::fs::write(own.join(request(2).to_string()), b"rotten").unwrap();
+        let whole = |bytes: Vec<u8>| (bytes == b"second").then_some(());
+        assert_eq!((files.read(request(2), whole), files.position(), files.mirror()), (Some(()), 2, Mirror::Whole));
+    }
+
+    #[test]
+    fn a_mirror_that_is_not_mounted_stops_no_work_and_is_filled_when_it_is_back() {
+        let root = tempfile::tempdir().unwrap();
+        let mirror = root.path().join("disk/outbox");
+        let files = OutboxFiles::new(root.path().join("own"), Some(mirror.clone()), None);
+        files.reconcile().unwrap();
+        files.write(request(1), b"first").unwrap();
+        assert_eq!((files.mirror(), mirror.exists()), (Mirror::Failing, false));
+
+        std::fs::create_dir(root.path().join("disk")).unwrap();
+        files.reconcile().unwrap();
+        assert_eq!(
+            (files.mirror(), read(&mirror, &request(1).to_string()).unwrap()),
+            (Mirror::Whole, b"first".to_vec())
+        );
+    }
+}
