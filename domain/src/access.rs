@@ -60,7 +60,7 @@ mod tests {
         Role::Integration,
         Role::Node,
     ];
-    const MODULES: [Module; 12] = [
+    const MODULES: [Module; 13] = [
         Module::Directory,
         Module::Patients,
         Module::Agenda,
@@ -73,8 +73,9 @@ mod tests {
         Module::People,
         Module::Documents,
         Module::UnitDocuments,
+        Module::Pending,
     ];
-    const ACTIONS: [Action; 25] = [
+    const ACTIONS: [Action; 26] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -100,6 +101,7 @@ mod tests {
         Action::Emergency,
         Action::Block,
         Action::Withdraw,
+        Action::Hold,
     ];
 
     fn print() -> String {

@@ -153,10 +153,19 @@ pub fn range_over<E>(
     if range.start >= range.end {
         return Ok(Vec::new());
     }
-    let changed: Vec<_> =
-        changes.range::<[u8], _>((Bound::Included(range.start), Bound::Excluded(range.end))).collect();
-    // Each change hides one row at most.
-    let below = below(limit.saturating_add(changed.len()))?;
+    let within = changes.range::<[u8], _>((Bound::Included(range.start), Bound::Excluded(range.end)));
+    // Changes beyond `limit` puts cannot reach the answer, and only a deletion makes room for a further row from below.
+    let mut puts = 0;
+    let reaches = |(_, value): &(&Vec<u8>, &Option<Vec<u8>>)| {
+        let reaches = puts < limit;
+        puts += usize::from(value.is_some());
+        reaches
+    };
+    let changed: Vec<_> = match order {
+        Order::Ascending => within.take_while(reaches).collect(),
+        Order::Descending => within.rev().take_while(reaches).collect(),
+    };
+    let below = below(limit.saturating_add(changed.iter().filter(|(_, value)| value.is_none()).count()))?;
     if changed.is_empty() {
         return Ok(below);
     }

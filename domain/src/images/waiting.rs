@@ -1,9 +1,10 @@
 //! A file that waits in the outbox of one node, as that node's forecast shows it. No log entry writes these rows.
 
 use super::commit::list;
+use super::rights::{document_scope, scope, unit_document_scope};
 use super::rows::{self, ImageRow};
+use super::shelf::Shelf;
 use super::upload::{NewImage, check_new};
-use crate::access::{Decision, decide};
 use crate::id::{ActorId, ImageId, UploadId};
 use crate::outcome::Rejection;
 use crate::row::put;
@@ -19,7 +20,12 @@ impl NewImage {
     /// # Errors
     /// The rows cannot be read.
     pub fn refusal(&self, view: &dyn View, at: ClusterTime, actor: &Actor) -> Result<Option<Rejection>, ViewFault> {
-        if decide(actor, self.shelf().module(), Action::Create, Some(self.unit)) == Decision::Denied {
+        let reach = match self.shelf() {
+            Shelf::Images => scope(actor.role, Action::Create),
+            Shelf::Documents => document_scope(actor.role, Action::Create),
+            Shelf::UnitDocuments => unit_document_scope(actor.role, Action::Create),
+        };
+        if !reach.covers(actor, Some(self.unit)) {
             return Ok(Some(Rejection::Denied));
         }
         match self.check_limits().map_err(Stop::from).and_then(|()| check_new(view, at, self)) {

@@ -115,6 +115,10 @@ impl Rule for Authenticate {
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = case.made_at.unwrap_or(case.at);
         let row = rows::person(case.view, self.0)?;
+        if case.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
+            let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, ..row }));
+            return Ok(row.map_or(Done::unchanged(1), |row| Done::row(rows::person_key(row.id), &row)));
+        }
         if let Some(row) = &row
             && let Some(access) = self.1.accepted(row, at)
         {
@@ -134,7 +138,38 @@ impl Rule for Authenticate {
     }
 }
 
+impl Access {
+    fn begin(&mut self, session: Ticket, now: ClusterTime) {
+        self.sessions.retain(|running| now < running.until);
+        self.sessions.push(session);
+        self.sessions.drain(..self.sessions.len().saturating_sub(SESSIONS_MAX));
+    }
+}
+
 impl Step {
+    /// A sign-in that a cut-off unit has accepted did happen, so it never counts as a failure. `None`: its session ends here,
+    /// because the password or the access has changed.
+    fn delivered(&self, row: &PersonRow, made_at: ClusterTime) -> Option<Access> {
+        let Self::SignIn { checked, factor, session } = *self else { return None };
+        let mut access = Access { failures: 0, ..row.access.clone() };
+        if access.secrets.0.is_empty() || checked.0 != digest::of_bytes(&access.secrets.0) {
+            return None;
+        }
+        // A code that the network has spent too may have been copied. Such a session works only inside the clinic.
+        let has_second_factor = match factor {
+            Factor::Session => return Some(access),
+            Factor::None if !is_staff(row.role) => return None,
+            Factor::None => false,
+            Factor::Code(step) => std::mem::replace(&mut access.last_step, step.max(row.access.last_step)) < step,
+            Factor::Recovery(code) => {
+                access.recovery_codes.retain(|other| *other != code);
+                row.access.recovery_codes.contains(&code)
+            }
+        };
+        access.begin(Ticket { digest: session, until: later(made_at, SESSION_MS), has_second_factor }, made_at);
+        Some(access)
+    }
+
     /// The person's access afterwards; `None` refuses.
     fn accepted(&self, row: &PersonRow, now: ClusterTime) -> Option<Access> {
         let mut access = row.access.clone();
@@ -160,13 +195,14 @@ impl Step {
                     }
                     _ => return None,
                 }
-                access.sessions.retain(|running| now < running.until);
-                access.sessions.push(Ticket {
-                    digest: session,
-                    until: later(now, SESSION_MS),
-                    has_second_factor: factor != Factor::None,
-                });
-                access.sessions.drain(..access.sessions.len().saturating_sub(SESSIONS_MAX));
+                access.begin(
+                    Ticket {
+                        digest: session,
+                        until: later(now, SESSION_MS),
+                        has_second_factor: factor != Factor::None,
+                    },
+                    now,
+                );
                 Some(access)
             }
             Self::SignOut(session) => {

@@ -23,3 +23,6 @@ pub use home::ServeUnit;
 pub use note::{Held, NoteDelivery, STEPS_MAX, Verdict};
 pub use resolve::Resolve;
 pub use rows::Topic;
+
+/// A provisional version is this number plus the position of its request in the outbox. No object has that many versions.
+pub const VERSION_MIN: u32 = 1 << 31;

@@ -2,8 +2,8 @@
 
 use crate::world::*;
 use plantao_domain::audit::Object;
-use plantao_domain::command::{AppointmentState, KeyOwner, Overlap};
-use plantao_domain::people::{Authenticate, BreakGlass, Change, Invite, Manage, Step};
+use plantao_domain::command::{AppointmentState, KeyOwner, Overlap, Tag};
+use plantao_domain::people::{Authenticate, BreakGlass, Change, Factor, Invite, Manage, Step};
 use plantao_domain::provisional::{Held, NoteDelivery, Origin, Resolve, STEPS_MAX, ServeUnit, Topic, Verdict};
 use plantao_domain::rows::Fate;
 use plantao_domain::*;
@@ -170,6 +170,26 @@ fn a_delivered_emergency_and_a_delivered_failure_keep_their_own_time() {
     let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
     assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
     assert_eq!((fate(&world, 3), items(&world)), (Some(Fate::Refused { code: 1801 }), vec![]));
+}
+
+#[test]
+fn a_delivered_sign_in_is_no_failure_whatever_the_person_did_elsewhere_since() {
+    let mut world = World::begun_at(5);
+    let step = |step| Command::Authenticate(Authenticate(person(9), step));
+    let checked = Tag(digest::of_bytes(&sealed("hash").0));
+    let sign_in = |code, session| step(Step::SignIn { checked, factor: Factor::Code(code), session: tag(session) });
+    let access = |world: &World| rows::person(&world.rows, person(9)).unwrap().unwrap().access;
+    world.send(invite_clinician());
+    world.send(step(Step::Enrol { invitation: tag(9), secrets: sealed("hash"), recovery_codes: vec![], step: 5 }));
+    world.send(sign_in(20, 60));
+
+    assert_eq!(world.send(deliver(1, sign_in(10, 61))), confirmed(1, true));
+    let sessions = Vec::from_iter(access(&world).sessions.iter().map(|one| (one.digest, one.has_second_factor)));
+    assert_eq!((sessions, access(&world).last_step), (vec![(tag(60), true), (tag(61), false)], 20));
+
+    world.send(Command::ManagePerson(Manage(person(9), Change::End)));
+    assert_eq!(world.send(deliver(2, sign_in(30, 62))), confirmed(1, false));
+    assert_eq!(access(&world), rows::Access::default());
 }
 
 #[test]

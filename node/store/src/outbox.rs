@@ -17,12 +17,14 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tracing::warn;
 
 /// A chunk of a mebibyte with its frame is the largest content.
 pub const FILE_BYTES_MAX: u64 = 2 << 20;
 const POSITION: &str = "position";
+/// A copy on its way into the mirror. Its own name may be in use by the writer of that very file.
+const MENDING: &str = "mending";
 const DAMAGED_SUFFIX: &str = ".damaged";
 
 /// The name of a file in an outbox.
@@ -76,15 +78,22 @@ pub enum Mirror {
 pub struct OutboxFiles {
     directory: PathBuf,
     mirror: Option<PathBuf>,
-    /// A mirror that fails stops no work. [`Self::reconcile`] makes it whole again.
+    /// A mirror that fails stops no work. [`Self::mend_mirror`] makes it whole again.
     is_mirror_failing: AtomicBool,
+    mirror_failures: AtomicU64,
     observer: Option<Arc<dyn FileObserver>>,
 }
 
 impl OutboxFiles {
     /// Touches nothing. The directory is made with its first file.
     pub fn new(directory: PathBuf, mirror: Option<PathBuf>, observer: Option<Arc<dyn FileObserver>>) -> Self {
-        Self { directory, mirror, is_mirror_failing: AtomicBool::new(false), observer }
+        Self {
+            directory,
+            mirror,
+            is_mirror_failing: AtomicBool::new(false),
+            mirror_failures: AtomicU64::new(0),
+            observer,
+        }
     }
 
     pub fn mirror(&self) -> Mirror {
@@ -95,23 +104,14 @@ impl OutboxFiles {
         }
     }
 
-    /// Gives each directory the files that only the other one has, and returns all names in order.
-    pub fn reconcile(&self) -> Result<BTreeSet<Name>, FsError> {
+    /// Takes the files that only the mirror has, and returns all names in order. Nothing may be written meanwhile.
+    pub fn load(&self) -> Result<BTreeSet<Name>, FsError> {
+        self.directories().for_each(remove_half_written);
         let mut own = list(&self.directory)?;
         let Some(mirror) = &self.mirror else { return Ok(own) };
-        self.is_mirror_failing.store(false, Ordering::Relaxed);
-        // Only the last component is made: a missing parent is a disk that is not mounted.
-        let made = if mirror.parent().is_some_and(Path::is_dir) {
-            fs::create_dir_durably(mirror)
-        } else {
-            fs::sync_dir(mirror)
-        };
-        let Some(theirs) = self.in_mirror(made.and_then(|()| list(mirror))) else { return Ok(own) };
-        for name in own.difference(&theirs).map(Name::to_string) {
-            // A file that cannot be read is found and reported when its request is opened.
-            if let Ok(bytes) = read(&self.directory, &name) {
-                self.in_mirror(self.write_in(mirror, &name, &bytes));
-            }
+        let Some(theirs) = self.in_mirror(make_mirror(mirror).and_then(|()| list(mirror))) else { return Ok(own) };
+        if !own.is_subset(&theirs) {
+            self.is_mirror_failing.store(true, Ordering::Relaxed);
         }
         for name in theirs.difference(&own.clone()) {
             if let Some(bytes) = self.in_mirror(read(mirror, &name.to_string())) {
@@ -123,14 +123,47 @@ impl OutboxFiles {
         Ok(own)
     }
 
+    /// Copies what the mirror lacks, while work goes on. Returns whether the mirror has files for [`Self::load`].
+    pub fn mend_mirror(&self) -> bool {
+        let Some(mirror) = &self.mirror else { return false };
+        let failures = self.mirror_failures.load(Ordering::Relaxed);
+        let mend = || {
+            let theirs = make_mirror(mirror).and_then(|()| list(mirror))?;
+            let own = list(&self.directory)?;
+            for name in own.difference(&theirs).map(Name::to_string) {
+                // It was delivered meanwhile, or it is reported when its request is opened.
+                let Ok(bytes) = read(&self.directory, &name) else { continue };
+                self.write_in(mirror, MENDING, &bytes)?;
+                fs::rename_durably(&mirror.join(MENDING), &mirror.join(name))?;
+            }
+            Ok(!theirs.is_subset(&own))
+        };
+        let has_more = self.in_mirror(mend());
+        if self.mirror_failures.load(Ordering::Relaxed) == failures {
+            self.is_mirror_failing.store(false, Ordering::Relaxed);
+        }
+        has_more.unwrap_or(false)
+    }
+
     /// Returns when the file is durable in the directory, and in a mirror that works.
     pub fn write(&self, name: Name, bytes: &[u8]) -> Result<(), FsError> {
         self.write_named(&name.to_string(), bytes)
     }
 
-    /// The first copy of a file that `open` accepts.
-    pub fn read<T>(&self, name: Name, open: impl Fn(Vec<u8>) -> Option<T>) -> Option<T> {
-        self.directories().find_map(|directory| open(read(directory, &name.to_string()).ok()?))
+    /// The first copy of a file that `open` accepts; `None` if all are damaged or gone.
+    ///
+    /// # Errors
+    /// A copy may be good, and cannot be read now: for want of rights, say.
+    pub fn read<T>(&self, name: Name, open: impl Fn(Vec<u8>) -> Option<T>) -> Result<Option<T>, FsError> {
+        let mut passing = None;
+        for directory in self.directories() {
+            match read(directory, &name.to_string()).map(&open) {
+                Ok(Some(opened)) => return Ok(Some(opened)),
+                Err(error) if !is_lasting(&error) => passing = Some(error),
+                Ok(None) | Err(_) => {}
+            }
+        }
+        passing.map_or(Ok(None), Err)
     }
 
     /// The removal is not synced: a delivered request that comes back has its result, and is removed again.
@@ -141,11 +174,18 @@ impl OutboxFiles {
         }
     }
 
-    /// Keeps a file that does not open, under a name that no start reads.
-    pub fn set_aside(&self, name: Name) {
+    /// Keeps a request that does not open, and its parts, under names that no start reads.
+    pub fn set_aside(&self, damaged: Name) {
         for directory in self.directories() {
-            let _ =
-                std::fs::rename(directory.join(name.to_string()), directory.join(format!("{name}{DAMAGED_SUFFIX}")));
+            let parts = list(directory).unwrap_or_default().into_iter();
+            let parts =
+                parts.filter(|name| matches!(name, Name::Part { request, .. } if *request == damaged.request()));
+            for name in parts.chain([damaged]) {
+                let _ = std::fs::rename(
+                    directory.join(name.to_string()),
+                    directory.join(format!("{name}{DAMAGED_SUFFIX}")),
+                );
+            }
         }
     }
 
@@ -205,10 +245,11 @@ impl OutboxFiles {
     }
 
     fn in_mirror<T>(&self, result: Result<T, FsError>) -> Option<T> {
-        if let Err(error) = &result
-            && !self.is_mirror_failing.swap(true, Ordering::Relaxed)
-        {
-            warn!(%error, "the mirror of the outbox fails; provisional work is on one disk only");
+        if let Err(error) = &result {
+            self.mirror_failures.fetch_add(1, Ordering::Relaxed);
+            if !self.is_mirror_failing.swap(true, Ordering::Relaxed) {
+                warn!(%error, "the mirror of the outbox fails; provisional work is on one disk only");
+            }
         }
         result.ok()
     }
@@ -218,7 +259,21 @@ fn read(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
     fs::read_bounded(&directory.join(name), FILE_BYTES_MAX)
 }
 
-/// Also removes what a crash left half written, which nobody was told is kept.
+/// A bad sector never heals, and the other requests must not wait for it.
+fn is_lasting(error: &FsError) -> bool {
+    match error {
+        FsError::Io { source, .. } => {
+            error.is_not_found() || source.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error())
+        }
+        _ => true,
+    }
+}
+
+/// Only the last component is made: a missing parent is a disk that is not mounted.
+fn make_mirror(mirror: &Path) -> Result<(), FsError> {
+    if mirror.parent().is_some_and(Path::is_dir) { fs::create_dir_durably(mirror) } else { fs::sync_dir(mirror) }
+}
+
 fn list(directory: &Path) -> Result<BTreeSet<Name>, FsError> {
     let entries = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
@@ -226,14 +281,18 @@ fn list(directory: &Path) -> Result<BTreeSet<Name>, FsError> {
     };
     let mut names = BTreeSet::new();
     for entry in entries {
-        let entry = entry.map_err(failed("read", directory))?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        if name.strip_suffix(TEMPORARY_SUFFIX).is_some_and(|whole| Name::parse(whole).is_some()) {
-            let _ = std::fs::remove_file(entry.path());
-        }
-        names.extend(Name::parse(&name));
+        names.extend(Name::parse(&entry.map_err(failed("read", directory))?.file_name().to_string_lossy()));
     }
     Ok(names)
+}
+
+/// Nobody was told that these are kept.
+fn remove_half_written(directory: &Path) {
+    for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
+        if entry.file_name().to_string_lossy().strip_suffix(TEMPORARY_SUFFIX).and_then(Name::parse).is_some() {
+            let _ = std::fs::remove_file(entry.path());
+        }
+    }
 }
 
 #[cfg(test)]
@@ -260,16 +319,34 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (own, mirror) = (root.path().join("own"), root.path().join("mirror"));
         let files = OutboxFiles::new(own.clone(), Some(mirror), None);
-        files.reconcile().unwrap();
+        files.load().unwrap();
         files.write(request(1), b"first").unwrap();
         files.write(request(2), b"second").unwrap();
         files.save_position(2).unwrap();
         std::fs::remove_dir_all(&own).unwrap();
 
-        assert_eq!(files.reconcile().unwrap(), BTreeSet::from([request(1), request(2)]));
+        assert_eq!(files.load().unwrap(), BTreeSet::from([request(1), request(2)]));
         std::fs::write(own.join(request(2).to_string()), b"rotten").unwrap();
         let whole = |bytes: Vec<u8>| (bytes == b"second").then_some(());
-        assert_eq!((files.read(request(2), whole), files.position(), files.mirror()), (Some(()), 2, Mirror::Whole));
+        assert_eq!(
+            (files.read(request(2), whole).unwrap(), files.position(), files.mirror()),
+            (Some(()), 2, Mirror::Whole)
+        );
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_read_now_is_not_damaged_and_a_damaged_one_keeps_its_parts() {
+        let root = tempfile::tempdir().unwrap();
+        let files = OutboxFiles::new(root.path().to_owned(), None, None);
+        let part = Name::Part { request: request(1).request(), number: 0 };
+        files.write(part, b"photograph").unwrap();
+        // Nobody can open a link that leads to itself, not even root.
+        std::os::unix::fs::symlink(request(1).to_string(), root.path().join(request(1).to_string())).unwrap();
+        assert!(files.read(request(1), Some).is_err());
+
+        files.set_aside(request(1));
+        assert_eq!(files.load().unwrap(), BTreeSet::new());
+        assert_eq!(read(root.path(), &format!("{part}.damaged")).unwrap(), b"photograph");
     }
 
     #[test]
@@ -277,12 +354,12 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let mirror = root.path().join("disk/outbox");
         let files = OutboxFiles::new(root.path().join("own"), Some(mirror.clone()), None);
-        files.reconcile().unwrap();
+        files.load().unwrap();
         files.write(request(1), b"first").unwrap();
         assert_eq!((files.mirror(), mirror.exists()), (Mirror::Failing, false));
 
         std::fs::create_dir(root.path().join("disk")).unwrap();
-        files.reconcile().unwrap();
+        assert!(!files.mend_mirror());
         assert_eq!(
             (files.mirror(), read(&mirror, &request(1).to_string()).unwrap()),
             (Mirror::Whole, b"first".to_vec())

@@ -68,7 +68,7 @@ impl Requests {
             .send_or_keep(caller, Offer { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) })
             .await
         {
-            Ok(_) | Err(Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
+            Ok(_) | Err(Error::NeedsMajority | Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
             Err(error) => Err(error),
         }
     }

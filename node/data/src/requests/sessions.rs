@@ -119,10 +119,12 @@ impl Requests {
     /// Every attempt costs one hash and one log entry, whatever is wrong with it.
     pub async fn sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
         // The right to come in from outside is checked against what the network knows now.
-        if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) {
-            self.require_majority(call.caller)?;
+        let seeing = self.seeing(call.caller);
+        if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) && seeing.is_local() && !self.has_majority()
+        {
+            return Err(Error::NeedsMajority);
         }
-        self.seeing(call.caller).check_sign_in(call, attempt).await
+        seeing.check_sign_in(call, attempt).await
     }
 
     async fn check_sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {

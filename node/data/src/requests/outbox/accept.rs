@@ -10,12 +10,14 @@ use crate::requests::{Caller, Draft, Error, Late, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::command::Tag;
 use plantao_domain::outcome::What;
-use plantao_domain::provisional::Origin;
+use plantao_domain::provisional::{Origin, VERSION_MIN};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{Actor, Command, Outcome, Rejection, RequestId, UnitId, early_answer, foresee, stays_in};
 use plantao_node_base::work;
-use plantao_proto::provisional::{VERSION_MIN, is_provisional};
-use std::sync::Arc;
+use plantao_node_store::outbox::OutboxFiles;
+use plantao_node_store::storage::fs::FsError;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 use tracing::error;
 
 /// The sealed changes that may wait. They are in memory too, and so are their rows in the forecast.
@@ -170,7 +172,7 @@ impl Requests {
         draft: &mut Draft,
     ) -> Result<Option<RequestId>, Error> {
         let Some(seen) = draft.seen_version() else { return Ok(None) };
-        if is_provisional(seen) {
+        if seen >= VERSION_MIN {
             let maker = self.maker_of(object, seen);
             let version = maker.map(|maker| self.version_of(maker)).transpose()?.flatten();
             draft.set_seen_version(version.unwrap_or(NO_VERSION));
@@ -241,9 +243,7 @@ impl Requests {
         };
         let waiting = Waiting::new(position, bytes.len(), entry);
         let name = waiting.name();
-        let write = move |files: &plantao_node_store::outbox::OutboxFiles| {
-            files.write(name, &bytes).inspect_err(|_| files.remove(name))
-        };
+        let write = move |files: &OutboxFiles| files.write(name, &bytes).inspect_err(|_| files.remove(name));
         self.outbox().on_disk(write).await?.map_err(disk_fails)?;
         Ok(waiting)
     }
@@ -278,7 +278,13 @@ pub(super) fn exists(object: Object) -> Rejection {
     Rejection::Exists { what }
 }
 
-pub(super) fn disk_fails(fault: plantao_node_store::storage::fs::FsError) -> Error {
-    error!(error = format!("{:#}", anyhow::Error::new(fault)), "the outbox cannot be written");
-    Error::OutboxFull { why: "cannot be written to its disk" }
+/// Logs the cause once a minute at most: delivery and every desk try again and again.
+pub(super) fn disk_fails(fault: FsError) -> Error {
+    static LOGGED: Mutex<Option<Instant>> = Mutex::new(None);
+    let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
+    if logged.is_none_or(|at| at.elapsed() >= Duration::from_secs(60)) {
+        *logged = Some(Instant::now());
+        error!(error = format!("{:#}", anyhow::Error::new(fault)), "the files of the outbox cannot be used");
+    }
+    Error::OutboxFull { why: "cannot use its disk; the node's log says why" }
 }

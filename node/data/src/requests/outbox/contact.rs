@@ -83,8 +83,11 @@ impl Requests {
         self.consensus().time().max(self.confirmed_at())
     }
 
+    /// A node that was cut off when it stopped, or that still has requests, is cut off from its start on.
     pub(super) fn is_cut_off(&self) -> bool {
-        self.outbox().contact().waited() >= self.outbox().settings.after
+        let has_requests = !self.outbox().queue().requests.is_empty();
+        let was_confirmed = self.outbox().contact().was_confirmed;
+        self.running_unconfirmed() >= self.outbox().settings.after || (has_requests && !was_confirmed)
     }
 
     /// Whether a delivery is worth trying.

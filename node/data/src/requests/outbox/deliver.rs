@@ -101,12 +101,12 @@ impl Courier {
     }
 
     async fn refresh_forecast(&mut self) -> Result<(), Error> {
-        let (forecast, has_work, is_drained) = {
+        let (forecast, is_drained) = {
             let queue = self.requests.outbox().queue();
-            (queue.forecast.clone(), queue.has_changes() || !queue.requests.is_empty(), queue.requests.is_empty())
+            (queue.forecast.clone(), queue.requests.is_empty())
         };
         let Some(forecast) = forecast else { return Ok(()) };
-        let has_moved = has_work && forecast.index != self.requests.consensus().progress().index;
+        let has_moved = forecast.index != self.requests.consensus().progress().index;
         let has_ended = is_drained && forecast.has_requests();
         if has_ended || (has_moved && Instant::now() >= self.rebuild_at) {
             let began = Instant::now();
@@ -140,7 +140,12 @@ impl Courier {
         if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(());
         }
-        requests.note_delivery(&self.identity, entry, requests.verdict(entry, &draft, decision)?).await
+        let verdict = match requests.verdict(entry, &draft, decision) {
+            // The network's own copy does not open. That must not stop the requests behind this one.
+            Err(error) if error.is_final() => requests.hold(entry, error.code(), None)?,
+            other => other?,
+        };
+        requests.note_delivery(&self.identity, entry, verdict).await
     }
 
     async fn decide(&mut self, waiting: &Waiting, entry: &Entry, draft: &Draft) -> Result<Decision, Error> {

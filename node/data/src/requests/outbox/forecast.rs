@@ -9,11 +9,11 @@ use super::report::State;
 use crate::requests::write::{Header, envelope};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::audit::Object;
+use plantao_domain::provisional::VERSION_MIN;
 use plantao_domain::rows::{self, Fate, prefix};
 use plantao_domain::view::{Order, Row, range_over};
 use plantao_domain::{Changes, ClusterTime, Command, Envelope, Outcome, RequestId, View, ViewFault, foresee};
 use plantao_node_store::storage::state::StateStore;
-use plantao_proto::provisional::VERSION_MIN;
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
@@ -106,6 +106,12 @@ impl Forecast {
         self.layer().makers.get(&(object, version)).map(|(_, request)| *request)
     }
 
+    /// Held files alone show in no list.
+    fn shows_work(&self) -> bool {
+        let layer = self.layer();
+        layer.has_requests || layer.has_files
+    }
+
     pub(super) fn has_requests(&self) -> bool {
         self.layer().has_requests
     }
@@ -119,9 +125,9 @@ impl Requests {
             return self.clone();
         }
         let forecast = self.outbox().queue().forecast.clone();
-        let is_alone = self.is_cut_off() && self.outbox_state().is_ok_and(|(state, _)| state.is_able());
-        let is_local = is_alone || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
-        let forecast = forecast.or_else(|| is_alone.then(|| self.empty_forecast()));
+        let has_work = self.is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
+        let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.is_able());
+        let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
         Self(Arc::clone(&self.0), forecast.map(|forecast| Sight { forecast, is_local }))
     }
 
@@ -166,7 +172,7 @@ impl Requests {
 
     /// Whether its answers may show what the network does not have.
     pub(in crate::requests) fn is_provisional(&self) -> bool {
-        self.1.as_ref().is_some_and(|sight| sight.is_local || sight.forecast.layer().has_files)
+        self.1.as_ref().is_some_and(|sight| sight.is_local || sight.forecast.shows_work())
     }
 
     /// The number by which clients know a version. The forecast's version 2 need not become the network's version 2.
@@ -210,8 +216,9 @@ impl Requests {
         }
         let mut queue = self.outbox().queue();
         forecast.change(|layer| layer.has_requests |= !queue.requests.is_empty());
+        queue.revision +=
+            u64::from(forecast.shows_work() || queue.forecast.as_ref().is_some_and(|old| old.shows_work()));
         queue.forecast = (!early.is_empty() || !late.is_empty()).then_some(forecast);
-        queue.revision += 1;
         Ok(())
     }
 

@@ -68,7 +68,7 @@ impl Requests {
     }
 
     fn read_files(&self, files: &OutboxFiles) -> Result<Found, Error> {
-        let names = files.reconcile().map_err(accept::disk_fails)?;
+        let names = files.load().map_err(accept::disk_fails)?;
         let (mut found, mut seen) = (Found { position: files.position(), ..Found::default() }, BTreeSet::new());
         for name in &names {
             let Name::Request { position, request } = *name else { continue };
@@ -105,7 +105,7 @@ impl Requests {
             Ok(Err(_)) => None,
             Err(error) => Some(Err(error)),
         });
-        opened.transpose()
+        opened.map_err(accept::disk_fails)?.transpose()
     }
 
     /// A node that has just joined finds the mirror of its predecessor before it has any row.
@@ -115,11 +115,10 @@ impl Requests {
 
     /// Loads what a start could not, mends the mirror, and drops files that nobody finishes.
     pub(super) async fn tend_files(&self) -> Result<(), Error> {
-        let is_due = {
-            let mut queue = self.outbox().queue();
-            !queue.is_loaded || (self.outbox().files.mirror() == Mirror::Failing && queue.is_mending_due())
-        };
-        if self.drop_idle_arrivals() || is_due {
+        let is_failing = self.outbox().files.mirror() == Mirror::Failing && self.outbox().queue().is_mending_due();
+        let has_more = is_failing && self.outbox().on_disk(OutboxFiles::mend_mirror).await?;
+        let is_loaded = self.outbox().queue().is_loaded;
+        if self.drop_idle_arrivals() || has_more || !is_loaded {
             self.load_outbox().await?;
         }
         Ok(())

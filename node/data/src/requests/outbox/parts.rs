@@ -12,12 +12,11 @@ use plantao_domain::audit::Action;
 use plantao_domain::command::{KeyOwner, Purpose};
 use plantao_domain::images::{NewImage, Shelf};
 use plantao_domain::outcome::What;
-use plantao_domain::provisional::Origin;
+use plantao_domain::provisional::{Origin, VERSION_MIN};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ImageId, Outcome, Rejection, RequestId, Sealed, UnitId, consents};
 use plantao_node_store::crypto::Kind;
 use plantao_node_store::outbox::Name;
-use plantao_proto::provisional::VERSION_MIN;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -162,7 +161,7 @@ impl Requests {
         let (requests, parts) = (self.clone(), *parts);
         let name = Name::Part { request: parts.request, number };
         let open = move |frame| requests.open_part(&parts, number, frame).ok();
-        self.outbox().on_disk(move |files| files.read(name, open)).await?.ok_or(Error::Damaged)
+        self.outbox().on_disk(move |files| files.read(name, open)).await?.map_err(disk_fails)?.ok_or(Error::Damaged)
     }
 
     pub(super) fn open_part(&self, parts: &Parts, number: u32, frame: Vec<u8>) -> Result<Bytes, Error> {

@@ -6,8 +6,10 @@ use crate::requests::people::or_erased;
 use crate::requests::{Draft, Error, ImageContent, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::rows::{self, AppointmentRow, PAGE_ROWS_MAX, PendingRow};
-use plantao_domain::{Actor, PatientId, RequestId, Role, UnitId};
+use plantao_domain::command::Through;
+use plantao_domain::provisional::Topic;
+use plantao_domain::rows::{self, AppointmentRow, PAGE_ROWS_MAX, PendingRow, PersonRow};
+use plantao_domain::{Actor, ActorId, PatientId, RequestId, Role, UnitId};
 use plantao_node_store::crypto::SearchTerm;
 
 const OPENED_MAX: usize = 20;
@@ -68,14 +70,13 @@ impl Requests {
         let mut next = found.last().filter(|_| query.only.is_none() && found.len() == limit).map(|row| row.id);
         let (mut items, mut bytes) = (Vec::new(), 0);
         for row in found {
-            let applier = self.in_role(actor, |role| row.may_apply(role))?;
-            let discarder = self.in_role(actor, |role| row.may_discard(role))?;
-            let (may_apply, may_discard) = (row.may_apply(applier.role), row.may_discard(discarder.role));
+            let (applier, discarder) = (self.decider(actor, &row, false)?, self.decider(actor, &row, true)?);
+            let (may_apply, may_discard) = (applier.is_some(), discarder.is_some());
             let mut content = None;
-            if query.with_content && (may_apply || may_discard) {
+            if let Some(reader) = applier.or(discarder).filter(|_| query.with_content) {
                 let steps = rows::pending_steps(view, row.id)?;
                 bytes += steps.iter().map(|step| step.content.0.len()).sum::<usize>();
-                content = Some(self.open_item(if may_apply { &applier } else { &discarder }, &row, &steps).await?);
+                content = Some(self.open_item(&reader, &row, &steps).await?);
             }
             let id = row.id;
             items.push(Pending { row, may_apply, may_discard, content });
@@ -87,14 +88,34 @@ impl Requests {
         Ok((items, next))
     }
 
-    /// How many open items of a unit somebody with these roles may decide about.
+    /// How many open items of a unit a person may decide about.
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn pending_count(&self, unit: UnitId, roles: &[Role]) -> Result<u32, Error> {
-        let items = rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)?;
-        let is_theirs = |item: &&PendingRow| roles.iter().any(|role| item.may_apply(*role) || item.may_discard(*role));
-        Ok(u32::try_from(items.iter().filter(is_theirs).count()).unwrap_or(u32::MAX))
+    pub fn pending_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32, Error> {
+        let through = Some(Through { program: ActorId::default(), is_asserted: false });
+        let (actor, mut count) = (Actor { id: person.id, role: person.role, unit: Some(unit), through }, 0);
+        for item in rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)? {
+            count += u32::from(
+                self.decider(&actor, &item, false)?.is_some() || self.decider(&actor, &item, true)?.is_some(),
+            );
+        }
+        Ok(count)
+    }
+
+    /// The actor in a role that may apply the item, or discard it. What belongs in a chart is for its author, and for the
+    /// professionals to whom that chart is open.
+    pub(super) fn decider(&self, actor: &Actor, item: &PendingRow, discard: bool) -> Result<Option<Actor>, Error> {
+        let may = |role| if discard { item.may_discard(role) } else { item.may_apply(role) };
+        let actor = self.in_role(actor, may)?;
+        let is_colleague = actor.through.is_some() && actor.role == Role::Clinician && actor.id != item.author.id;
+        if let Some(patient) = item.patient.filter(|_| is_colleague && matches!(item.topic, Topic::Chart | Topic::File))
+            && rows::patient(self.view(), patient)?.is_some()
+            && !self.treats(&actor, patient)?
+        {
+            return Ok(None);
+        }
+        Ok(may(actor.role).then_some(actor))
     }
 
     async fn open_item(

@@ -99,10 +99,12 @@ impl Requests {
             Some(slug) => rows::unit_by_slug(view, slug)?,
             None => rows::home_unit(view, self.node())?,
         };
-        let (is_loaded, is_full) = {
+        let (is_loaded, is_full, has_requests) = {
             let queue = self.outbox().queue();
-            (queue.is_loaded, queue.is_full(settings))
+            (queue.is_loaded, queue.is_full(settings), !queue.requests.is_empty())
         };
+        // While requests wait, new ones are taken from the first moment of a start on. A restart must not bring more time.
+        let is_alone = self.is_cut_off() || (has_requests && !self.has_majority());
         let state = if settings.accept_for.is_zero() {
             State::TurnedOff
         } else if self.level()? < LEVEL_HISTORIES {
@@ -113,7 +115,7 @@ impl Requests {
             State::Sealed
         } else if self.consensus().recognition().suspension().is_some() || is_removed(view, self.node().0) {
             State::OldCopy
-        } else if self.is_cut_off() && self.data_age_ms() > self.accept_for_ms() {
+        } else if is_alone && self.data_age_ms() > self.accept_for_ms() {
             State::CutOffTooLong
         } else if is_full {
             State::Full

@@ -41,10 +41,14 @@ impl Requests {
         // Without an item the rule answers, or the answer that was kept for a retry.
         if let Some(item) = rows::pending_item(self.view(), resolve.id)?.filter(|item| item.count == resolve.seen_count)
         {
-            let may = |role| if resolve.discard { item.may_discard(role) } else { item.may_apply(role) };
-            actor = self.in_role(&actor, may)?;
-            let is_own = decide(&actor, Module::Pending, Action::Confirm, Some(item.unit)) == Decision::Allowed;
-            if may(actor.role) && is_own && !resolve.discard {
+            let is_own =
+                |actor: &Actor| decide(actor, Module::Pending, Action::Confirm, Some(item.unit)) == Decision::Allowed;
+            let Some(decider) = self.decider(&actor, &item, resolve.discard)?.filter(is_own) else {
+                self.note(&actor, Object::Pending(item.id), item.patient, None).await?;
+                return Ok(Written::new(Outcome::Rejected(Rejection::Denied), self.consensus().progress().index));
+            };
+            actor = decider;
+            if !resolve.discard {
                 match self.apply_item(actor, header, &item, resolution).await {
                     Err(Error::Rejected(rejection, index)) => {
                         return Ok(Written::new(Outcome::Rejected(rejection), index));

@@ -26,10 +26,13 @@ impl Requests {
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
         let lasting = SILENCE_MIN.min(self.outbox().settings.after)..=ACCEPT_FOR_MAX;
         let mut units = BTreeMap::new();
-        for link in self.consensus().reachability().links(&voters, Instant::now()) {
+        let links = self.consensus().reachability().links(&voters, Instant::now());
+        // On slow lines a silent node's last report can look fresh, and its link merely cut.
+        let is_reached = |node| links.iter().any(|link| link.to == node && link.reachable);
+        for link in &links {
             if link.from == status.node
                 && !link.reachable
-                && !link.cut
+                && !(link.cut && is_reached(link.to))
                 && lasting.contains(&link.lasting)
                 && self.level()? >= LEVEL_HISTORIES
                 && let Some(unit) = rows::home_unit(view, NodeId(link.to))?

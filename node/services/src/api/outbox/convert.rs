@@ -4,16 +4,19 @@ use crate::api::convert::{self as common, Checked, invalid, optional, request_id
 use crate::api::images::convert::{begin, wire_image};
 use crate::outages::earlier;
 use bytes::Bytes;
+use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::Slot;
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, Fate};
-use plantao_domain::{ClusterTime, ImageId, Outcome, RequestId, Sealed};
+use plantao_domain::{Actor, ClusterTime, ImageId, Outcome, RequestId, Sealed};
 use plantao_node_data::images::FileChunk;
 use plantao_node_data::requests::outbox::{
     Action, Entry, Holder, Pending, PendingContent, PendingQuery, RequestState, Resolution, State, Wanted, Work,
 };
 use plantao_node_data::requests::{Draft, ImageContent, Requests, Written};
 use plantao_proto::public::v1::{self, PendingAction, PendingTopic, ResultState};
+
+const _: () = assert!(plantao_proto::provisional::VERSION_MIN == plantao_domain::provisional::VERSION_MIN);
 
 const RESULTS_MAX: usize = 500;
 
@@ -43,7 +46,8 @@ pub(in crate::api) fn warn_of_silence(requests: &Requests, slot: &Slot, outcome:
     }
 }
 
-pub(super) fn silent_units(requests: &Requests, slot: &Slot) -> Checked<Vec<v1::SilentUnit>> {
+pub(super) async fn silent_units(requests: &Requests, actor: &Actor, slot: &Slot) -> Checked<Vec<v1::SilentUnit>> {
+    requests.may_read(actor, Module::Agenda, Some(slot.unit), Object::Many, None).await?;
     let now = requests.consensus().clock_time();
     let units = requests.silent_units(slot)?.into_iter().map(|(unit, lasting)| {
         let since_ms = earlier(now, lasting).millis();

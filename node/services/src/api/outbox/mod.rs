@@ -6,7 +6,6 @@ pub(super) use convert::{condition, warn_of_silence};
 
 use super::convert as common;
 use super::{PublicServices, caller, images, refuse};
-use plantao_domain::audit::{Module, Object};
 use plantao_node_data::images::{Images, Kept};
 use plantao_proto::public::v1::{self, keep_file_response::Step};
 use prost::Message as _;
@@ -60,12 +59,7 @@ impl v1::outbox_service_server::OutboxService for OutboxServices {
         let (requests, slot) = (&self.common.0, common::slot(request.get_ref().slot.as_ref()).map_err(refuse)?);
         let who = caller(&request)?;
         let actor = requests.caller(&who).await.map_err(refuse)?;
-        requests
-            .seeing(&who)
-            .may_read(&actor, Module::Agenda, Some(slot.unit), Object::Many, None)
-            .await
-            .map_err(refuse)?;
-        let units = convert::silent_units(requests, &slot).map_err(refuse)?;
+        let units = convert::silent_units(&requests.seeing(&who), &actor, &slot).await.map_err(refuse)?;
         Ok(Response::new(v1::FindSilentUnitsResponse { units }))
     }
 

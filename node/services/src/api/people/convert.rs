@@ -263,7 +263,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
             name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
             slug: unit.slug,
             retired_ms: retired_ms(unit.retired_at),
-            pending: requests.pending_count(id, &row.duties().roles())?,
+            pending: requests.pending_count(id, &row)?,
             time_zone: rows::unit_zone(view, id)?.unwrap_or_default(),
         })
     });
