@@ -233,6 +233,38 @@ async fn a_node_to_kill() {
     panic!("its rows were never read: {ended:?}");
 }
 
+/// The rows on disk are older than the log, and no leader is there to say how far that is committed.
+pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world: &mut World) {
+    a_booking_goes_through(world, "jardins", 180).await;
+    let before = world.network.status("jardins").await.unwrap().applied_index;
+    ["centro", "cofre"].iter().for_each(|other| world.network.links().cut("jardins", other));
+    until("the node to be alone for a while", || async {
+        let condition = world.through("jardins").get_condition(wire::GetConditionRequest::default()).await.unwrap();
+        if !condition.confirmed && condition.lasting_ms > 2_000 { Ok(()) } else { Err(condition.lasting_ms) }
+    })
+    .await;
+    world.network.kill("jardins").await;
+    let (slow, starting) = start(world, "jardins");
+    until("the node to verify its rows", || async {
+        match world.network.admin("jardins").get_status().await {
+            Err(error) if error.code() == Some(2106) => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
+    })
+    .await;
+    slow.release();
+    let app = started(starting).await;
+    until("the rows to catch up with the log", || async {
+        let applied = app.consensus().progress().index;
+        if applied >= before { Ok(()) } else { Err((applied, before)) }
+    })
+    .await;
+    app.stop().await;
+    world.network.links().mend();
+    world.network.run_node("jardins").await;
+    world.network.digests_agree().await;
+}
+
 /// Nobody can lead or answer before the first is verified, and then that one does.
 pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(world: &mut World) {
     world.network.kill_all().await;

@@ -19,7 +19,7 @@ use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuc
 use plantao_node_raft::transport::{PeerChannels, TlsReloader, Tunnels};
 use plantao_node_services::api::Serving;
 use plantao_node_services::tasks::Supervisor;
-use plantao_node_store::storage::rebuild::{Distrust, VerifyError};
+use plantao_node_store::storage::rebuild::VerifyError;
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
 use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
@@ -39,6 +39,8 @@ use tracing::{error, info};
 /// How long requests that are under way may hold on to rows that are given up.
 const LET_GO_TIME_MAX: Duration = Duration::from_secs(10);
 const LET_GO_STEP: Duration = Duration::from_millis(20);
+/// Time for two elections, when all nodes start at once.
+const LEADER_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// Opens a node's directory and starts Raft on it; returns once its rows are verified. If that takes long, the node takes part
 /// meanwhile as far as it can, and [`Early`] goes on answering until it is dropped. `health` says then that it does not serve.
@@ -70,7 +72,7 @@ pub(super) async fn open(
             },
             task = report.fatal() => bail!("the background task {} failed", task.name()),
         };
-        let reason = match verified.context("verifying the rows was cut off")? {
+        rows = match verified.context("verifying the rows was cut off")? {
             Ok(()) => {
                 let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
                 info!(took_ms, "the rows are verified");
@@ -78,32 +80,51 @@ pub(super) async fn open(
                 let reaching = plantao_node_base::work::blocking(move || reach_log(&log, &snapshots, &*state));
                 reaching.await.context("looking for what the log lacks was cut off")?;
                 core.consensus.set_elections(true);
-                return Ok((core, Some(early)));
+                if !is_left_behind(&core).await {
+                    return Ok((core, Some(early)));
+                }
+                info!("no leader answers: replication starts anew, to apply what the log says is committed");
+                Rows::First
             }
             Err(VerifyError::File(error)) => return Err(error).context("the state cannot be verified"),
-            Err(VerifyError::Distrust(reason)) => reason,
+            Err(VerifyError::Distrust(reason)) => {
+                error!(%reason, "the rows are others than were written: they are set aside and rebuilt, and replication starts anew");
+                Rows::Rebuild(reason)
+            }
         };
-        error!(%reason, "the rows are others than were written: they are set aside and rebuilt, and replication starts anew");
         early.end(listeners).await;
         // The others would take a second count for another machine with this node's identity.
         begun = Some(core.consensus.recognition().begun());
-        rows = give_up(core, reason).await?;
+        let_go(core).await?;
     }
 }
 
-/// Ends Raft on rows that are not trusted. They are made anew only once nobody has them open.
-async fn give_up(core: Core, reason: Distrust) -> anyhow::Result<Rows> {
+/// Whether the rows lack committed entries of the log, and no leader has them applied. Raft began without knowing of that commit, so
+/// a unit that is cut off would show an old agenda, and take provisional work against it, until its link is back.
+async fn is_left_behind(core: &Core) -> bool {
+    let committed = core.log.state().committed.map_or(0, |id| id.index);
+    let until = Instant::now() + LEADER_TIME_MAX;
+    while core.consensus.progress().index < committed && core.consensus.leader_contact().is_none() {
+        if Instant::now() >= until {
+            return true;
+        }
+        sleep(LET_GO_STEP).await;
+    }
+    false
+}
+
+/// Ends Raft. The rows are opened again only once nobody has them open.
+async fn let_go(core: Core) -> anyhow::Result<()> {
     let state: Weak<dyn StateStore> = Arc::downgrade(&core.state);
     core.stop().await;
     let until = Instant::now() + LET_GO_TIME_MAX;
     while state.strong_count() > 0 {
         if Instant::now() >= until {
-            // The next start reads them again, and makes them anew.
-            bail!("the state is damaged ({reason}) and still in use; start the node again");
+            bail!("the state has to be opened anew and is still in use; start the node again");
         }
         sleep(LET_GO_STEP).await;
     }
-    Ok(Rows::Rebuild(reason))
+    Ok(())
 }
 
 /// What answers meanwhile.

@@ -179,12 +179,15 @@ async fn how_far_entries_are_committed_follows_by_itself() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     append(&wal, vec![entry(1, 0), entry(1, 1)]).await.unwrap();
-    wal.save_committed(Some(entry(1, 1).id));
     let deadline = Instant::now() + Duration::from_secs(30);
     let written = || wal.0.shared.engine.read().unwrap().as_ref().unwrap().state().committed;
-    while written() != Some(entry(1, 1).id) {
-        assert!(Instant::now() < deadline);
-        tokio::task::yield_now().await;
+    // The second commit comes after the write that the append has caused.
+    for committed in [entry(1, 0).id, entry(1, 1).id] {
+        wal.save_committed(Some(committed));
+        while written() != Some(committed) {
+            assert!(Instant::now() < deadline);
+            tokio::task::yield_now().await;
+        }
     }
 }
 

@@ -286,9 +286,11 @@ impl WatermarkWriter {
 
     /// Writes what is noted, and how far entries are committed, at most `interval` later, until closed.
     fn follow(&self, interval: Duration, shared: &Shared) {
+        // The commit of the last entries may come long after their sync. A node that restarts without a leader knows of no other.
+        let mut awaits_commit = true;
         loop {
             let pending = self.pending();
-            let pending = self.wake.wait_while(pending, |pending| !pending.dirty && !pending.closing);
+            let pending = self.wake.wait_while(pending, |pending| !pending.dirty && !pending.closing && !awaits_commit);
             let pending = pending.unwrap_or_else(PoisonError::into_inner);
             // What else is noted meanwhile shares the write.
             let pending = self.wake.wait_timeout_while(pending, interval, |pending| !pending.closing);
@@ -298,6 +300,8 @@ impl WatermarkWriter {
             if closing || shared.check().is_err() {
                 return;
             }
+            let state = shared.image().state();
+            awaits_commit = state.committed.map(|id| id.index) < state.last.map(|id| id.index);
             if let Err(error) = self.write().and_then(|()| shared.write_committed()) {
                 shared.fail(&error);
                 return;
