@@ -1,6 +1,7 @@
 //! `demo` without `--once`: the network stays up, a clinic is in it, and the screen says what to try. A node that somebody
-//! kills is shown and started again.
+//! kills is shown and started again, and a unit can be cut off ([`super::internet`]).
 
+use super::internet::Switches;
 use super::teller::{Teller, grouped, seconds};
 use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, name, open_or_create};
 use crate::local_network::{Error, LocalNetwork};
@@ -10,6 +11,7 @@ use plantao_client::import::Importer;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::pin::pin;
 use std::process::ExitCode;
@@ -54,9 +56,12 @@ pub(super) async fn stay(
     let day = if is_invented { None } else { first_day(&cluster).await };
     let welcome = super::people::invite(network, is_invented).await;
     let _pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
-    teller.line(&what_to_try(network, day.as_deref()));
+    let mut switches = Switches::new(network)?;
+    teller.line(&what_to_try(network, day.as_deref(), &switches));
+    let mut returns = BTreeMap::new();
     loop {
         tokio::time::sleep(LOOK).await;
+        switches.follow(network, teller)?;
         for at in network.fallen() {
             let node = name(network, at)?;
             // Without a majority there is none; the nodes that come back make one.
@@ -65,9 +70,12 @@ pub(super) async fn stay(
                 Ok(Err(_)) | Err(_) => "ninguém, falta maioria".to_owned(),
             };
             teller.line(&format!("{node} caiu; quem lidera: {leader}. Volta em {} s.", AWAY.as_secs()));
-            tokio::time::sleep(AWAY).await;
+            returns.insert(at, Instant::now() + AWAY);
+        }
+        let due: Vec<_> = returns.extract_if(.., |_, due| *due <= Instant::now()).collect();
+        for (at, _) in due {
             let took = network.start(at).await?;
-            teller.line(&format!("{node} de volta: pronto em {}.", seconds(took)));
+            teller.line(&format!("{} de volta: pronto em {}.", name(network, at)?, seconds(took)));
         }
     }
 }
@@ -109,7 +117,7 @@ async fn first_day(cluster: &Cluster) -> Option<String> {
     plantao_client::time::format_rfc3339(start_ms)?.get(..10).map(str::to_owned)
 }
 
-fn what_to_try(network: &LocalNetwork, day: Option<&str>) -> String {
+fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
     let tool = match beside.filter(|tool| tool.is_file()) {
         Some(tool) => tool.display().to_string(),
@@ -145,6 +153,7 @@ fn what_to_try(network: &LocalNetwork, day: Option<&str>) -> String {
         );
         text.push_str(&row);
     }
+    text.push_str(&switches.what_to_try(&plantao));
     text.push_str(&format!("\nArquivos em {}. Ctrl-C para parar.", network.directory().display()));
     text
 }

@@ -6,11 +6,13 @@
 //! asked as a program would ([`crate::local_network`]).
 
 mod charts;
+mod cut_off;
 mod damage;
 mod drill;
 mod figures;
 mod foreground;
 mod images;
+mod internet;
 mod pages;
 mod people;
 mod proof;
@@ -117,16 +119,24 @@ async fn open_or_create(
     network: &mut Option<LocalNetwork>,
 ) -> anyhow::Result<bool> {
     let program = std::env::current_exe().context("cannot find this program's own file")?;
-    if LocalNetwork::exists(directory) {
-        let opened = network.insert(LocalNetwork::open(directory, program, settings())?);
-        opened.start_all().await?;
-        opened.settle().await?;
-        return Ok(false);
-    }
     let cluster = CLUSTER.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let wanted = NetworkOptions { settings: settings(), ..NetworkOptions::clinic(program, cluster, options.timers) };
-    *network = Some(LocalNetwork::create(directory, &wanted).await?);
-    Ok(true)
+    let is_new = !LocalNetwork::exists(directory);
+    let network = network.insert(match is_new {
+        true => LocalNetwork::begin(directory, &wanted)?,
+        false => LocalNetwork::open(directory, wanted.program.clone(), settings())?,
+    });
+    // A visitor may cut a unit off at any time.
+    if !options.once {
+        network.use_relays();
+    }
+    if is_new {
+        network.populate(&wanted.nodes).await?;
+    } else {
+        network.start_all().await?;
+        network.settle().await?;
+    }
+    Ok(is_new)
 }
 
 /// The files to import: those that were named, or a synthetic clinic.

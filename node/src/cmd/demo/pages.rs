@@ -19,22 +19,24 @@ pub(super) fn start(
         teller.line("\nPara ver também a página: cargo build --release --bin plantao-web");
         return Ok(Vec::new());
     };
-    let units: Vec<&Node> = network.nodes().iter().filter(|node| node.spec().keyed).collect();
+    let units: Vec<(usize, &Node)> = network.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed).collect();
     let mut addresses = Vec::new();
     for nth in (0..).take(units.len()) {
         addresses.push((free_address(7_480 + nth)?, free_address(7_443 + nth)?));
     }
     let (mut pages, day) = (Vec::new(), day.map(|day| format!("?dia={day}")).unwrap_or_default());
     teller.line("\nNo navegador:");
-    for (at, (node, (http, https))) in units.iter().zip(&addresses).enumerate() {
-        let next = (at + 1) % units.len();
+    for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
+        let next = (nth + 1) % units.len();
+        // A page stands in its unit: without internet it cannot reach the other unit's node either.
+        let other_node = network.public_from(*at, units[next].0)?.to_string();
         let mut command = Command::new(&program);
         command
             .arg("--dir")
             .arg(node.directory().join("web"))
             .arg("--identity")
             .arg(network.context(PAGE_IDENTITY).cert);
-        command.args(["--node", &node.public(), "--node", &units[next].public(), "--http", http, "--https", https]);
+        command.args(["--node", &node.public(), "--node", &other_node, "--http", http, "--https", https]);
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
         pages.push(command.stdout(Stdio::null()).kill_on_drop(true).spawn()?);
         teller

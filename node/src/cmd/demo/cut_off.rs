@@ -1,0 +1,219 @@
+//! The part of the story in which a unit loses its internet, works on, and delivers that work afterwards.
+
+use super::figures::{Figures, millis};
+use super::samples;
+use super::teller::{Teller, seconds};
+use crate::local_network::LocalNetwork;
+use anyhow::{Context as _, ensure};
+use bytes::Bytes;
+use futures_util::TryStreamExt as _;
+use plantao_client::images::{NewImage, upload_id};
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::time::unix_ms;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+/// The node that is cut off, and the short name of its unit.
+const UNIT: &str = "jardins";
+const OTHER_UNIT: &str = "centro";
+/// A clinic waits 10 s, so that an election does not make work provisional.
+const SOONER: &str = "outbox.after=1s";
+const DELIVERY_MAX: Duration = Duration::from_secs(30);
+/// For a slow machine.
+const WAIT_MAX: Duration = Duration::from_secs(120);
+const LOOK_PAUSE: Duration = Duration::from_millis(50);
+const NOTE: &[u8] = br#"{"resourceType":"ClinicalImpression","status":"completed","summary":"Atendida sem internet."}"#;
+
+/// What the unit did while it was alone.
+struct Work {
+    patient: Id,
+    booking_request: Id,
+    note: Id,
+    image: Id,
+    photograph: Bytes,
+    /// Whether every answer said that it is provisional.
+    is_provisional: bool,
+}
+
+/// Tells it.
+pub(super) async fn tell(
+    network: &mut LocalNetwork,
+    cluster: &Cluster,
+    figures: &mut Figures,
+    teller: &Teller,
+) -> anyhow::Result<()> {
+    teller.step(&format!("{UNIT} fica sem internet e continua trabalhando"));
+    restart_with_relays(network).await?;
+    let (at, inside) = through(network, cluster, UNIT)?;
+    let (inside, outside) = (inside.accepting_provisional(), through(network, cluster, OTHER_UNIT)?.1);
+    let slot = free_slot(&inside).await?;
+    let unit = Id::from_wire(&slot.unit_id)?;
+
+    network.cut_off(at)?;
+    wait_for(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
+    let work = Box::pin(work_alone(&inside, unit, &slot)).await?;
+    let text = format!("{UNIT}, sem internet, aceitou como provisórios: paciente, agendamento, evolução e foto");
+    teller.line(&format!("   {text}"));
+    figures.claim("provisional_work_accepted", work.is_provisional, text);
+    let rival = booking(register(&outside, unit, "Rita Campos").await?.0, &slot)?;
+    outside.book(rival.clone()).await?;
+    teller.line(&format!("   enquanto isso, {OTHER_UNIT} confirmou o mesmo horário da mesma profissional"));
+
+    network.reconnect(at)?;
+    let took = wait_for(&inside, "to deliver", |outbox| outbox.requests + outbox.files == 0).await?;
+    teller.line(&format!("   a internet voltou: tudo entregue em {}", seconds(took)));
+    let goal = format!("trabalho provisório entregue em {} (meta 30 s)", seconds(took));
+    figures.goal("delivery_ms", millis(took), millis(DELIVERY_MAX), goal);
+
+    let text = format!("{OTHER_UNIT} lê a evolução e a foto que {UNIT} fez sem internet, byte a byte");
+    let has_arrived = has_arrived(&outside, &work).await?;
+    figures.claim("provisional_work_delivered", has_arrived, text);
+    let request = v1::ListPendingRequest { unit_id: unit.to_wire(), ..Default::default() };
+    let mut items: Vec<v1::Pending> = outside.pending(request).try_collect().await?;
+    // A network that is kept has the items of earlier stories too.
+    let since_ms = slot.start_ms;
+    items.retain(|item| item.opened_ms >= since_ms);
+    let is_one = matches!(&items[..], [item] if item.id == work.booking_request.to_wire());
+    let request = v1::GetAppointmentRequest { appointment_id: rival.appointment_id, ..Default::default() };
+    let confirmed = outside.get_appointment(request).await?.appointment.unwrap_or_default();
+    let text = format!("o agendamento confirmado ficou; pendências em {UNIT}: {}", items.len());
+    teller.line(&format!("   {text}"));
+    figures.claim("collision_is_pending", is_one && confirmed.version == 1, text);
+    Ok(network.settle().await?)
+}
+
+/// The other scenes run without relays, which would cost time in their figures.
+async fn restart_with_relays(network: &mut LocalNetwork) -> anyhow::Result<()> {
+    network.stop_all().await?;
+    network.use_relays();
+    network.set([super::settings(), vec![SOONER.to_owned()]].concat());
+    network.start_all().await?;
+    Ok(network.settle().await?)
+}
+
+/// A node's position, and the network through that node alone.
+fn through(network: &LocalNetwork, cluster: &Cluster, name: &str) -> anyhow::Result<(usize, Cluster)> {
+    let at = network.nodes().iter().position(|node| node.name() == name).context("a unit's node is missing")?;
+    Ok((at, cluster.only(&network.nodes()[at].public()).context("a unit is not among the endpoints")?))
+}
+
+/// The next half hour of a new professional in a new room. An imported clinic may lack the unit itself.
+async fn free_slot(cluster: &Cluster) -> anyhow::Result<v1::Slot> {
+    let start_ms = unix_ms(SystemTime::now());
+    let request = v1::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
+    let units: Vec<v1::Unit> = cluster.units(request).try_collect().await?;
+    let unit_id = match units.into_iter().find(|unit| unit.slug == UNIT) {
+        Some(unit) => unit.id,
+        None => {
+            let id = Id::random()?.to_wire();
+            let unit = v1::Unit { id: id.clone(), slug: UNIT.into(), name: "Jardins".into(), ..Default::default() };
+            cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(unit) }).await?;
+            id
+        }
+    };
+    let (practitioner_id, room_id) = (Id::random()?.to_wire(), Id::random()?.to_wire());
+    let practitioner = Some(v1::Practitioner {
+        id: practitioner_id.clone(),
+        unit_id: unit_id.clone(),
+        name: "Clara Menezes".into(),
+        ..Default::default()
+    });
+    cluster.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
+    let room = v1::Room { id: room_id.clone(), unit_id: unit_id.clone(), name: "Anexo".into(), ..Default::default() };
+    cluster.register_room(v1::RegisterRoomRequest { header: None, room: Some(room) }).await?;
+    // The node must have both before its link falls.
+    cluster.list_rooms(v1::ListRoomsRequest { read: Some(LINEARIZABLE), ..Default::default() }).await?;
+    Ok(v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms: start_ms + 30 * 60_000 })
+}
+
+/// Gives how long the node took.
+async fn wait_for(
+    node: &Cluster,
+    what: &str,
+    condition: impl Fn(&v1::OutboxCondition) -> bool,
+) -> anyhow::Result<Duration> {
+    let began = Instant::now();
+    while !node.get_condition(v1::GetConditionRequest::default()).await?.outbox.is_some_and(|it| condition(&it)) {
+        ensure!(began.elapsed() < WAIT_MAX, "waited {} s in vain for {UNIT} {what}", WAIT_MAX.as_secs());
+        tokio::time::sleep(LOOK_PAUSE).await;
+    }
+    Ok(began.elapsed())
+}
+
+async fn work_alone(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyhow::Result<Work> {
+    let (patient, registered) = register(node, unit, "Marta Queiroz").await?;
+    let booked = node.book(booking(patient, slot)?).await?;
+    let (note, consent, image) = (Id::random()?, Id::random()?, Id::random()?);
+    let request = v1::AddRecordRequest {
+        header: None,
+        record_id: note.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        kind: "ClinicalImpression".into(),
+        authored_ms: slot.start_ms,
+        document: NOTE.into(),
+    };
+    let noted = node.add_record(request).await?;
+    let request = v1::GrantConsentRequest {
+        consent_id: consent.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        purposes: vec![v1::Purpose::ClinicalImages.into()],
+        document: "Termo assinado em papel.".into(),
+        ..Default::default()
+    };
+    let granted = node.grant_consent(request).await?;
+    let description = NewImage {
+        upload_id: upload_id(image),
+        image_id: image,
+        patient_id: patient,
+        unit_id: unit,
+        visit_id: None,
+        consent_id: consent,
+        kind: "before".into(),
+        media_type: v1::MediaType::Jpeg,
+        taken_ms: slot.start_ms,
+        name: String::new(),
+        remarks: String::new(),
+    };
+    let photograph = samples::photograph(80)?;
+    let kept = node.put_image(&description, Arc::new(photograph.clone()), |_| {}).await?;
+    let is_provisional = [&registered, &booked, &noted, &granted].iter().all(|written| written.is_provisional)
+        && kept.image.is_some_and(|image| image.provisional);
+    Ok(Work { patient, booking_request: booked.request_id, note, image, photograph, is_provisional })
+}
+
+async fn has_arrived(node: &Cluster, work: &Work) -> anyhow::Result<bool> {
+    let note = node.get_record(v1::GetRecordRequest { record_id: work.note.to_wire(), ..Default::default() }).await?;
+    let mut photograph = Vec::new();
+    let request = v1::ReadImageRequest { image_id: work.image.to_wire(), ..Default::default() };
+    node.read_image(request, |piece| {
+        photograph.extend_from_slice(&piece);
+        Ok(())
+    })
+    .await?;
+    let is_in_chart = note.head.is_some_and(|head| head.patient_id == work.patient.to_wire());
+    Ok(is_in_chart && note.document == NOTE && photograph == work.photograph)
+}
+
+async fn register(node: &Cluster, unit: Id, name: &str) -> anyhow::Result<(Id, plantao_client::Written)> {
+    let patient = Id::random()?;
+    let request = v1::RegisterPatientRequest {
+        header: None,
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        demographics: Some(v1::Demographics { name: name.into(), ..Default::default() }),
+    };
+    Ok((patient, node.register_patient(request).await?))
+}
+
+fn booking(patient: Id, slot: &v1::Slot) -> anyhow::Result<v1::BookRequest> {
+    Ok(v1::BookRequest {
+        appointment_id: Id::random()?.to_wire(),
+        patient_id: patient.to_wire(),
+        slot: Some(slot.clone()),
+        ..Default::default()
+    })
+}

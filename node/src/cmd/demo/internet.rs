@@ -1,0 +1,72 @@
+//! The visitor's switch for each unit's internet: a node is cut off while a file of its name is in the folder
+//! `sem-internet`. A file, and not a key, because the demonstration may run without a terminal.
+
+use super::teller::Teller;
+use crate::local_network::{LocalNetwork, Node};
+use anyhow::Context as _;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+const FOLDER: &str = "sem-internet";
+/// The unit of the examples.
+const UNIT: &str = "jardins";
+
+pub(super) struct Switches {
+    folder: PathBuf,
+    /// Positions of the nodes that are cut off.
+    off: BTreeSet<usize>,
+}
+
+impl Switches {
+    /// Every start begins with all links whole.
+    pub(super) fn new(network: &LocalNetwork) -> anyhow::Result<Self> {
+        let switches = Self { folder: network.directory().join(FOLDER), off: BTreeSet::new() };
+        let folder = switches.folder.display();
+        std::fs::create_dir_all(&switches.folder).with_context(|| format!("cannot make {folder}"))?;
+        for file in network.nodes().iter().map(|node| switches.file(node)).filter(|file| file.exists()) {
+            std::fs::remove_file(&file).with_context(|| format!("cannot remove {}", file.display()))?;
+        }
+        Ok(switches)
+    }
+
+    pub(super) fn what_to_try(&self, plantao: &str) -> String {
+        let file = self.folder.join(UNIT);
+        let file = file.display();
+        format!(
+            "\nTire a internet de uma unidade: ela continua trabalhando.\n  \
+             # em 10 s, a página de {UNIT} diz PODE TRABALHAR, PROVISÓRIO\n  \
+             touch {file}\n  \
+             # nela, agende, escreva e fotografe; na página de centro, ocupe o mesmo horário da mesma profissional\n  \
+             {plantao} outbox\n  \
+             # a internet volta: tudo é entregue, e o horário disputado vira uma Pendência em {UNIT}\n  \
+             rm {file}\n"
+        )
+    }
+
+    /// Cuts and mends links as the files say.
+    pub(super) fn follow(&mut self, network: &LocalNetwork, teller: &Teller) -> anyhow::Result<()> {
+        let nodes = network.nodes().iter().enumerate();
+        let off: BTreeSet<usize> = nodes.filter(|(_, node)| self.file(node).exists()).map(|(at, _)| at).collect();
+        if off == self.off {
+            return Ok(());
+        }
+        for &at in self.off.difference(&off) {
+            network.reconnect(at)?;
+            teller.line(&format!("{} tem internet de novo.", super::name(network, at)?));
+        }
+        // A node that came back has also mended its links to those that stay cut off.
+        for &at in &off {
+            network.cut_off(at)?;
+        }
+        for &at in off.difference(&self.off) {
+            let node = &network.nodes()[at];
+            teller.line(&format!("{} está sem internet. Para religar: rm {}", node.name(), self.file(node).display()));
+        }
+        self.off = off;
+        Ok(())
+    }
+
+    fn file(&self, node: &Node) -> PathBuf {
+        self.folder.join(node.name())
+    }
+}
