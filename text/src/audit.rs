@@ -17,6 +17,7 @@ const KEYS: &[(&str, &str)] = &[
     ("images", "imagens"),
     ("documents", "documentos"),
     ("unit_documents", "documentos da unidade"),
+    ("pending", "pendência"),
     // What was done.
     ("read", "consultou"),
     ("create", "criou"),
@@ -42,6 +43,7 @@ const KEYS: &[(&str, &str)] = &[
     ("reset", "redefiniu"),
     ("review", "revisou"),
     ("emergency", "abriu em emergência"),
+    ("hold", "abriu pendência"),
     ("block", "alterou bloqueio"),
     ("person", "pessoa"),
     ("people", "pessoas"),

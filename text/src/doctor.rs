@@ -32,6 +32,7 @@ static SUBJECTS: &[(&str, &str, &str)] = &[
     ("D24", "identidade do nó", "identity of the node"),
     ("D25", "criptografia do disco", "volume of the data"),
     ("D26", "página web", "web page"),
+    ("D27", "trabalho sem internet", "work without internet"),
     ("D31", "seu certificado", "own credentials"),
     ("D32", "seu relógio", "own clock"),
     ("D33", "endereços", "endpoints"),
@@ -349,6 +350,32 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "silent",
         "a página em {0} parou ou não consegue usar o nó",
         "no computador dela, veja o motivo: journalctl -u plantao-web; se foi desativada de propósito: plantao notice retire-page --help",
+    ),
+    ("D27", "ok", "se ficar isolado, este nó aceita o trabalho de {0}", ""),
+    ("D27", "none", "este nó não aceita trabalho provisório; plantao outbox mostra o motivo", ""),
+    (
+        "D27",
+        "no-unit",
+        "este nó não é de nenhuma unidade e, isolado, só permitiria consultas; unidades sem nó: {0}",
+        "informe o nome curto da unidade em outbox.unit e reinicie o nó; se ele não fica em uma unidade, defina outbox.accept_for como 0s",
+    ),
+    (
+        "D27",
+        "unreadable",
+        "a caixa de saída deste nó ainda está carregando ou não pode ser lida",
+        "se continuar, confira o disco e o dono da pasta outbox no diretório de dados; não a apague",
+    ),
+    (
+        "D27",
+        "stopped",
+        "este nó não aceita mais trabalho provisório",
+        "restabeleça a conexão; plantao outbox mostra o motivo",
+    ),
+    (
+        "D27",
+        "mirror",
+        "não é possível gravar o espelho da caixa de saída",
+        "confira o disco e as permissões de outbox.mirror",
     ),
 ];
 

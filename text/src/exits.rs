@@ -18,6 +18,7 @@ pub const fn meaning(lang: Lang, code: u8) -> &'static str {
         10 => ("funcionou, mas a meta não foi cumprida", "ran fine, goal not met"),
         11 => ("já em uso", "busy: somebody else holds it"),
         12 => ("sem conexão", "cannot connect"),
+        13 => ("provisório: gravado só em um nó", "provisional: saved on one node only"),
         124 => ("resultado desconhecido: pode ter sido feito", "outcome unknown: it may have been done"),
         130 => ("interrompido", "interrupted"),
         _ => ("", ""),

@@ -28,6 +28,7 @@ pub mod links;
 pub mod machines;
 pub mod members;
 pub mod notices;
+pub mod outbox;
 mod pairs;
 pub mod protection;
 mod pt_br;

@@ -31,21 +31,21 @@ crate::sentences::sentences! {
     silent() = "sem resposta", "no answer";
     heading() = "Conexões entre os nós:", "Links between the nodes:";
     hub(name) =
-        "▲ As unidades só se alcançam por meio de {name}: se ele parar, elas ficam só com a consulta → encaminhe a porta 7402 \
+        "▲ As unidades só se alcançam por meio de {name}: se ele parar, elas passam ao modo provisório → encaminhe a porta 7402 \
          para uma unidade, use IPv6 ou inclua um segundo computador com endereço público",
-        "▲ The units reach each other only through {name}: if it stops, they can only read → forward port 7402 to one unit, use \
-         IPv6, or add a second machine with a public address";
+        "▲ The units reach each other only through {name}: if it stops, they can only work provisionally → forward port 7402 to one \
+         unit, use IPv6, or add a second machine with a public address";
     hub_of_some(name, others) =
-        "▲ Se {name} parar, só consulta em: {others} → encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua \
+        "▲ Se {name} parar, modo provisório em: {others} → encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua \
          um segundo computador com endereço público",
-        "▲ If {name} stops, these can only read: {others} → forward port 7402 to a voting unit, use IPv6 in all units, or add a \
-         second machine with a public address";
+        "▲ If {name} stops, these can only work provisionally: {others} → forward port 7402 to a voting unit, use IPv6 in all \
+         units, or add a second machine with a public address";
     out_of_sight() =
         "▲ Nenhum computador com endereço público responde, e sem ele as unidades atrás de NAT não aparecem aqui: elas podem estar \
          funcionando → recupere primeiro o computador público, e não use plantao quorum recover",
         "▲ No machine with a public address answers, and without one the units behind NAT cannot be seen from here: they may be \
          running → bring the public machine back first, and do not use plantao quorum recover";
     hub_during_cut(name) =
-        "▲ Enquanto isso, o tráfego passa por {name}: se ele também parar, unidades ficam só com a consulta.",
-        "▲ Meanwhile the traffic goes through {name}: if it stops too, units can only read.";
+        "▲ Enquanto isso, o tráfego passa por {name}: se ele também parar, unidades passam ao modo provisório.",
+        "▲ Meanwhile the traffic goes through {name}: if it stops too, units can only work provisionally.";
 }

@@ -16,7 +16,10 @@ impl Trouble {
     /// A node does not answer the leader. `spare` is the number of voters that may still fail.
     #[must_use]
     pub fn silent_unit(name: &str, spare: usize) -> Self {
-        let can_work = format!("Sim, nas outras unidades. Em {name}, use outra unidade ou anote em papel.");
+        let can_work = format!(
+            "Sim, nas outras unidades. Se só a internet caiu, {name} continua em modo provisório, e a página de lá avisa. Se a \
+             página não salva, use outra unidade ou anote em papel."
+        );
         Self::silent(name, &can_work, spare)
     }
 
@@ -27,12 +30,12 @@ impl Trouble {
     }
 
     fn silent(name: &str, can_work: &str, spare: usize) -> Self {
-        let risk = if spare == 0 { " Se mais um computador parar, nada é gravado." } else { "" };
+        let risk = if spare == 0 { " Se mais um computador parar, nada é confirmado." } else { "" };
         Self {
             title: format!("{name} não responde"),
-            can_work: format!("{can_work} Nenhum dado se perdeu.{risk}"),
+            can_work: format!("{can_work} Nenhum dado confirmado se perdeu.{risk}"),
             what_to_do: format!(
-                "Confira a energia e a internet de {name}. Se o computador se perdeu, a TI o substitui:\n\
+                "Confira a energia e a internet de {name}. Se o computador se perdeu, guarde o disco, e a TI o substitui:\n\
                  plantao member replace {name} --invite --reason perdido"
             ),
         }
@@ -42,10 +45,10 @@ impl Trouble {
     #[must_use]
     pub fn cut_link([one, other]: [&str; 2], stranded: Option<&str>, hubs: &[String]) -> Self {
         let works = match stranded {
-            Some(name) => format!("Sim, menos em {name}: lá, use outra unidade ou anote em papel."),
+            Some(name) => format!("Sim. Em {name}, o trabalho fica provisório até a conexão voltar."),
             None => "Sim, em todas as unidades.".to_owned(),
         };
-        let risks = hubs.iter().map(|hub| format!(" Se {hub} também parar, unidades ficam só com a consulta."));
+        let risks = hubs.iter().map(|hub| format!(" Se {hub} também parar, unidades passam ao modo provisório."));
         Self {
             title: format!("a conexão entre {one} e {other} caiu"),
             can_work: format!("{works} Nenhum dado se perdeu.{}", String::from_iter(risks)),
@@ -80,7 +83,8 @@ impl Trouble {
                 format!("{sender} perdeu o contato com {}", silent.join(", "))
             },
             can_work: format!(
-                "Provavelmente só para consulta: anote em papel. Se a falha é só na conexão de {sender}, as outras unidades trabalham."
+                "Sim, em modo provisório, onde a página diz PODE TRABALHAR. Onde ela não salva, anote em papel. Se a falha é só na \
+                 conexão de {sender}, as outras unidades trabalham normalmente."
             ),
             what_to_do: "Ligue para as unidades e confira a energia e a internet. A TI começa por: plantao status"
                 .to_owned(),
@@ -93,8 +97,8 @@ impl Trouble {
         Self {
             title: format!("{sender} perdeu o contato com {hub}, por onde alcança as outras unidades"),
             can_work: format!(
-                "Provavelmente só para consulta, em todas as unidades: anote em papel. Se a falha é só na conexão de {sender}, as \
-                 outras unidades trabalham. Nenhum dado se perdeu."
+                "Sim, em modo provisório, onde a página diz PODE TRABALHAR. Onde ela não salva, anote em papel. Se a falha é só na \
+                 conexão de {sender}, as outras unidades trabalham normalmente. Nenhum dado se perdeu."
             ),
             what_to_do: format!("Peça à TI para pôr {hub} de volta no ar. Ela começa por: plantao status"),
         }
@@ -107,6 +111,36 @@ impl Trouble {
             title: "há acesso de emergência a revisar".to_owned(),
             can_work: "Sim.".to_owned(),
             what_to_do: "Leia o motivo na página Pessoas.".to_owned(),
+        }
+    }
+
+    /// Provisional work of the unit `name` waits for a person.
+    #[must_use]
+    pub fn pending_items(name: &str) -> Self {
+        Self {
+            title: format!("{name} tem pendências a resolver"),
+            can_work:
+                "Sim. Mas parte do que foi feito sem internet não entrou, e um paciente pode estar contando com um \
+                       horário que não tem."
+                    .to_owned(),
+            what_to_do: format!(
+                "Peça à equipe de {name} que abra a página Pendências e resolva cada item. A TI vê a lista em: plantao pending"
+            ),
+        }
+    }
+
+    /// The node `name` has a majority again, and delivers nothing.
+    #[must_use]
+    pub fn outbox_stalled(name: &str) -> Self {
+        Self {
+            title: format!("{name} não está enviando o trabalho feito sem internet"),
+            can_work: format!(
+                "Sim. Mas o que aparece como “a confirmar” em {name} ainda não chegou às outras unidades."
+            ),
+            what_to_do: format!(
+                "Não troque o computador de {name} nem apague as fotos originais. Encaminhe à TI (PLT-2120):\n\
+                 plantao outbox --node {name}"
+            ),
         }
     }
 

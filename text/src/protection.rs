@@ -117,9 +117,9 @@ fn line(
 
 fn depends_on(Hub { name, strands }: &Hub) -> Line {
     let detail = match strands {
-        Some(names) => format!("Se {name} parar, só consulta em: {}.", names.join(", ")),
+        Some(names) => format!("Se {name} parar, modo provisório em: {}.", names.join(", ")),
         None => {
-            format!("As unidades só se alcançam por meio de {name}. Se {name} parar, elas ficam só com a consulta.")
+            format!("As unidades só se alcançam por meio de {name}. Se {name} parar, elas passam ao modo provisório.")
         }
     };
     let advice = "Peça à TI uma segunda via: uma porta encaminhada em uma unidade, IPv6 ou um segundo computador com \

@@ -7,6 +7,7 @@ use super::{Finding, Lang, Named, Say, Word, faults};
 pub(crate) const fn word(word: Word) -> &'static str {
     match word {
         Word::Archive(word) => word.say(Lang::PtBr),
+        Word::Outbox(word) => word.say(Lang::PtBr),
         Word::See(word) => super::see::word(Lang::PtBr, word),
         Word::Lead(word) => word.text(Lang::PtBr),
         Word::AccessRole => "perfil",

@@ -205,8 +205,9 @@ fn notice(network: &Network) -> Page {
          ## Se o sistema parar de salvar\n\n\
          1. **Espere dez segundos e tente uma vez de novo.** Quase sempre outra unidade já assumiu.\n\
          2. Se aparecer \"resultado desconhecido\", **não repita**: abra a agenda e veja se o horário ficou marcado.\n\
-         3. Continue consultando a agenda: ela abre mesmo quando o sistema não salva.\n\
-         4. Se passar de dois minutos, anote em papel: nome, telefone, profissional, horário **e a hora da anotação**. \
+         3. Se a página diz **PODE TRABALHAR, PROVISÓRIO**, continue trabalhando: o que aparece como *a confirmar* segue para as \
+         outras unidades quando a conexão voltar.\n\
+         4. Se a página diz **SÓ CONSULTA**, ou não abre, por mais de dois minutos, anote em papel: nome, telefone, profissional, horário **e a hora da anotação**. \
          Diga \"vou confirmar por telefone\". Não prometa encaixes.\n\
          5. Ligue para quem está de plantão:\n\n{}\n\
          ## O que nunca fazer\n\n\
@@ -214,9 +215,11 @@ fn notice(network: &Network) -> Page {
          - Apagar fotos da câmera ou do celular antes de o sistema dizer que estão guardadas.\n\
          - Marcar duas vezes \"para garantir\".\n\n\
          ## Quando o sistema voltar\n\n\
-         Quem está de plantão avisa. Lance o que anotou em papel, na ordem da hora anotada. Se o horário já tiver outro \
+         Quem está de plantão avisa. Abra a página Pendências e resolva o que houver nela. Lance o que anotou em papel, na ordem da hora anotada. Se o horário já tiver outro \
          paciente, o sistema recusa: ligue para os dois e combine.\n\n\
          ## Avisos prontos (copiar e colar)\n\n\
+         > Estamos sem contato com as outras unidades desde ___:___. Continuem trabalhando: o que fica *a confirmar* é enviado \
+         quando a conexão voltar.\n\n\
          > O sistema está só para consulta desde ___:___. A agenda abre normalmente. Novos horários: anotem em papel e \
          confirmem por telefone. Nada do que já foi salvo se perdeu. Próximo aviso às ___:___.\n\n\
          > O sistema voltou às ___:___. Podem salvar normalmente. Lancem agora o que foi anotado em papel.\n",
@@ -357,7 +360,7 @@ fn majority(network: &Network) -> Page {
          Aparece \"SEM QUÓRUM\". Avise as unidades (`aviso-a-equipe.md`) antes de continuar.\n\n\
          ## O que fazer\n\
          1. **Ligue os votantes que pararam.** Basta chegar a {}: ligar um computador ou restabelecer a internet resolve, sem \
-         perder nada. Espere por isso enquanto houver esperança: a clínica funciona em papel.\n\
+         perder nada. Espere por isso enquanto houver esperança: as unidades com nó ligado trabalham em modo provisório.\n\
          2. Só se os outros se perderam de vez (incêndio, furto, discos queimados), e as duas pessoas concordam: recupere a rede \
          com o nó que sobrou. Você **pode perder o que foi confirmado por último**; o comando diz quanto e pergunta antes de \
          agir. Com o nó que sobrou no lugar de {survivor}:\n\n\

@@ -2,6 +2,7 @@
 
 use crate::LeadWord;
 use crate::archive::ArchiveWord;
+use crate::outbox::OutboxWord;
 use crate::see::SeeWord;
 
 /// A column, a field, a state: one or two words.
@@ -197,10 +198,17 @@ pub enum Word {
     See(SeeWord),
     Archive(ArchiveWord),
     Lead(LeadWord),
+    Outbox(OutboxWord),
 }
 
 impl From<ArchiveWord> for Word {
     fn from(word: ArchiveWord) -> Self {
         Self::Archive(word)
+    }
+}
+
+impl From<OutboxWord> for Word {
+    fn from(word: OutboxWord) -> Self {
+        Self::Outbox(word)
     }
 }
