@@ -58,6 +58,10 @@ pub(crate) enum Command {
     /// E-mail about incidents, and the monthly report
     #[command(subcommand)]
     Notice(cmd::notice::NoticeCommand),
+    /// Show the provisional work that waits on each node
+    Outbox(cmd::outbox::OutboxArgs),
+    /// List provisional work that the network could not apply, and that waits for a person
+    Pending(cmd::pending::PendingArgs),
     /// Compare the copies of all nodes
     Digest(cmd::digest::DigestArgs),
     /// The majority of the voters
@@ -149,14 +153,16 @@ impl Command {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
             crate::context::follow_members(&session.global).await;
         }
-        cause::run(self.needs(), session, self.dispatch(session)).await
+        cause::run(self.needs(session), session, self.dispatch(session)).await
     }
 
-    fn needs(&self) -> Needs {
+    fn needs(&self, session: &Session) -> Needs {
         use Command::*;
         match self {
             Watch(_) | Import(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_)
             | Unit(_) | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
+            Outbox(args) => args.needs(),
+            Pending(args) => args.needs(session),
             Member(_) | Token(_) | Switchover(_) | Failback(_) | History(_) | Notice(_) => Needs::Leader,
             Pki(cmd::pki::PkiCommand::Admit(_) | cmd::pki::PkiCommand::List { dir: None, .. }) => Needs::AdminPorts,
             Pki(_)
@@ -175,6 +181,8 @@ impl Command {
         match self {
             Self::Person(command) => Box::pin(cmd::person::run(command, session)),
             Self::Notice(command) => Box::pin(cmd::notice::run(command, session)),
+            Self::Outbox(args) => Box::pin(cmd::outbox::run(args, session)),
+            Self::Pending(args) => Box::pin(cmd::pending::run(args, session)),
             Self::Status(args) => Box::pin(cmd::status::run(args, session)),
             Self::Top => Box::pin(cmd::top::run(session)),
             Self::Health => Box::pin(cmd::health::run(session)),

@@ -126,6 +126,7 @@ fn is_electing(knocks: &[(String, Knock)]) -> bool {
 /// Asks all nodes at once. Empty if the context cannot be used, which the command itself reports.
 async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
     let Ok(cluster) = session.cluster_with(|_| 1) else { return Vec::new() };
+    let cluster = if session.global.provisional { cluster.accepting_provisional() } else { cluster };
     // One attempt for each address.
     let cluster = &cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
     let addresses = match needs {
@@ -172,9 +173,10 @@ pub(crate) fn hung_after(cluster: &Cluster, patience: Duration, quickest: Durati
 async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> Knock {
     let led = |is_led| if is_led { Knock::Works } else { Knock::NoLeader };
     let answer = match cluster.only(address).filter(|_| needs == Needs::PublicPort) {
-        Some(node) => {
-            node.get_condition(GetConditionRequest::default()).await.map(|condition| led(condition.confirmed))
-        }
+        Some(node) => node.get_condition(GetConditionRequest::default()).await.map(|condition| {
+            let has_forecast = condition.outbox.is_some_and(|outbox| outbox.signs_in);
+            led(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
+        }),
         None => cluster.admin_nodes()[at]
             .get_health()
             .await

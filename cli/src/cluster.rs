@@ -2,9 +2,12 @@
 //! what to tell. Only this file calls the public services of the client.
 
 use crate::failure::Failure;
+use futures_util::TryStreamExt as _;
+use futures_util::future::join_all;
 use plantao_client::error::Error;
 use plantao_client::id::Id;
-use plantao_client::services::RestorePlan;
+use plantao_client::retry::RetryPolicy;
+use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, RestorePlan};
 use plantao_client::{Cluster, Written};
 pub(crate) use plantao_proto::public::v1::find_patients_request::By as Find;
 use plantao_proto::public::v1::{self, AsOf, ReadOptions};
@@ -166,12 +169,20 @@ writes! {
     grant_consent(GrantConsentRequest);
     /// Revokes a consent.
     revoke_consent(RevokeConsentRequest);
+    /// Applies or discards a pending item.
+    resolve_pending(ResolvePendingRequest);
 }
 
 impl ClusterCalls {
     /// Reads through `cluster` as `read` says.
     pub(crate) fn new(cluster: Cluster, read: ReadOptions) -> Self {
         Self { cluster, read }
+    }
+
+    /// The same calls, opted in to provisional work. Reads show the forecast where the node has one.
+    pub(crate) fn accepting_provisional(&self) -> Self {
+        let read = if self.read == LINEARIZABLE { FRESHEST } else { self.read };
+        Self { cluster: self.cluster.accepting_provisional(), read }
     }
 
     /// The client's own view, for work that the client does as a whole.
@@ -289,6 +300,39 @@ impl ClusterCalls {
         Ok(self.cluster.verify_image(request).await?)
     }
 
+    /// The open pending items that the caller may see, without content.
+    pub(crate) async fn pending_items(&self, unit: Option<Id>) -> Result<Vec<v1::Pending>, Failure> {
+        let request = v1::ListPendingRequest { read: Some(self.read), unit_id: wire(unit), ..Default::default() };
+        self.cluster.pending(request).try_collect().await.map_err(Failure::of_outbox)
+    }
+
+    /// One open pending item; with `content` both of its sides, and then audited.
+    pub(crate) async fn pending_item(&self, id: Id, content: bool) -> Result<Option<v1::Pending>, Failure> {
+        let request =
+            v1::ListPendingRequest { read: Some(self.read), pending_id: id.to_wire(), content, ..Default::default() };
+        Ok(self.cluster.list_pending(request).await.map_err(Failure::of_outbox)?.items.pop())
+    }
+
+    /// What became of provisional requests, in their order. Only the node that took a request knows that it still waits, so
+    /// every node is asked if the first one does not know them all.
+    pub(crate) async fn results(&self, requests: &[Id]) -> Result<Vec<v1::RequestResult>, Failure> {
+        let is_unknown = |result: &v1::RequestResult| result.state() == v1::ResultState::Unspecified;
+        let mut results = results_at(&self.cluster, self.read, requests).await?;
+        if !results.iter().any(is_unknown) {
+            return Ok(results);
+        }
+        let once =
+            self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
+        let nodes: Vec<Cluster> = once.addresses().into_iter().filter_map(|address| once.only(address)).collect();
+        let answers = join_all(nodes.iter().map(|node| results_at(node, LOCAL, requests))).await;
+        for answer in answers.into_iter().flatten() {
+            for (result, other) in results.iter_mut().zip(answer).filter(|(result, _)| is_unknown(result)) {
+                *result = other;
+            }
+        }
+        Ok(results)
+    }
+
     /// One page of the audit trail.
     pub(crate) async fn audit_entries(
         &self,
@@ -301,6 +345,16 @@ impl ClusterCalls {
     pub(crate) async fn verify_trail(&self) -> Result<v1::VerifyTrailResponse, Failure> {
         Ok(self.cluster.verify_trail(v1::VerifyTrailRequest { read: Some(self.read) }).await?)
     }
+}
+
+async fn results_at(cluster: &Cluster, read: ReadOptions, requests: &[Id]) -> Result<Vec<v1::RequestResult>, Failure> {
+    let request_ids = requests.iter().map(|id| id.to_wire()).collect();
+    let request = v1::GetResultsRequest { read: Some(read), request_ids };
+    let answer = cluster.accepting_provisional().get_results(request).await.map_err(Failure::of_outbox)?;
+    if answer.results.len() != requests.len() {
+        return Err(Failure::BadAnswer { why: "the number of results is not that of the requests".to_owned() });
+    }
+    Ok(answer.results)
 }
 
 fn wire<B: Default + From<Vec<u8>>>(id: Option<Id>) -> B {

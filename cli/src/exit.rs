@@ -34,6 +34,8 @@ pub(crate) enum Exit {
     Busy,
     /// No connection.
     Connect,
+    /// Saved in the outbox of one node, and not decided.
+    Provisional,
     /// The time was over and **the outcome is unknown**: it may have been done.
     Unknown,
     /// Interrupted from the keyboard.
@@ -47,7 +49,7 @@ pub(crate) const USAGE_EXIT: Exit = Exit::Usage;
 
 impl Exit {
     /// Every code, in the order of the table.
-    pub(crate) const ALL: [Self; 15] = [
+    pub(crate) const ALL: [Self; 16] = [
         Self::Done,
         Self::Failed,
         Self::Usage,
@@ -61,6 +63,7 @@ impl Exit {
         Self::GoalNotMet,
         Self::Busy,
         Self::Connect,
+        Self::Provisional,
         Self::Unknown,
         Self::Interrupted,
     ];
@@ -81,6 +84,7 @@ impl Exit {
             Self::GoalNotMet => 10,
             Self::Busy => 11,
             Self::Connect => 12,
+            Self::Provisional => 13,
             Self::Unknown => 124,
             Self::Interrupted => 130,
         }
@@ -104,10 +108,12 @@ impl Exit {
             2301..=2305 | 2311 | 2321..=2323 | 2331..=2338 | 2341..=2345 | 2661 | 2662 => Self::Degraded,
             1213 | 1742 | 2346 | 2681 | 1751 | 1752 | 2671..=2675 | 9082 | 9101 => Self::Refused,
             9001..=9003 | 9005 | 9007 | 9010..=9012 | 9018 | 9029 | 9033 | 9040 | 9060 => Self::Usage,
+            1820..=1822 => Self::Refused,
+            2120..=2124 => Self::Degraded,
             9125 => Self::Usage,
             9126 | 9127 => Self::Partial,
             9006 | 9032 => Self::Interrupted,
-            9008 | 9009 => Self::NotFound,
+            9008 | 9009 | 9130 => Self::NotFound,
             9013 | 9022 | 9037 | 9046 | 9047 | 9051 | 9052 | 9054 | 9090 | 9092 => Self::Refused,
             9004 | 9015 | 9041..=9045 => Self::Connect,
             9016 => Self::Denied,
@@ -149,7 +155,7 @@ mod tests {
     #[test]
     fn the_numbers_are_those_of_the_table() {
         let numbers: Vec<u8> = Exit::ALL.iter().map(|exit| exit.code()).collect();
-        assert_eq!(numbers, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 124, 130]);
+        assert_eq!(numbers, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 124, 130]);
     }
 
     #[test]

@@ -173,6 +173,12 @@ pub(crate) enum Failure {
         /// Why a disk is expected there.
         why: String,
     },
+    /// The directory of an import holds no request.
+    #[error("this directory has no requests of an outbox")]
+    NoOutbox {
+        /// As given.
+        path: PathBuf,
+    },
     /// No node that answers has an archive that follows its log.
     #[error("no node has an archive that is up to date")]
     NoArchive,
@@ -425,6 +431,7 @@ impl Failure {
             Self::Archive(_) => 9080,
             Self::NoArchive => 9085,
             Self::NoDisk { .. } => 9101,
+            Self::NoOutbox { .. } => 9130,
         }
     }
 }
@@ -466,6 +473,14 @@ impl Failure {
         }
     }
 
+    /// What a call about an outbox or a pending item ended with.
+    pub(crate) fn of_outbox(error: Error) -> Self {
+        if error.is_unknown_method() {
+            return Self::Invalid { why: "this node is of an earlier version, which has no outbox".to_owned() };
+        }
+        error.into()
+    }
+
     /// What an operator's order ended with: a refusal keeps its number, and so its exit code.
     pub(crate) fn of_order(error: Error) -> Self {
         let numbered = |answer: &Answer| matches!(answer.code, Some(1001..=1999 | 2104 | 2600..=2699));
@@ -481,6 +496,7 @@ impl Failure {
                     index: 0,
                     request_id: Id::from_bytes([0; 16]),
                     clock_ms: None,
+                    is_provisional: false,
                 }))
             }
             other => other.into(),
@@ -498,6 +514,10 @@ impl Failure {
             Error::Invalid(answer) => Self::Invalid { why: why(&answer) },
             Error::Denied(answer) => Self::Denied { why: why(&answer) },
             Error::NotFound(answer) => Self::NotThere { why: why(&answer) },
+            // A node that is cut off says why it takes no provisional work.
+            Error::Unavailable(answer) if matches!(answer.code, Some(2110..=2112)) => {
+                Self::of_lead(Error::Unavailable(answer))
+            }
             // A node that speaks gives a number; without one nobody was reached.
             Error::Unavailable(answer) if answer.code.is_some() => Self::Unavailable { why: why(&answer) },
             Error::Unavailable(answer) => Self::Connect { why: why(&answer) },

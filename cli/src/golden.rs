@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use crate::cmd;
-use crate::examples::EXAMPLES;
+use crate::examples;
 use crate::failure::Failure;
 use crate::help;
 use crate::names::Subject;
@@ -32,7 +32,13 @@ pub(crate) fn zone() -> Zone {
 
 /// What the samples reflect.
 pub(crate) fn at() -> AsOf {
-    AsOf { index: 918_204, time_ms: MOMENT, consistency: Consistency::Linearizable.into(), node_id: 1, staleness_ms: 0 }
+    AsOf {
+        index: 918_204,
+        time_ms: MOMENT,
+        consistency: Consistency::Linearizable.into(),
+        node_id: 1,
+        ..AsOf::default()
+    }
 }
 
 fn check(name: &str, actual: &str) {
@@ -135,6 +141,13 @@ fn reports_are_as_in_their_files() {
     check("upgrade-can-end.txt", &every_format(cmd::upgrade::samples::can_end));
     check("upgrade-ended.txt", &every_format(cmd::upgrade::samples::ended));
     check("upgrade-finalize.txt", &every_format(cmd::upgrade::samples::finalized));
+    check("agenda-list-forecast.txt", &every_format(cmd::agenda::samples::forecast));
+    check("outbox.txt", &every_format(cmd::outbox::samples::nodes));
+    check("outbox-entries.txt", &every_format(cmd::outbox::samples::entries));
+    check("outbox-result.txt", &every_format(cmd::outbox::samples::results));
+    check("outbox-import.txt", &every_format(cmd::outbox::samples::imported));
+    check("pending-list.txt", &every_format(cmd::pending::samples::list));
+    check("pending-show.txt", &every_format(cmd::pending::samples::show));
     check("explain.txt", &every_format(cmd::explain::samples::slot_taken));
     check("explain-alert.txt", &every_format(cmd::explain::samples::no_leader));
     check("runbook.txt", &cmd::runbook::samples::clinic());
@@ -160,6 +173,8 @@ fn no_report_moves_the_cursor() {
         cmd::agenda::history::samples::some,
         cmd::restore::view::samples::plan,
         cmd::archive::view::samples::status,
+        cmd::outbox::samples::imported,
+        cmd::pending::samples::show,
     ] {
         let text = every_format(report);
         let bad = text.chars().find(|c| (c.is_control() && !matches!(c, '\n' | '\t')) || *c == '\u{202e}');
@@ -186,6 +201,9 @@ fn json_is_the_same_in_every_language() {
         cmd::upgrade::samples::under_way,
         cmd::restore::view::samples::plan,
         cmd::restore::view::samples::applied,
+        cmd::outbox::samples::nodes,
+        cmd::outbox::samples::imported,
+        cmd::pending::samples::show,
     ] {
         for format in [Format::Json, Format::Jsonl] {
             let render = |lang| out(format, lang, false).render(&report(lang));
@@ -208,6 +226,7 @@ fn failures_are_told_as_in_their_file() {
         index: 41,
         request_id: id(88),
         clock_ms: None,
+        is_provisional: false,
     };
     let unknown = |not_after_ms| Failure::Unknown {
         request_id: id(88).to_string(),
@@ -280,7 +299,7 @@ fn every_command_has_examples_and_every_text_its_portuguese() {
     let english = <crate::args::Cli as clap::CommandFactory>::command();
     let mut missing = Vec::new();
     walk(&english, &mut Vec::new(), &mut |command, path| {
-        if !EXAMPLES.iter().any(|examples| examples.path == path) {
+        if !examples::all().any(|examples| examples.path == path) {
             missing.push(format!("examples of {path}"));
         }
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
@@ -298,7 +317,7 @@ fn every_command_has_examples_and_every_text_its_portuguese() {
 
 #[test]
 fn every_example_is_understood() {
-    for examples in EXAMPLES {
+    for examples in examples::all() {
         for line in examples.lines {
             let words = shell_words(line);
             let parsed = help::pages(Lang::En).try_get_matches_from(&words);

@@ -2,7 +2,7 @@
 //! command, and what is said when a command line cannot be understood.
 
 use crate::args::Cli;
-use crate::examples::{EXAMPLES, Examples};
+use crate::examples::{self, Examples};
 use crate::exit::USAGE_CODE;
 use clap::{Command, CommandFactory};
 use plantao_text::Lang;
@@ -31,7 +31,7 @@ pub(crate) fn wants_json(arguments: &[OsString]) -> bool {
 /// The tree in a language, every option shown everywhere: for completion.
 pub(crate) fn command(lang: Lang) -> Command {
     dress(Cli::command(), lang, &|path, _| {
-        EXAMPLES.iter().find(|examples| examples.path == path).map(|examples| after(examples, &Frame::of(lang), lang))
+        examples::all().find(|examples| examples.path == path).map(|examples| after(examples, &Frame::of(lang), lang))
     })
 }
 

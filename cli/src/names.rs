@@ -125,14 +125,17 @@ fn wanted(session: &Session) -> bool {
 /// Whether the role in the caller's certificate reads patients. The network decides; this only keeps pointless questions
 /// out of its audit trail.
 fn reads_patients(session: &Session) -> bool {
-    let Ok(context::Settings { context, .. }) = context::resolve(&session.global) else { return false };
+    matches!(own_role(session), Some(Kind::Reception | Kind::Clinician | Kind::Manager | Kind::Dpo | Kind::Integration))
+}
+
+/// The role in the caller's certificate.
+pub(crate) fn own_role(session: &Session) -> Option<Kind> {
+    let context::Settings { context, .. } = context::resolve(&session.global).ok()?;
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
-    let Ok(credentials) = Credentials::load(&paths, SystemTime::now()) else { return false };
+    let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;
     match &credentials.leaf().identity {
-        Identity::Unit { kind, .. } => {
-            matches!(kind, Kind::Reception | Kind::Clinician | Kind::Manager | Kind::Dpo | Kind::Integration)
-        }
-        Identity::Node { .. } | Identity::NewNode { .. } => false,
+        Identity::Unit { kind, .. } => Some(*kind),
+        Identity::Node { .. } | Identity::NewNode { .. } => None,
     }
 }
 

@@ -85,6 +85,9 @@ pub(crate) struct Global {
     #[arg(long, global = true, env = "PLANTAO_STALENESS_MAX", value_name = "SEC",
         value_parser = clap::value_parser!(u32).range(1..=4_000_000))]
     pub(crate) staleness_max: Option<u32>,
+    /// Accept provisional work while the unit's node is cut off; such a write ends with exit code 13
+    #[arg(long, global = true, env = "PLANTAO_PROVISIONAL", action = ArgAction::SetTrue)]
+    pub(crate) provisional: bool,
     /// Never ask; fail where an answer would be needed
     #[arg(long, global = true, env = "PLANTAO_NO_INPUT", action = ArgAction::SetTrue)]
     pub(crate) no_input: bool,

@@ -8,6 +8,7 @@ use crate::failure::{Failure, chain};
 use crate::ids;
 use crate::input;
 use crate::options::{Global, Write};
+use crate::output::json::shows_forecast;
 use crate::output::{Items, Out, Report, Table};
 use crate::when::{self, Zone};
 use plantao_client::connect::OpenError;
@@ -15,7 +16,8 @@ use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::Distrust;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
-use plantao_proto::public::v1::{Consistency, KeptContent, ReadOptions};
+use plantao_proto::public::v1::{AsOf, Consistency, KeptContent, ReadOptions};
+use plantao_text::outbox::{self, OutboxWord};
 use plantao_text::{Named, Say, Word};
 use serde_json::{Map, json};
 use std::sync::OnceLock;
@@ -61,6 +63,12 @@ impl Header {
 impl Session {
     /// The cluster that flags, environment and contexts name.
     pub(crate) fn cluster(&self) -> Result<ClusterCalls, Failure> {
+        let calls = self.decided_cluster()?;
+        Ok(if self.global.provisional { calls.accepting_provisional() } else { calls })
+    }
+
+    /// As [`Self::cluster`], for a command that knows no provisional work and so ignores `--provisional`.
+    pub(crate) fn decided_cluster(&self) -> Result<ClusterCalls, Failure> {
         let settings = context::resolve(&self.global)?;
         let cluster = open(&settings, &self.options())?;
         let staleness_ms_max = self.global.staleness_max.map_or(0, |seconds| seconds.saturating_mul(1_000));
@@ -145,7 +153,32 @@ impl Session {
             self.out.note(&Say::NothingFound);
         }
         self.out.report(report)?;
+        if shows_forecast(report) {
+            self.advise(&outbox::shows_forecast(self.out.lang));
+        }
         Ok(Exit::Done)
+    }
+
+    /// Prints a document byte by byte.
+    pub(crate) fn raw(&self, at: Option<&AsOf>, document: &[u8]) -> Result<Exit, Failure> {
+        self.out.raw(document)?;
+        if at.is_some_and(|at| at.provisional) {
+            self.advise(&outbox::shows_forecast(self.out.lang));
+        }
+        Ok(Exit::Done)
+    }
+
+    /// A remark for people. A program finds the same fact in its document.
+    pub(crate) fn advise(&self, text: &str) {
+        if !self.out.format.is_json() {
+            self.out.remark(text);
+        }
+    }
+
+    /// Says that a request only waits in an outbox.
+    pub(crate) fn provisional(&self, request_id: Id) -> Exit {
+        self.advise(&outbox::saved_provisionally(self.out.lang, request_id));
+        Exit::Provisional
     }
 
     /// Prints what became of a write. A program gets a document for a refusal too; a person the message alone.
@@ -173,8 +206,12 @@ impl Session {
             Err(_) => {}
         }
         let written = written?;
+        if written.unit_is_silent {
+            self.advise(&outbox::unit_is_silent(self.out.lang));
+        }
         match written.conflict {
             Some(held) => Err(Failure::Conflict { holder: held.holder.to_string() }),
+            None if written.is_provisional => Ok(self.provisional(header.request_id)),
             None => Ok(Exit::Done),
         }
     }
@@ -276,12 +313,22 @@ fn written_view(session: &Session, change: Change, header: &Header, written: &Re
     let mut fields = Vec::new();
     match written {
         Ok(written) => {
-            value["outcome"] = if written.conflict.is_some() { "conflict".into() } else { "confirmed".into() };
+            value["outcome"] = match written.conflict {
+                Some(_) => "conflict".into(),
+                None if written.is_provisional => "provisional".into(),
+                None => "confirmed".into(),
+            };
             value["version"] = written.version.into();
             value["changed"] = written.changed.into();
-            value["index"] = written.index.into();
+            if !written.is_provisional {
+                value["index"] = written.index.into();
+            }
+            if written.unit_is_silent {
+                value["unit_is_silent"] = true.into();
+            }
             value["holder_appointment_id"] = written.conflict.map(|held| held.holder.to_string()).into();
             let word = match (written.changed, written.kept_content) {
+                _ if written.is_provisional => OutboxWord::Provisional.into(),
                 (true, _) => Word::Confirmed,
                 (false, KeptContent::Different) => Word::KeptOther,
                 (false, _) => Word::AlreadySo,
@@ -297,6 +344,9 @@ fn written_view(session: &Session, change: Change, header: &Header, written: &Re
             value["code"] = format!("PLT-{:04}", refusal.code).into();
             value["message"] = refusal.message.as_str().into();
             value["index"] = refusal.index.into();
+            if refusal.is_provisional {
+                value["provisional"] = true.into();
+            }
             value["current_version"] = refusal.current_version.into();
             value["existing_patient_id"] = refusal.existing_patient.map(|id| id.to_string()).into();
             value["holder_appointment_id"] = refusal.held.map(|held| held.holder.to_string()).into();

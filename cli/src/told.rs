@@ -70,7 +70,9 @@ impl Told {
                 what = format!("{what}: {}", path.display());
                 why = Some(source.to_string());
             }
-            Failure::ImageCutShort { path } => what = format!("{what}: {}", path.display()),
+            Failure::ImageCutShort { path } | Failure::NoOutbox { path } => {
+                what = format!("{what}: {}", path.display())
+            }
             Failure::RequestOver { request_id } => what = format!("{what}: {request_id}"),
             Failure::Unknown { request_id, not_after_ms, why: clause } => {
                 why = Some(clause.clone());

@@ -55,6 +55,11 @@ impl Zone {
         self.with(ms, if lang == Lang::PtBr { "%d/%m/%Y %H:%M" } else { "%Y-%m-%d %H:%M" })
     }
 
+    /// As [`Self::minute`], for a field in which 0 means no time.
+    pub(crate) fn minute_if_set(&self, ms: i64, lang: Lang) -> String {
+        if ms == 0 { String::new() } else { self.minute(ms, lang) }
+    }
+
     /// As [`Zone::minute`], with the zone's short name: `21/11/2026 14:32 (-04)`.
     pub(crate) fn minute_named(&self, ms: i64, lang: Lang) -> String {
         format!("{} ({})", self.minute(ms, lang), self.with(ms, "%Z"))
@@ -148,6 +153,11 @@ pub(crate) fn birth_date_told(text: &str, lang: Lang) -> String {
 /// time that no calendar has gives `null`.
 pub(crate) fn rfc3339(ms: i64) -> Option<String> {
     Timestamp::from_millisecond(ms).ok().map(|at| format!("{at:.3}"))
+}
+
+/// As [`rfc3339`], for a field in which 0 means no time.
+pub(crate) fn rfc3339_if_set(ms: i64) -> Option<String> {
+    if ms == 0 { None } else { rfc3339(ms) }
 }
 
 /// Milliseconds UTC now, by this machine's clock.

@@ -282,8 +282,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let id = appointment(&args.appointment)?;
     let (at, found) = cluster.appointment(id, args.content || args.raw).await?;
     if args.raw {
-        session.out.raw(&found.document)?;
-        return Ok(Exit::Done);
+        return session.raw(at.as_ref(), &found.document);
     }
     let names = Names::of_directory(session, &cluster).await;
     let names = names.and_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
@@ -433,7 +432,7 @@ fn list_view(people: &People<'_>, at: Option<&AsOf>, appointments: &[Appointment
             people.state(one),
             people.yes_or_no(one.encaixe),
             ids::text(&one.id).into(),
-            one.version.to_string().into(),
+            Cell::version(one.version),
         ]
     });
     Report {
@@ -472,7 +471,7 @@ fn one_view(people: &People<'_>, at: Option<&AsOf>, one: &Appointment, content: 
         (Word::State, people.state(one)),
         (Word::Encaixe, people.yes_or_no(one.encaixe)),
         (Word::Confirmed, people.yes_or_no(one.confirmed)),
-        (Word::Version, one.version.to_string().into()),
+        (Word::Version, Cell::version(one.version)),
     ];
     item["confirmed"] = one.confirmed.into();
     if content {
@@ -505,6 +504,28 @@ pub(crate) mod samples {
     /// As somebody at a terminal reads it, who may not read every patient.
     pub(crate) fn named(lang: Lang) -> Report {
         with(lang, &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]))
+    }
+
+    /// A unit that is cut off has booked.
+    pub(crate) fn forecast(lang: Lang) -> Report {
+        let slot = Slot {
+            unit_id: id(1),
+            practitioner_id: id(5),
+            room_id: id(6),
+            start_ms: MOMENT,
+            end_ms: MOMENT + 1_800_000,
+        };
+        let booking = Appointment {
+            id: id(2),
+            patient_id: id(9),
+            slot: Some(slot),
+            state: AppointmentState::Booked.into(),
+            version: plantao_proto::provisional::VERSION_MIN + 3,
+            ..Appointment::default()
+        };
+        let people = People { lang, zone: &zone(), names: &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]) };
+        let at = AsOf { provisional: true, consistency: plantao_proto::public::v1::Consistency::Local.into(), ..at() };
+        list_view(&people, Some(&at), &[booking])
     }
 
     fn with(lang: Lang, names: &Names) -> Report {

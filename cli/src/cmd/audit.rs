@@ -13,6 +13,7 @@ use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::Id;
 use plantao_proto::public::v1::{AsOf, AuditEntry, ListEntriesRequest, Module, VerifyTrailResponse};
+use plantao_text::outbox::OutboxWord;
 use plantao_text::{Lang, Say, Word, audit as keys};
 use serde_json::{Value, json};
 
@@ -46,6 +47,7 @@ pub(crate) enum ModuleArg {
     #[value(name = "unit_documents")]
     UnitDocuments,
     People,
+    Pending,
 }
 
 impl From<ModuleArg> for Module {
@@ -63,6 +65,7 @@ impl From<ModuleArg> for Module {
             ModuleArg::Documents => Self::Documents,
             ModuleArg::UnitDocuments => Self::UnitDocuments,
             ModuleArg::People => Self::People,
+            ModuleArg::Pending => Self::Pending,
         }
     }
 }
@@ -83,6 +86,7 @@ pub(crate) fn module_name(module: Module) -> &'static str {
         Module::Documents => "documents",
         Module::UnitDocuments => "unit_documents",
         Module::People => "people",
+        Module::Pending => "pending",
     }
 }
 
@@ -111,7 +115,7 @@ pub(crate) struct ListArgs {
 
 /// Runs one of them.
 pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit, Failure> {
-    let cluster = session.cluster()?;
+    let cluster = session.decided_cluster()?;
     match command {
         AuditCommand::List(args) => {
             let wire = |id: Option<Id>| id.map(Id::to_wire).unwrap_or_default();
@@ -180,6 +184,7 @@ fn value(entry: &AuditEntry) -> Value {
         "request_id": ids::text(&entry.request_id),
         "refusal": (entry.refusal != 0).then(|| format!("PLT-{:04}", entry.refusal)),
         "previous": ids::hex(&entry.previous),
+        "made": when::rfc3339_if_set(entry.made_ms),
     })
 }
 
@@ -213,6 +218,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
             entry.via_node_id.to_string().into(),
             names.of(&entry.patient_id).into(),
             ids::text(&entry.request_id).into(),
+            zone.minute_if_set(entry.made_ms, lang).into(),
         ]
     });
     Report {
@@ -233,6 +239,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
                 Column::number(Word::Node).wide(),
                 Column::of(Word::Patient).wide(),
                 Column::of(Word::Request).wide(),
+                Column { wide: entries.iter().all(|entry| entry.made_ms == 0), ..Column::of(OutboxWord::Made.into()) },
             ],
             rows.collect(),
         ),
@@ -309,6 +316,7 @@ pub(crate) mod samples {
         };
         let read = AuditEntry {
             at_ms: MOMENT,
+            made_ms: MOMENT - 3_600_000,
             module: Module::Patients.into(),
             action: "read".into(),
             object_kind: "patient".into(),

@@ -1,6 +1,7 @@
 //! `plantao consent list|get|grant|revoke`.
 
 use super::file::{self, Paper};
+use super::image::waiting_request;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -122,8 +123,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
         ConsentCommand::Get { consent, raw } => {
             let (at, found) = cluster.consent(consent_id(&consent)?).await?;
             if raw {
-                session.out.raw(&found.document)?;
-                return Ok(Exit::Done);
+                return session.raw(at.as_ref(), &found.document);
             }
             let names = Names::of_directory(session, &cluster).await;
             let names = names.and_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
@@ -154,7 +154,10 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             if let Some(paper) = term {
                 let term =
                     NewDocument { consent_id: Some(object), ..paper.document(Some(patient), unit, KIND_OF_TERM) };
-                Box::pin(file::store(session, &paper, term, None, PutOptions::default().patience)).await?;
+                let stored = Box::pin(file::store(session, &paper, term, None, PutOptions::default().patience)).await?;
+                if let Some(request_id) = waiting_request(&stored) {
+                    return Ok(session.provisional(request_id));
+                }
             }
             Ok(exit)
         }
@@ -222,7 +225,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -
             zone.minute(consent.valid_from_ms, lang).into(),
             until(lang, zone, consent).into(),
             revoked(lang, consent),
-            consent.version.to_string().into(),
+            Cell::version(consent.version),
             ids::text(&consent.id).into(),
         ]
     });
@@ -257,7 +260,7 @@ fn one_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, names
         (Word::ValidFrom, zone.minute(consent.valid_from_ms, lang).into()),
         (Word::Until, until(lang, zone, consent).into()),
         (Word::Revoked, revoked(lang, consent)),
-        (Word::Version, consent.version.to_string().into()),
+        (Word::Version, Cell::version(consent.version)),
         (Word::Document, document.as_ref().into()),
     ];
     Report {

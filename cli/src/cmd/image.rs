@@ -22,7 +22,7 @@ use plantao_client::images::{
     self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, upload_id,
 };
 use plantao_proto::public::v1;
-use plantao_text::{Say, Word};
+use plantao_text::{Say, Word, outbox};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 #[cfg(test)]
 pub(crate) use view::samples;
 use view::{Put, PutTotals};
-pub(super) use view::{status_name, text_or_null};
+pub(super) use view::{status_name, text_or_null, waiting_request};
 
 /// Longest remarks, in bytes, as the cluster takes them or more.
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
@@ -283,6 +283,12 @@ fn told(mut puts: Vec<Put>, skipped: &[PathBuf], elapsed: Duration, session: &Se
     session.out.report(&view::put(session.out.lang, when::now_ms(), &puts, &totals))?;
     for path in skipped {
         session.out.note(&Say::NoImage { path: path.display().to_string() });
+    }
+    if totals.provisional > 0 {
+        session.advise(&outbox::files_saved_provisionally(session.out.lang, totals.provisional));
+    }
+    if totals.failed == 0 && totals.provisional > 0 {
+        return Ok(if skipped.is_empty() { Exit::Provisional } else { Exit::Partial });
     }
     if totals.failed == 0 {
         session.out.note(&Say::ImagesPut { images: totals.put, unchanged: totals.unchanged, rate: totals.rate() });

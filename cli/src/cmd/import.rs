@@ -57,7 +57,7 @@ struct Done {
 
 /// Runs it.
 pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Failure> {
-    let calls = session.cluster()?;
+    let calls = session.decided_cluster()?;
     let cluster = calls.client();
     let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(0) };
     let style = ProgressStyle::with_template("{prefix:14} {wide_bar} {pos}/{len} {per_sec} {eta}");

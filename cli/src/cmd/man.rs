@@ -101,7 +101,7 @@ fn escaped(line: &str) -> String {
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
-    use crate::examples::EXAMPLES;
+    use crate::examples;
     use std::collections::BTreeSet;
 
     #[test]
@@ -112,8 +112,7 @@ mod tests {
         ] {
             let pages = all(lang).unwrap();
             let files: BTreeSet<&str> = pages.iter().map(|page| page.file.as_str()).collect();
-            let expected: BTreeSet<String> = EXAMPLES
-                .iter()
+            let expected: BTreeSet<String> = examples::all()
                 .map(|examples| format!("plantao {}", examples.path).trim_end().replace(' ', "-") + ".1")
                 .collect();
             assert_eq!(files, expected.iter().map(String::as_str).collect());
@@ -122,7 +121,7 @@ mod tests {
                     assert_eq!(page.text.matches(&format!("\n.SH {word}\n")).count(), 1, "{}: {word}", page.file);
                 }
                 let path = page.file.trim_start_matches("plantao").trim_end_matches(".1").trim_start_matches('-');
-                let examples = EXAMPLES.iter().find(|examples| examples.path.replace(' ', "-") == path).unwrap();
+                let examples = examples::all().find(|examples| examples.path.replace(' ', "-") == path).unwrap();
                 let plain = page.text.replace('\\', "");
                 for line in examples.lines {
                     assert!(plain.contains(line.trim()), "{}: {line}", page.file);

@@ -18,6 +18,7 @@ use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::patients::{called, overlaps_another, shown};
 use plantao_client::words::fold;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::MergePatientsRequest;
 use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{
@@ -351,7 +352,9 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let header = session.header(&args.write)?;
     let who = match (&args.who.name, &args.who.from) {
         (None, None) => {
-            args.who.over(cluster.patient(patient, args.seen_version).await?.1.demographics.unwrap_or_default())?
+            // A provisional version names no row once it is delivered. The write is refused unless it is the current one.
+            let version = if is_provisional(args.seen_version) { 0 } else { args.seen_version };
+            args.who.over(cluster.patient(patient, version).await?.1.demographics.unwrap_or_default())?
         }
         _ => args.who.read()?,
     };
@@ -374,11 +377,8 @@ fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> R
     // A pipe gets no names: each is an audited read.
     let skipped = usize::from(!names.are_for_people());
     let rows = sorted.into_iter().map(|one| {
-        [names.of(&one.id), ids::text(&one.id), names.of(&one.unit_id), one.version.to_string()]
-            .into_iter()
-            .skip(skipped)
-            .map(Cell::from)
-            .collect()
+        let texts = [names.of(&one.id), ids::text(&one.id), names.of(&one.unit_id)];
+        texts.into_iter().skip(skipped).map(Cell::from).chain([Cell::version(one.version)]).collect()
     });
     Report {
         kind: "patient_list",
@@ -427,7 +427,7 @@ fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names)
     let mut fields: Vec<(Word, Cell)> = vec![
         (Word::Id, ids::text(&patient.id).into()),
         (Word::Unit, names.of(&patient.unit_id).into()),
-        (Word::Version, patient.version.to_string().into()),
+        (Word::Version, Cell::version(patient.version)),
     ];
     fields.extend(who.social_name.map(|name| (Word::SocialName, name.into())));
     fields.extend([
@@ -457,7 +457,7 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
             when::birth_date_told(&who.birth_date, lang).into(),
             who.phones.join(", ").into(),
             ids::text(&one.id).into(),
-            one.version.to_string().into(),
+            Cell::version(one.version),
         ]
     });
     Report {
@@ -471,7 +471,10 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
                 Column::of(Word::BirthDate),
                 Column::of(Word::Phones).wide(),
                 Column::of(Word::Id),
-                Column::number(Word::Version).wide(),
+                Column {
+                    wide: !patients.iter().any(|one| is_provisional(one.version)),
+                    ..Column::number(Word::Version)
+                },
             ],
             rows.collect(),
         ),

@@ -8,9 +8,9 @@ use crate::failure::Failure;
 use crate::ids;
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
-use plantao_client::Id;
 use plantao_client::identity::Kind;
 use plantao_client::services::{Amended, Invited, roles_of};
+use plantao_client::{Id, Written};
 use plantao_proto::public::v1::{
     AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ManagePersonRequest, Person, PersonChange,
     PersonState, SettleDutiesRequest,
@@ -119,7 +119,14 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
             session.confirm_text(yes, &remarks::end_person(session.out.lang, who.find(&calls).await?.1.name))?;
-            (vec![who.manage(&calls, PersonChange::End).await?], None)
+            let (person, written) = who.manage(&calls, PersonChange::End).await?;
+            if written.is_provisional {
+                let mut report = view::report(&[person], None, &calls, session).await;
+                report.head.insert("provisional_request_id".to_owned(), written.request_id.to_string().into());
+                session.out.report(&report)?;
+                return Ok(session.provisional(written.request_id));
+            }
+            (vec![person], None)
         }
     };
     session.list(&view::report(&shown, token, &calls, session).await)
@@ -169,20 +176,18 @@ impl Login {
             .ok_or_else(|| Failure::NotThere { why: "the person is not known".to_owned() })
     }
 
-    async fn manage(&self, calls: &ClusterCalls, change: PersonChange) -> Result<Person, Failure> {
+    async fn manage(&self, calls: &ClusterCalls, change: PersonChange) -> Result<(Person, Written), Failure> {
         let person_id = self.find(calls).await?.1.id;
-        calls
-            .client()
-            .manage_person(ManagePersonRequest { person_id, change: change.into(), ..Default::default() })
-            .await?;
-        Ok(self.find(calls).await?.1)
+        let request = ManagePersonRequest { person_id, change: change.into(), ..Default::default() };
+        let written = calls.client().manage_person(request).await?;
+        Ok((self.find(calls).await?.1, written))
     }
 
     /// If an invitation and a change of roles both wait, each needs a call of its own.
     async fn confirm(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
         let (_, person) = self.find(calls).await?;
         if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
-            return self.manage(calls, PersonChange::Confirm).await;
+            return Ok(self.manage(calls, PersonChange::Confirm).await?.0);
         }
         let request =
             SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: false };

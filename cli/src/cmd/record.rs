@@ -16,6 +16,7 @@ use plantao_client::time::TIME_MS_MIN;
 use plantao_proto::public::v1::{
     AddRecordRequest, AmendRecordRequest, AsOf, GetRecordResponse, RecordHead, WithdrawRecordRequest,
 };
+use plantao_text::outbox::OutboxWord;
 use plantao_text::{Lang, Word, remarks};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -151,8 +152,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         session.out.remark(&remarks::record_withdrawn(session.out.lang));
     }
     if args.raw {
-        session.out.raw(&answer.document)?;
-        return Ok(Exit::Done);
+        return session.raw(answer.as_of.as_ref(), &answer.document);
     }
     let names = Names::of_directory(session, &cluster).await;
     let patient = answer.head.iter().map(|head| &*head.patient_id);
@@ -221,7 +221,7 @@ async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure
 }
 
 fn value(head: &RecordHead) -> Value {
-    json!({
+    let mut value = json!({
         "id": ids::text(&head.id),
         "patient_id": ids::text(&head.patient_id),
         "unit_id": ids::text(&head.unit_id),
@@ -231,7 +231,11 @@ fn value(head: &RecordHead) -> Value {
         "written": when::rfc3339(head.written_ms),
         "author_id": ids::text(&head.author_id),
         "withdrawn": head.withdrawn,
-    })
+    });
+    if head.made_ms != 0 {
+        value["made"] = when::rfc3339(head.made_ms).into();
+    }
+    value
 }
 
 /// An import gives the earliest time there is to records whose source has no date.
@@ -244,7 +248,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead])
         vec![
             authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
             head.kind.as_str().into(),
-            head.version.to_string().into(),
+            Cell::version(head.version),
             zone.of_unit(&head.unit_id).minute_named(head.written_ms, lang).into(),
             ids::text(&head.author_id).into(),
             ids::text(&head.id).into(),
@@ -281,10 +285,13 @@ fn one_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) 
         (Word::Unit, names.of(&head.unit_id).into()),
         (Word::Kind, head.kind.into()),
         (Word::Authored, authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
-        (Word::Version, head.version.to_string().into()),
+        (Word::Version, Cell::version(head.version)),
         (Word::Written, zone.of_unit(&head.unit_id).minute_named(head.written_ms, lang).into()),
         (Word::Author, ids::text(&head.author_id).into()),
     ];
+    if head.made_ms != 0 {
+        fields.push((OutboxWord::Made.into(), zone.of_unit(&head.unit_id).minute_named(head.made_ms, lang).into()));
+    }
     if !answer.reason.is_empty() {
         fields.push((Word::Reason, answer.reason.as_str().into()));
     }
@@ -313,7 +320,7 @@ pub(crate) mod samples {
             version: 2,
             written_ms: MOMENT + 60_000,
             author_id: id(77),
-            withdrawn: false,
+            ..RecordHead::default()
         }
     }
 

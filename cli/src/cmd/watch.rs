@@ -33,7 +33,7 @@ pub(crate) struct WatchArgs {
 
 /// Runs it.
 pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Failure> {
-    let calls = session.cluster()?;
+    let calls = session.decided_cluster()?;
     let unit = ids::unit_option(&calls, args.unit.as_deref()).await?;
     let request = WatchRequest {
         from_index: args.from,

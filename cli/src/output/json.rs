@@ -92,7 +92,7 @@ pub(crate) fn usage(error: &clap::Error) -> String {
 /// What an answer reflects.
 pub(crate) fn as_of(as_of: Option<&AsOf>) -> Value {
     as_of.map_or(Value::Null, |as_of| {
-        json!({
+        let mut value = json!({
             "index": as_of.index,
             "time": when::rfc3339(as_of.time_ms),
             "consistency": match as_of.consistency() {
@@ -101,8 +101,17 @@ pub(crate) fn as_of(as_of: Option<&AsOf>) -> Value {
             },
             "node_id": as_of.node_id,
             "staleness_ms": as_of.staleness_ms,
-        })
+        });
+        if as_of.provisional {
+            value["provisional"] = true.into();
+        }
+        value
     })
+}
+
+/// Whether a report comes from the forecast of one node.
+pub(crate) fn shows_forecast(report: &Report) -> bool {
+    report.head.get("as_of").is_some_and(|as_of| as_of["provisional"] == true)
 }
 
 /// The head that every list and every read has.

@@ -12,6 +12,8 @@ use super::Style;
 use crate::escape;
 use comfy_table::CellAlignment;
 use comfy_table::presets::NOTHING;
+use plantao_proto::provisional::is_provisional;
+use plantao_text::outbox::OutboxWord;
 use plantao_text::{Lang, Word};
 
 /// How a cell is meant; colour only repeats it.
@@ -24,6 +26,8 @@ pub(crate) enum Tone {
     Good,
     /// Needs attention.
     Warn,
+    /// Only one node has it. A table for people adds a word; TSV has the bare value.
+    Provisional,
     /// Broken.
     Bad,
 }
@@ -35,6 +39,18 @@ pub(crate) struct Cell {
     pub(crate) text: String,
     /// How it is meant.
     pub(crate) tone: Tone,
+}
+
+impl Cell {
+    /// The version of an object, marked if it is provisional.
+    pub(crate) fn version(version: u32) -> Self {
+        Self { text: version.to_string(), tone: if is_provisional(version) { Tone::Provisional } else { Tone::Plain } }
+    }
+
+    fn for_people(&self, lang: Lang) -> String {
+        let text = escape::shown(&self.text);
+        if self.tone == Tone::Provisional { format!("{text} ({})", OutboxWord::Provisional.say(lang)) } else { text }
+    }
 }
 
 impl<T: Into<String>> From<T> for Cell {
@@ -114,7 +130,7 @@ impl Table {
             grid.set_header(kept.iter().map(|&i| lang.word(self.columns[i].head).to_uppercase()));
         }
         for row in &self.rows {
-            grid.add_row(kept.iter().map(|&i| escape::shown(&row[i].text)));
+            grid.add_row(kept.iter().map(|&i| row[i].for_people(lang)));
         }
         for (position, &i) in kept.iter().enumerate() {
             if let Some(column) = grid.column_mut(position) {
@@ -182,7 +198,7 @@ fn paint(line: &str, tone: Tone, style: Style) -> String {
         _ if !style.coloured => return line.to_owned(),
         Tone::Plain => return line.to_owned(),
         Tone::Good => "32",
-        Tone::Warn => "33",
+        Tone::Warn | Tone::Provisional => "33",
         Tone::Bad => "31",
     };
     format!("\u{1b}[{code}m{line}\u{1b}[0m")

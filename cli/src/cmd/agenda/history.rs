@@ -59,7 +59,7 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
         let reason = [restored.unwrap_or_default(), one.reason.clone()];
         let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
         vec![
-            Cell::from(one.version.to_string()),
+            Cell::version(one.version),
             zone.minute_named(one.at_ms, people.lang).into(),
             zone.minute_named(slot.start_ms, people.lang).into(),
             people.names.of(&slot.practitioner_id).into(),

@@ -9,6 +9,7 @@ use crate::{ids, when};
 use clap::Args;
 use plantao_proto::public::v1::{Access, ListAccessesRequest};
 use plantao_text::audit::told;
+use plantao_text::outbox::OutboxWord;
 use plantao_text::{Word, remarks};
 use serde_json::{Map, Value, json};
 
@@ -23,12 +24,13 @@ pub(crate) struct WhoArgs {
 }
 
 pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failure> {
-    let (since_ms, cluster) = (args.since.map_or(Ok(0), |text| session.zone.ago(&text))?, session.cluster()?);
+    let (since_ms, cluster) = (args.since.map_or(Ok(0), |text| session.zone.ago(&text))?, session.decided_cluster()?);
     let patient_id = ids::patient(&cluster, &args.patient).await?.to_wire();
     let accesses = cluster
         .client()
         .accesses(ListAccessesRequest { read: Some(cluster.read()), patient_id, since_ms, after_sequence: 0 })
         .await?;
+    let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
     let (items, rows) = accesses.into_iter().map(|access| view(access, session)).unzip();
     let columns = [
         Word::At,
@@ -40,11 +42,12 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
         Word::Certificate,
         Word::Refusal,
     ];
+    let made = Column { wide: !has_provisional, ..Column::of(OutboxWord::Made.into()) };
     session.list(&Report {
         kind: "access_list",
         head: Map::new(),
         items: Items::Many("accesses", items),
-        table: Table::new(columns.map(Column::of).into(), rows),
+        table: Table::new(columns.into_iter().map(Column::of).chain([made]).collect(), rows),
     })
 }
 
@@ -55,6 +58,7 @@ fn view(Access { entry, name, name_then, program, unit }: Access, session: &Sess
         "name": name, "role": entry.role, "unit": unit, "program": program, "asserted": entry.asserted,
         "module": module_name(entry.module()), "action": entry.action, "object_kind": entry.object_kind,
         "object_id": ids::text(&entry.object_id), "refused": entry.refusal != 0,
+        "made": when::rfc3339_if_set(entry.made_ms),
         "name_then": (!name_then.is_empty()).then_some(&name_then),
     });
     let name = if name.is_empty() { ids::text(&entry.actor_id) } else { name };
@@ -62,10 +66,6 @@ fn view(Access { entry, name, name_then, program, unit }: Access, session: &Sess
     let name = if entry.asserted { remarks::asserted(lang, name) } else { name };
     let [role, action, object] = [&entry.role, &entry.action, &entry.object_kind].map(|key| told(lang, key).to_owned());
     let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };
-    (
-        item,
-        [session.zone.second(entry.at_ms, lang), name, role, unit, action, object, program, refusal]
-            .map(Cell::from)
-            .into(),
-    )
+    let (at, made) = (session.zone.second(entry.at_ms, lang), session.zone.minute_if_set(entry.made_ms, lang));
+    (item, [at, name, role, unit, action, object, program, refusal, made].map(Cell::from).into())
 }

@@ -1,6 +1,6 @@
 //! `plantao file put`. The same command again finds the same document, so it is safe to repeat after any failure.
 
-use super::super::image::{Bar, put_failure};
+use super::super::image::{Bar, put_failure, waiting_request};
 use super::{file_id, view};
 use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
@@ -135,7 +135,8 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
         document.consent_id = Some(consent_of(&calls, patient, consent).await?);
     }
     let committed = store(session, &paper, document, own_id, Duration::from_secs(args.wait)).await?;
-    session.list(&view::put(session.out.lang, &args.path, &committed))
+    session.out.report(&view::put(session.out.lang, &args.path, &committed))?;
+    Ok(waiting_request(&committed).map_or(Exit::Done, |request_id| session.provisional(request_id)))
 }
 
 async fn unit_of(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {

@@ -1,12 +1,13 @@
 //! How documents look: pure functions of messages, held by golden files.
 
-use super::super::image::{status_name, text_or_null};
+use super::super::image::{status_name, text_or_null, waiting_request};
 use crate::ids;
 use crate::output::json::list_head;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
 use plantao_client::images::is_new;
 use plantao_proto::public::v1::{AsOf, File, Image, ImageCommitted, MediaType};
+use plantao_text::outbox::OutboxWord;
 use plantao_text::{Lang, Word, audit, size};
 use serde_json::{Map, Value, json};
 use std::path::Path;
@@ -28,7 +29,7 @@ fn value(file: &File) -> Value {
         "sha256": text_or_null(&ids::hex(&stored.sha256)),
         "date": when::rfc3339(stored.taken_ms),
         "committed": when::rfc3339(stored.committed_ms),
-        "status": status_name(stored.status()),
+        "status": status_name(&stored),
         "copies": stored.copies,
         "sites": stored.sites,
         "withdrawn": withdrawal.and_then(|it| when::rfc3339(it.at_ms)),
@@ -57,7 +58,10 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -
             audit::told(lang, &stored.kind).into(),
             stored.name.as_str().into(),
             size(lang, stored.bytes).into(),
-            stored.copies.to_string().into(),
+            Cell {
+                text: stored.copies.to_string(),
+                tone: if stored.provisional { Tone::Provisional } else { Tone::Plain },
+            },
             ids::text(&stored.consent_id).into(),
             ids::text(&stored.id).into(),
         ];
@@ -78,14 +82,22 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -
 
 pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
     let stored = committed.image.clone().unwrap_or_default();
-    let (outcome, word) = if is_new(committed) { ("stored", Word::Confirmed) } else { ("unchanged", Word::AlreadySo) };
+    let (outcome, word) = match is_new(committed) {
+        _ if stored.provisional => ("provisional", OutboxWord::Provisional.into()),
+        true => ("stored", Word::Confirmed),
+        false => ("unchanged", Word::AlreadySo),
+    };
     let (mut item, mut fields) = transferred(lang, path, &stored);
     item["outcome"] = outcome.into();
-    item["status"] = status_name(stored.status()).into();
+    item["status"] = status_name(&stored).into();
     item["copies"] = stored.copies.into();
     item["sites"] = stored.sites.into();
     fields.insert(0, (Word::Outcome, lang.word(word).into()));
     fields.push((Word::Sites, stored.sites.to_string().into()));
+    if let Some(request_id) = waiting_request(committed) {
+        item["request_id"] = request_id.to_string().into();
+        fields.push((Word::Request, request_id.to_string().into()));
+    }
     Report { kind: "file_put", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
 }
 

@@ -8,10 +8,11 @@ use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
 use plantao_client::id::Id;
-use plantao_client::images::{PutError, is_new, name};
+use plantao_client::images::{PutError, is_new, name, provisional_request_id};
 use plantao_proto::public::v1::{
     AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, VerifyImageResponse,
 };
+use plantao_text::outbox::OutboxWord;
 use plantao_text::{Lang, Say, Word, audit, size};
 use serde_json::{Map, Value, json};
 use std::path::PathBuf;
@@ -35,6 +36,7 @@ pub(super) struct PutTotals {
     pub(super) put: u64,
     pub(super) unchanged: u64,
     pub(super) failed: u64,
+    pub(super) provisional: u64,
     skipped: Vec<String>,
     /// Of the images that are acknowledged and new.
     bytes: u64,
@@ -47,6 +49,7 @@ impl PutTotals {
         let mut totals = Self { skipped, elapsed, ..Self::default() };
         for put in puts {
             match &put.result {
+                Ok(committed) if waiting_request(committed).is_some() => totals.provisional += 1,
                 Ok(committed) if is_new(committed) => {
                     totals.put += 1;
                     totals.bytes += put.bytes;
@@ -70,7 +73,16 @@ fn waited_ms(image: &Image, now_ms: i64) -> Option<u64> {
     (!image.off_site).then(|| u64::try_from(now_ms.saturating_sub(image.committed_ms)).unwrap_or(0))
 }
 
+/// The request with which a file waits in an outbox; `None` if the file is acknowledged.
+pub(in crate::cmd) fn waiting_request(committed: &ImageCommitted) -> Option<Id> {
+    let image = committed.image.as_ref().filter(|image| image.provisional)?;
+    Id::from_wire(&image.id).ok().map(provisional_request_id)
+}
+
 fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
+    if image.provisional {
+        return Cell { text: OutboxWord::OnlyHere.say(lang).to_owned(), tone: Tone::Warn };
+    }
     let (word, mut tone) = match image.status() {
         ImageStatus::AtRisk => (Word::ImageAtRisk, Tone::Bad),
         ImageStatus::Committed => (Word::ImageCommitted, Tone::Warn),
@@ -90,8 +102,9 @@ fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     Cell { text, tone }
 }
 
-pub(in crate::cmd) fn status_name(status: ImageStatus) -> &'static str {
-    match status {
+pub(in crate::cmd) fn status_name(image: &Image) -> &'static str {
+    match image.status() {
+        _ if image.provisional => "provisional",
         ImageStatus::AtRisk => "at_risk",
         ImageStatus::Committed => "committed",
         ImageStatus::Replicated => "replicated",
@@ -121,7 +134,7 @@ fn value(image: &Image, now_ms: i64) -> Value {
         "committed": when::rfc3339(image.committed_ms),
         "sender_id": ids::text(&image.sender_id),
         "thumbnail": image.thumbnail,
-        "status": status_name(image.status()),
+        "status": status_name(image),
         "copies": image.copies,
         "sites": image.sites,
         "off_site": image.off_site,
@@ -207,7 +220,11 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> 
         let (outcome, state, copies) = match &put.result {
             Ok(committed) => {
                 let image = committed.image.clone().unwrap_or_default();
-                let word = if is_new(committed) { Word::Stored } else { Word::AlreadySo };
+                let word = match is_new(committed) {
+                    _ if image.provisional => OutboxWord::Provisional.into(),
+                    true => Word::Stored,
+                    false => Word::AlreadySo,
+                };
                 (lang.word(word).into(), status(&image, now_ms, lang), image.copies.to_string())
             }
             Err(PutError::Waiting { .. }) => {
@@ -219,14 +236,19 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> 
                 (failed, error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(), String::new())
             }
         };
-        vec![
+        let mut cells = vec![
             put.file.display().to_string().into(),
             outcome,
             state,
             copies.into(),
             size(lang, put.bytes).into(),
             put.id.to_string().into(),
-        ]
+        ];
+        if totals.provisional > 0 {
+            let request = put.result.as_ref().ok().and_then(waiting_request);
+            cells.push(request.map(|id| id.to_string()).unwrap_or_default().into());
+        }
+        cells
     };
     let item = |put: &Put| {
         let mut item = json!({
@@ -239,8 +261,12 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> 
             Ok(committed) => {
                 let image = committed.image.clone().unwrap_or_default();
                 item["outcome"] = if is_new(committed) { "stored".into() } else { "unchanged".into() };
+                if let Some(request_id) = waiting_request(committed) {
+                    item["outcome"] = "provisional".into();
+                    item["request_id"] = request_id.to_string().into();
+                }
                 item["sha256"] = text_or_null(&ids::hex(&image.sha256));
-                item["status"] = status_name(image.status()).into();
+                item["status"] = status_name(&image).into();
                 item["copies"] = image.copies.into();
                 item["sites"] = image.sites.into();
                 item["off_site"] = image.off_site.into();
@@ -260,27 +286,27 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> 
         "stored": totals.put,
         "unchanged": totals.unchanged,
         "failed": totals.failed,
+        "provisional": totals.provisional,
         "skipped_files": totals.skipped,
         "stored_bytes": totals.bytes,
         "elapsed_ms": u64::try_from(totals.elapsed.as_millis()).unwrap_or(u64::MAX),
         "bytes_per_second": totals.rate(),
     });
     let Value::Object(head) = head else { unreachable!("an object was written") };
+    let mut columns = vec![
+        Column::of(Word::File),
+        Column::of(Word::Outcome),
+        Column::of(Word::State),
+        Column::number(Word::Copies).wide(),
+        Column::number(Word::Size),
+        Column::of(Word::Id),
+    ];
+    columns.extend((totals.provisional > 0).then_some(Column::of(Word::Request)));
     Report {
         kind: "image_put",
         head,
         items: Items::Many("images", puts.iter().map(item).collect()),
-        table: Table::new(
-            vec![
-                Column::of(Word::File),
-                Column::of(Word::Outcome),
-                Column::of(Word::State),
-                Column::number(Word::Copies).wide(),
-                Column::number(Word::Size),
-                Column::of(Word::Id),
-            ],
-            puts.iter().map(row).collect(),
-        ),
+        table: Table::new(columns, puts.iter().map(row).collect()),
     }
 }
 
@@ -452,6 +478,7 @@ pub(crate) mod samples {
             index: 41,
             request_id: Id::from_bytes([88; 16]),
             clock_ms: None,
+            is_provisional: false,
         };
         let puts = [
             put("fotos/0.jpg", 3, Ok(committed(true))),

@@ -1,6 +1,6 @@
 //! Changes of single nodes: tried first, shown, asked about, decided, and followed until they are so.
 
-use super::{find, leader, rank};
+use super::{find, leader, rank, warn_of_outbox};
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -87,6 +87,7 @@ pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, 
         dry_run: false,
     };
     tell_plan(session, node, Standing::Removed);
+    warn_of_outbox(session, &members, node);
     forecast(&cluster, session, &request).await?;
     let keys = leaving(session, vec![node.clone()]).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;

@@ -2,7 +2,7 @@
 //! output alone, and a command that somebody runs on the new computer.
 
 use super::invite::{self, CallArgs, Place};
-use super::{answers, change, find, leader};
+use super::{answers, change, find, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
 use crate::exit::Exit;
@@ -129,6 +129,7 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
             change::refuse_hubs(session, std::slice::from_ref(old)).await?;
         }
         return if args.invite {
+            warn_of_outbox(session, &members, old);
             by_invitation(args, old, &label, session).await
         } else {
             by_token(args, old, !answers(&members, old), session).await
@@ -144,6 +145,7 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
         dry_run: false,
     };
     session.out.note(&Say::Members(MembersSay::PlanReplace { old: old.name.clone(), new: new.name.clone() }));
+    warn_of_outbox(session, &members, old);
     change::forecast(&cluster, session, &request).await?;
     let keys = change::leaving(session, vec![old.clone()]).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
@@ -214,6 +216,7 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
     let (leader, members) = leader(&cluster).await?;
     let node = find(&members, &args.node)?;
     session.out.note(&Say::Members(MembersSay::PlanToken { old: node.name.clone() }));
+    warn_of_outbox(session, &members, node);
     session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
     let request = PlanReplacementRequest {
         node_id: node.node_id,

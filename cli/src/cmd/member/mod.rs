@@ -23,8 +23,8 @@ use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetMembersResponse, NodeStanding, Standing};
-use plantao_text::Word;
 use plantao_text::members::Rank;
+use plantao_text::{Word, outbox};
 use std::collections::BTreeMap;
 use view::{Picture, View};
 
@@ -170,6 +170,13 @@ fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStand
 /// Whether the leader has just heard this node.
 fn answers(members: &GetMembersResponse, node: &NodeStanding) -> bool {
     node.node_id == members.leader_id || node.last_contact_ms.is_some_and(|silent| silent <= ANSWERS_MS)
+}
+
+/// A unit's node that is silent may hold provisional work that no other node has.
+fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
+    if node.keyed && !answers(members, node) {
+        session.advise(&outbox::keep_the_disk(session.out.lang, &node.name));
+    }
 }
 
 /// The nodes of this name or number whose machines are gone: they were removed, or are silent.

@@ -372,7 +372,7 @@ impl Picture {
         let (state, tone) = self.state(node, view.lang);
         let mark = match tone {
             Tone::Good | Tone::Plain => '●',
-            Tone::Warn => '▲',
+            Tone::Warn | Tone::Provisional => '▲',
             Tone::Bad => '■',
         };
         vec![

@@ -110,7 +110,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
         },
     };
     let mut done = view::Done::default();
-    let cluster = session.cluster()?;
+    let cluster = session.decided_cluster()?;
     let on_done = |restored: &_| {
         bar.inc(done.add(restored));
     };
@@ -123,7 +123,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
 
 /// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
 async fn ask(args: &ScopeArgs, session: &Session) -> Result<(Shown, Zone, Names), Failure> {
-    let cluster = session.cluster()?;
+    let cluster = session.decided_cluster()?;
     args.check_times(&session.zone)?;
     let zones = session.unit_zones(&cluster).await?;
     let asked = Box::pin(args.resolve(&cluster, &zones, session)).await?;

@@ -214,7 +214,7 @@ impl Node {
         let (state, tone) = self.state(status);
         let mark = match tone {
             Tone::Good | Tone::Plain => '●',
-            Tone::Warn => '▲',
+            Tone::Warn | Tone::Provisional => '▲',
             Tone::Bad => '■',
         };
         let role = match self.role(status) {

@@ -87,7 +87,7 @@ fn tone(tone: Tone) -> Style {
     match tone {
         Tone::Plain => Style::new(),
         Tone::Good => Style::new().fg(Color::Green),
-        Tone::Warn => Style::new().fg(Color::Yellow),
+        Tone::Warn | Tone::Provisional => Style::new().fg(Color::Yellow),
         Tone::Bad => Style::new().fg(Color::Red),
     }
 }

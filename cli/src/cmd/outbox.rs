@@ -1,0 +1,109 @@
+//! `plantao outbox`: the provisional work that waits on each node, what became of it, and the import of a rescued outbox.
+
+mod import;
+mod results;
+#[cfg(test)]
+pub(crate) mod samples;
+mod view;
+
+use crate::cause::Needs;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::{Args, Subcommand};
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_client::{AdminNode, Id};
+use plantao_proto::admin::v1::GetOutboxResponse;
+use plantao_text::Word;
+
+/// Whose, and how much.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct OutboxArgs {
+    #[command(subcommand)]
+    command: Option<OutboxCommand>,
+    /// Only this node, by its name or number
+    #[arg(long, value_name = "NODE")]
+    node: Option<String>,
+    /// List the waiting requests instead of the nodes
+    #[arg(long)]
+    entries: bool,
+}
+
+#[derive(Debug, Subcommand)]
+enum OutboxCommand {
+    /// Show what became of provisional requests
+    Result {
+        /// Request ids, as the provisional writes printed them
+        #[arg(required = true, value_name = "ID", num_args = 1..=500)]
+        requests: Vec<Id>,
+    },
+    /// Deliver the outbox of a rescued disk through a running node; safe to repeat
+    Import(import::ImportArgs),
+}
+
+impl OutboxArgs {
+    pub(crate) fn needs(&self) -> Needs {
+        if matches!(self.command, Some(OutboxCommand::Result { .. })) { Needs::PublicPort } else { Needs::AdminPorts }
+    }
+}
+
+/// Runs it.
+pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Failure> {
+    match args.command {
+        Some(OutboxCommand::Result { requests }) => results::run(&requests, session).await,
+        Some(OutboxCommand::Import(args)) => import::run(args, session).await,
+        None => {
+            let Asked { answers, silent } = ask(session, args.node.as_deref()).await?;
+            let outboxes: Vec<_> = answers.into_iter().map(|(_, outbox)| outbox).collect();
+            let shown = view::Shown { lang: session.out.lang, zone: &session.zone, entries: args.entries };
+            session.list(&shown.report(&outboxes, &silent))?;
+            // The node that does not answer is the one most likely to hold work.
+            Ok(if silent.is_empty() { Exit::Done } else { Exit::Partial })
+        }
+    }
+}
+
+/// What the nodes said.
+pub(super) struct Asked {
+    /// By the nodes' numbers; never empty.
+    pub(super) answers: Vec<(AdminNode, GetOutboxResponse)>,
+    /// Each address without an answer, and why.
+    silent: Vec<(String, String)>,
+}
+
+/// Asks all nodes at once. With `only`, it ends as soon as that node has answered.
+pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, Failure> {
+    let (cluster, _) = session.admin()?;
+    let mut asking: FuturesUnordered<_> =
+        cluster.admin_nodes().iter().map(|node| async move { (node, node.outbox().await) }).collect();
+    let (mut answers, mut errors) = (Vec::new(), Vec::new());
+    while let Some((node, answer)) = asking.next().await {
+        match (answer, only) {
+            (Ok(outbox), None) => answers.push((node.clone(), outbox)),
+            (Ok(outbox), Some(name)) if outbox.node_name == name || outbox.node_id.to_string() == name => {
+                return Ok(Asked { answers: vec![(node.clone(), outbox)], silent: Vec::new() });
+            }
+            (Ok(_), Some(_)) => {}
+            (Err(error), _) => errors.push((node.address().to_owned(), error)),
+        }
+    }
+    if answers.is_empty() {
+        return Err(match errors.into_iter().next() {
+            Some((_, error)) => Failure::of_outbox(error),
+            None => Failure::NotFound { what: Word::Node, text: only.unwrap_or_default().to_owned() },
+        });
+    }
+    answers.sort_by_key(|(_, outbox)| outbox.node_id);
+    errors.sort_by(|one, other| one.0.cmp(&other.0));
+    Ok(Asked { answers, silent: errors.into_iter().map(|(address, error)| (address, why_silent(error))).collect() })
+}
+
+fn why_silent(error: plantao_client::Error) -> String {
+    let chain = crate::failure::chain(&error);
+    match Failure::of_outbox(error) {
+        Failure::Invalid { why } => why,
+        _ => chain,
+    }
+}

@@ -1,0 +1,112 @@
+//! `plantao outbox result`: what became of provisional requests. The exit code lets a script wait for the decision.
+
+use crate::cmd::image::text_or_null;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::when::{self, Zone};
+use plantao_client::Id;
+use plantao_proto::public::v1::{RequestResult, ResultState};
+use plantao_text::outbox::{self as say, OutboxWord};
+use plantao_text::{Lang, Word};
+use serde_json::{Map, json};
+
+pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Failure> {
+    let results = session.cluster()?.accepting_provisional().results(requests).await?;
+    session.out.report(&view(session.out.lang, &session.zone, &results))?;
+    Ok(exit(&results))
+}
+
+/// A request that still waits comes first, so that a script can repeat the command until the code changes.
+fn exit(results: &[RequestResult]) -> Exit {
+    let ranked = [
+        (ResultState::Waiting, Exit::Provisional),
+        (ResultState::Unspecified, Exit::NotFound),
+        (ResultState::Discarded, Exit::Refused),
+        (ResultState::Refused, Exit::Refused),
+        (ResultState::Pending, Exit::Degraded),
+    ];
+    let first = ranked.into_iter().find(|(state, _)| results.iter().any(|result| result.state() == *state));
+    first.map_or(Exit::Done, |(_, exit)| exit)
+}
+
+/// The key in JSON, and the word and tone for people.
+fn state(result: &RequestResult) -> (&'static str, Word, Tone) {
+    match result.state() {
+        ResultState::Unspecified => ("unknown", OutboxWord::Unknown.into(), Tone::Warn),
+        ResultState::Waiting => ("waiting", OutboxWord::Waiting.into(), Tone::Warn),
+        ResultState::Confirmed => ("confirmed", Word::Confirmed, Tone::Good),
+        ResultState::Pending => ("pending", OutboxWord::WaitsForPerson.into(), Tone::Warn),
+        ResultState::Resolved => ("resolved", OutboxWord::Resolved.into(), Tone::Good),
+        ResultState::Discarded => ("discarded", OutboxWord::Discarded.into(), Tone::Bad),
+        ResultState::Refused => ("refused", OutboxWord::Refused.into(), Tone::Bad),
+    }
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report {
+    let version = |result: &RequestResult| (result.state() == ResultState::Confirmed).then_some(result.version);
+    let code = |result: &RequestResult| (result.code != 0).then(|| format!("PLT-{:04}", result.code));
+    let item = |result: &RequestResult| {
+        json!({
+            "request_id": ids::text(&result.request_id),
+            "state": state(result).0,
+            "version": version(result),
+            "code": code(result),
+            "pending_id": text_or_null(&ids::text(&result.pending_id)),
+            "made": when::rfc3339_if_set(result.made_ms),
+            "decided": when::rfc3339_if_set(result.decided_ms),
+        })
+    };
+    let row = |result: &RequestResult| {
+        let (_, word, tone) = state(result);
+        vec![
+            ids::text(&result.request_id).into(),
+            Cell { text: lang.word(word).to_owned(), tone },
+            version(result).map(|version| version.to_string()).unwrap_or_default().into(),
+            code(result).unwrap_or_default().into(),
+            zone.minute_if_set(result.made_ms, lang).into(),
+            zone.minute_if_set(result.decided_ms, lang).into(),
+            ids::text(&result.pending_id).into(),
+        ]
+    };
+    let has = |state: ResultState| results.iter().any(|result| result.state() == state);
+    let columns = vec![
+        Column::of(Word::Request),
+        Column::of(Word::Outcome),
+        Column::number(Word::Version),
+        Column::of(Word::Refusal),
+        Column::of(OutboxWord::Made.into()),
+        Column::of(OutboxWord::Decided.into()).wide(),
+        Column { wide: !has(ResultState::Pending), ..Column::of(OutboxWord::Pending.into()) },
+    ];
+    let mut table = Table::new(columns, results.iter().map(row).collect());
+    table.footer.extend(has(ResultState::Pending).then(|| say::see_item(lang)));
+    table.footer.extend(has(ResultState::Unspecified).then(|| say::unknown_request(lang)));
+    Report {
+        kind: "outbox_result",
+        head: Map::new(),
+        items: Items::Many("results", results.iter().map(item).collect()),
+        table,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ResultState::{Confirmed, Discarded, Pending, Resolved, Unspecified, Waiting};
+
+    #[test]
+    fn only_requests_that_all_took_effect_are_a_success() {
+        let code = |states: &[ResultState]| {
+            let result = |state: &ResultState| RequestResult { state: (*state).into(), ..RequestResult::default() };
+            exit(&states.iter().map(result).collect::<Vec<_>>()).code()
+        };
+        assert_eq!(code(&[Confirmed, Resolved]), 0);
+        assert_eq!(code(&[Confirmed, Pending]), 4);
+        assert_eq!(code(&[Pending, Discarded]), 6);
+        assert_eq!(code(&[Confirmed, Unspecified]), 7);
+        assert_eq!(code(&[Discarded, Unspecified, Waiting]), 13);
+    }
+}

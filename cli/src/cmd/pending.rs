@@ -1,0 +1,242 @@
+//! `plantao pending [show|apply|discard]`: provisional work that the network could not apply, and that waits for a person.
+//!
+//! Operators and auditors read no patient's data, so their list comes from the admin plane.
+
+#[cfg(test)]
+pub(crate) mod samples;
+mod view;
+
+use super::agenda::People;
+use super::outbox;
+use crate::cause::Needs;
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::names::{Names, own_role};
+use crate::options::Write;
+use crate::session::{Change, Session};
+use clap::{Args, Subcommand};
+use plantao_client::id::{Id, LabelKind};
+use plantao_client::identity::Kind;
+use plantao_proto::admin::v1::{OutboxState, PendingSummary};
+use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot, Unit};
+use plantao_text::Word;
+use plantao_text::outbox::{self as say, OutboxWord};
+
+/// Whose.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct PendingArgs {
+    #[command(subcommand)]
+    command: Option<PendingCommand>,
+    /// Of this unit
+    #[arg(long, value_name = "UNIT")]
+    unit: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+enum PendingCommand {
+    /// Show both sides of a pending item; the read is audited
+    Show {
+        /// The item: id or beginning of the id
+        #[arg(value_name = "ID")]
+        item: String,
+    },
+    /// Apply a pending item in your own name, as it is or at another time
+    Apply(ApplyArgs),
+    /// Close a pending item without applying it
+    Discard {
+        #[command(flatten)]
+        which: Which,
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+struct Which {
+    /// The item: id or beginning of the id
+    #[arg(value_name = "ID")]
+    item: String,
+    /// Number of requests that you saw in the item; refused when it has grown
+    #[arg(long, value_name = "N")]
+    seen_count: Option<u32>,
+    #[command(flatten)]
+    write: Write,
+}
+
+#[derive(Debug, Args)]
+struct ApplyArgs {
+    #[command(flatten)]
+    which: Which,
+    /// Another start, such as 2026-11-24 14:45 in the unit's zone
+    #[arg(long, value_name = "TIME")]
+    start: Option<String>,
+    /// Another end (default: the booking keeps its length)
+    #[arg(long, value_name = "TIME")]
+    end: Option<String>,
+    /// Another professional
+    #[arg(long, value_name = "PRACTITIONER")]
+    practitioner: Option<String>,
+    /// Another room
+    #[arg(long, value_name = "ROOM")]
+    room: Option<String>,
+    /// Overlap on purpose (encaixe), for this reason
+    #[arg(long, value_name = "REASON", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    encaixe: Option<String>,
+}
+
+impl PendingArgs {
+    pub(crate) fn needs(&self, session: &Session) -> Needs {
+        if self.command.is_none() && uses_admin_plane(session) { Needs::AdminPorts } else { Needs::PublicPort }
+    }
+}
+
+/// Runs it.
+pub(crate) async fn run(args: PendingArgs, session: &Session) -> Result<Exit, Failure> {
+    match args.command {
+        None => list(args.unit.as_deref(), session).await,
+        Some(PendingCommand::Show { item }) => show(&item, session).await,
+        Some(PendingCommand::Apply(args)) => apply(args, session).await,
+        Some(PendingCommand::Discard { which, yes }) => discard(which, yes, session).await,
+    }
+}
+
+fn uses_admin_plane(session: &Session) -> bool {
+    matches!(own_role(session), Some(Kind::Operator | Kind::Auditor))
+}
+
+async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {
+    let (lang, is_admin) = (session.out.lang, uses_admin_plane(session));
+    let mut items =
+        if is_admin { list_as_operator(unit, session).await? } else { list_as_staff(unit, session).await? };
+    items.sort_by_key(|item| item.made_ms);
+    let mut report = view::list(lang, &session.zone, &items);
+    if !items.is_empty() {
+        report.table.footer.push(if is_admin { say::without_content(lang) } else { say::see_item(lang) });
+    }
+    session.list(&report)
+}
+
+async fn list_as_operator(unit: Option<&str>, session: &Session) -> Result<Vec<PendingSummary>, Failure> {
+    let answers = outbox::ask(session, None).await?.answers.into_iter().map(|(_, outbox)| outbox);
+    // A node that is cut off may still have items that are closed, or lack new ones.
+    let best = answers.min_by_key(|outbox| (outbox.cut_off_since_ms != 0, outbox.state() != OutboxState::Ready));
+    let best = best.expect("some node has answered");
+    if best.cut_off_since_ms != 0 && !session.global.stale && !session.global.provisional {
+        return Err(Failure::NoLeader);
+    }
+    let Some(unit) = unit else { return Ok(best.pending) };
+    // A name that is mistyped must not look like a unit without items.
+    let calls = session.cluster()?;
+    let slug = slug(&calls.units().await?.1, ids::unit(&calls, unit).await?.as_bytes());
+    Ok(best.pending.into_iter().filter(|item| item.unit == slug).collect())
+}
+
+async fn list_as_staff(unit: Option<&str>, session: &Session) -> Result<Vec<PendingSummary>, Failure> {
+    let calls = session.cluster()?;
+    let items = calls.pending_items(ids::unit_option(&calls, unit).await?).await?;
+    let (_, units) = calls.units().await?;
+    Ok(items.iter().map(|item| view::summary(item, slug(&units, &item.unit_id))).collect())
+}
+
+fn slug(units: &[Unit], id: &[u8]) -> String {
+    units.iter().find(|unit| unit.id == id).map_or_else(|| ids::text(id), |unit| unit.slug.clone())
+}
+
+async fn show(text: &str, session: &Session) -> Result<Exit, Failure> {
+    let calls = session.cluster()?;
+    let item = open_item(&calls, item_id(&calls, text).await?, true).await?;
+    let unit = slug(&calls.units().await?.1, &item.unit_id);
+    let names = Names::of_directory(session, &calls).await;
+    let zone = session.unit_zones(&calls).await?.of_unit(&item.unit_id);
+    session.list(&view::show(&People { lang: session.out.lang, zone: &zone, names: &names }, &item, unit))
+}
+
+async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
+    let calls = session.cluster()?;
+    let (id, seen_count) = args.which.find(&calls).await?;
+    let request = ResolvePendingRequest {
+        pending_id: id.to_wire(),
+        seen_count,
+        slot: args.other_slot(&calls, id, session).await?,
+        encaixe_reason: args.encaixe.unwrap_or_default(),
+        ..ResolvePendingRequest::default()
+    };
+    let header = session.header(&args.which.write)?;
+    let written = calls.resolve_pending(&header, request).await;
+    session.written(Change { action: "pending.apply", object: id }, &header, written)
+}
+
+async fn discard(which: Which, yes: bool, session: &Session) -> Result<Exit, Failure> {
+    let calls = session.cluster()?;
+    let (id, seen_count) = which.find(&calls).await?;
+    session.confirm_text(yes, &say::ask_discard(session.out.lang, id, seen_count))?;
+    let request = ResolvePendingRequest {
+        pending_id: id.to_wire(),
+        seen_count,
+        discard: true,
+        ..ResolvePendingRequest::default()
+    };
+    let header = session.header(&which.write)?;
+    let written = calls.resolve_pending(&header, request).await;
+    session.written(Change { action: "pending.discard", object: id }, &header, written)
+}
+
+impl Which {
+    /// The item's id, and the count that the caller has seen.
+    async fn find(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
+        let id = item_id(calls, &self.item).await?;
+        match self.seen_count {
+            Some(count) => Ok((id, count)),
+            None => Ok((id, open_item(calls, id, false).await?.count)),
+        }
+    }
+}
+
+impl ApplyArgs {
+    /// The wanted slot with the parts that the flags replace; `None` without such flags.
+    async fn other_slot(&self, calls: &ClusterCalls, id: Id, session: &Session) -> Result<Option<Slot>, Failure> {
+        if [&self.start, &self.end, &self.practitioner, &self.room].iter().all(|flag| flag.is_none()) {
+            return Ok(None);
+        }
+        let wanted = open_item(calls, id, true).await?.content.and_then(|content| content.wanted?.slot);
+        let Some(mut slot) = wanted else {
+            return Err(Failure::BadValue { field: "ID", why: "this item has no booking to move".to_owned() });
+        };
+        let zone = session.unit_zones(calls).await?.of_unit(&slot.unit_id);
+        if let Some(start) = &self.start {
+            let length_ms = slot.end_ms - slot.start_ms;
+            slot.start_ms = zone.parse(start)?;
+            slot.end_ms = slot.start_ms + length_ms;
+        }
+        if let Some(end) = &self.end {
+            slot.end_ms = zone.parse(end)?;
+        }
+        if let Some(practitioner) = &self.practitioner {
+            slot.practitioner_id = ids::practitioner(calls, practitioner).await?.to_wire();
+        }
+        if let Some(room) = &self.room {
+            slot.room_id = ids::room(calls, room).await?.to_wire();
+        }
+        Ok(Some(slot))
+    }
+}
+
+async fn item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+    if let Ok(id) = text.parse() {
+        return Ok(id);
+    }
+    let items = calls.pending_items(None).await?;
+    let candidates: Vec<_> =
+        items.iter().filter_map(|item| Some((Id::from_wire(&item.id).ok()?, String::new()))).collect();
+    // An item has no label, so the kind makes no difference.
+    ids::pick(Word::Outbox(OutboxWord::Pending), LabelKind::Upload, text, &candidates)
+}
+
+async fn open_item(calls: &ClusterCalls, id: Id, content: bool) -> Result<Pending, Failure> {
+    let item = calls.pending_item(id, content).await?;
+    item.ok_or_else(|| Failure::NotThere { why: "no pending item with this id is open".to_owned() })
+}

@@ -1,0 +1,225 @@
+//! How pending items look: pure functions of messages, held by golden files.
+
+use crate::cmd::agenda::{People, slot_value};
+use crate::cmd::image::text_or_null;
+use crate::ids;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::when::{self, Zone};
+use plantao_proto::admin::v1::PendingSummary;
+use plantao_proto::public::v1::{Appointment, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder};
+use plantao_text::outbox::{self as say, OutboxWord};
+use plantao_text::{Lang, Word, codes, size};
+use serde_json::{Map, Value, json};
+
+/// An item as the admin plane lists it, so that all roles get one list.
+pub(super) fn summary(item: &Pending, unit: String) -> PendingSummary {
+    PendingSummary {
+        id: item.id.clone(),
+        unit,
+        topic: item.topic().as_str_name().trim_start_matches("PENDING_TOPIC_").to_lowercase(),
+        code: item.code,
+        made_ms: item.made_ms,
+        last_made_ms: item.last_made_ms,
+        opened_ms: item.opened_ms,
+        count: item.count,
+        node_id: item.node_id,
+    }
+}
+
+pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report {
+    let row = |item: &PendingSummary| {
+        vec![
+            zone.minute(item.made_ms, lang).into(),
+            item.unit.as_str().into(),
+            say::told(lang, &item.topic).into(),
+            item.count.to_string().into(),
+            code(item.code).unwrap_or_default().into(),
+            ids::text(&item.id).into(),
+            zone.minute(item.opened_ms, lang).into(),
+            item.node_id.to_string().into(),
+        ]
+    };
+    let columns = vec![
+        Column::of(OutboxWord::Made.into()),
+        Column::of(Word::Unit),
+        Column::of(OutboxWord::Topic.into()),
+        Column::number(Word::Count),
+        Column::of(Word::Refusal),
+        Column::of(Word::Id),
+        Column::of(OutboxWord::Opened.into()).wide(),
+        Column::number(OutboxWord::Node.into()).wide(),
+    ];
+    let lost = items.iter().filter(|item| item.topic == "lost");
+    let footer =
+        lost.map(|item| format!("{}: {}", item.unit, lost_period(lang, zone, item.made_ms, item.last_made_ms)));
+    Report {
+        kind: "pending_list",
+        head: Map::new(),
+        items: Items::Many("items", items.iter().map(summary_value).collect()),
+        table: Table { footer: footer.collect(), ..Table::new(columns, items.iter().map(row).collect()) },
+    }
+}
+
+/// `people.zone` is that of the item's unit.
+pub(super) fn show(people: &People<'_>, item: &Pending, unit: String) -> Report {
+    let (lang, summary) = (people.lang, summary(item, unit));
+    let mut fields: Vec<(Word, String)> = vec![
+        (Word::Id, ids::text(&item.id)),
+        (Word::Unit, summary.unit.clone()),
+        (OutboxWord::Topic.into(), say::told(lang, &summary.topic).to_owned()),
+        (Word::Refusal, refusal(lang, item.code)),
+        (OutboxWord::Made.into(), people.zone.minute(item.made_ms, lang)),
+        (Word::Count, item.count.to_string()),
+    ];
+    fields.extend(item.content.iter().flat_map(|content| content_fields(people, content)));
+    let fields = fields.into_iter().filter(|(_, text)| !text.is_empty()).map(|(word, text)| (word, Cell::from(text)));
+    let mut value = summary_value(&summary);
+    value["may_apply"] = item.may_apply.into();
+    value["may_discard"] = item.may_discard.into();
+    value["content"] = item.content.as_ref().map(content_value).into();
+    Report {
+        kind: "pending",
+        head: Map::new(),
+        items: Items::One("item", value),
+        table: Table { footer: advice(people, item), ..Table::pairs(lang, fields.collect()) },
+    }
+}
+
+fn code(number: u32) -> Option<String> {
+    (number != 0).then(|| format!("PLT-{number:04}"))
+}
+
+fn refusal(lang: Lang, number: u32) -> String {
+    let code = code(number).unwrap_or_default();
+    codes::find(number).map_or_else(|| code.clone(), |known| format!("{} ({code})", known.what(lang)))
+}
+
+fn lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
+    say::lost_period(lang, zone.minute(from_ms, lang), zone.minute(to_ms, lang))
+}
+
+/// What the item means, and the commands that the caller may use on it.
+fn advice(people: &People<'_>, item: &Pending) -> Vec<String> {
+    let (lang, id) = (people.lang, ids::text(&item.id));
+    let meaning = match item.topic() {
+        PendingTopic::SameCpf => Some(say::to_merge(lang)),
+        PendingTopic::Review => Some(say::to_review(lang)),
+        PendingTopic::Lost => Some(lost_period(lang, people.zone, item.made_ms, item.last_made_ms)),
+        _ => None,
+    };
+    let is_taken = item.content.as_ref().is_some_and(|content| content.holder.is_some());
+    let lines = [
+        meaning,
+        (item.may_apply && !is_taken).then(|| say::how_to_apply(lang, &id)),
+        (item.may_apply && is_taken).then(|| say::how_to_rebook(lang, &id)),
+        item.may_discard.then(|| say::how_to_discard(lang, &id)),
+        (!item.may_apply && !item.may_discard).then(|| say::not_yours(lang)),
+    ];
+    lines.into_iter().flatten().collect()
+}
+
+fn content_fields(people: &People<'_>, content: &PendingContent) -> Vec<(Word, String)> {
+    let booking = |one: &Appointment| {
+        let slot = slot_text(people, &one.slot.clone().unwrap_or_default());
+        joined(&[slot, people.state(one).text, one.service.clone()])
+    };
+    let mut fields = vec![
+        (Word::Author, content.author_name.clone()),
+        (Word::Patient, joined(&[content.patient_name.clone(), ids::text(&content.patient_id)])),
+        (Word::Phones, content.phones.join(", ")),
+        (OutboxWord::OtherPatient.into(), ids::text(&content.existing_patient_id)),
+    ];
+    fields.extend(content.wanted.iter().map(|one| (OutboxWord::Wanted.into(), booking(one))));
+    fields.extend(content.current.iter().map(|one| (OutboxWord::InNetwork.into(), booking(one))));
+    fields.extend(content.holder.iter().map(|one| (OutboxWord::HeldBy.into(), holder_text(people, one))));
+    for step in &content.steps {
+        let (made, action) = (people.zone.minute(step.made_ms, people.lang), action(step));
+        let told = [made, say::told(people.lang, &action).to_owned(), step.kind.clone(), step.reason.clone()];
+        fields.push((Word::Request, joined(&told)));
+        fields.push((Word::Content, step_content(people.lang, step)));
+    }
+    fields
+}
+
+fn slot_text(people: &People<'_>, slot: &Slot) -> String {
+    let plantao_text::Slot { day, from, to } = people.zone.slot(slot.start_ms, slot.end_ms, people.lang);
+    joined(&[format!("{day} {from}–{to}"), people.names.of(&slot.practitioner_id), people.names.of(&slot.room_id)])
+}
+
+fn holder_text(people: &People<'_>, holder: &SlotHolder) -> String {
+    match &holder.slot {
+        Some(slot) => joined(&[slot_text(people, slot), holder.unit_name.clone(), holder.patient_name.clone()]),
+        None => say::blocked(people.lang),
+    }
+}
+
+fn step_content(lang: Lang, step: &PendingStep) -> String {
+    if let Some(who) = step.demographics.clone() {
+        return joined(&[who.name, who.cpf, who.birth_date, who.phones.join(", "), who.email]);
+    }
+    match &step.file {
+        Some(file) => joined(&[file.name.clone(), size(lang, file.bytes), ids::text(&step.object_id)]),
+        None => String::from_utf8_lossy(&step.document).into_owned(),
+    }
+}
+
+fn joined(parts: &[String]) -> String {
+    parts.iter().filter(|part| !part.is_empty()).map(String::as_str).collect::<Vec<_>>().join(" · ")
+}
+
+fn action(step: &PendingStep) -> String {
+    step.action().as_str_name().trim_start_matches("PENDING_ACTION_").to_lowercase()
+}
+
+fn summary_value(item: &PendingSummary) -> Value {
+    json!({
+        "id": ids::text(&item.id),
+        "unit": item.unit,
+        "topic": item.topic,
+        "code": code(item.code),
+        "made": when::rfc3339(item.made_ms),
+        "last_made": when::rfc3339(item.last_made_ms),
+        "opened": when::rfc3339(item.opened_ms),
+        "count": item.count,
+        "node_id": item.node_id,
+    })
+}
+
+fn content_value(content: &PendingContent) -> Value {
+    let holder = |holder: &SlotHolder| {
+        json!({
+            "resource_id": holder.resource.as_ref().map(|resource| ids::text(&resource.id)),
+            "start": holder.slot.as_ref().and_then(|slot| when::rfc3339(slot.start_ms)),
+            "end": holder.slot.as_ref().and_then(|slot| when::rfc3339(slot.end_ms)),
+            "unit_name": text_or_null(&holder.unit_name),
+            "patient_name": text_or_null(&holder.patient_name),
+        })
+    };
+    json!({
+        "author": text_or_null(&content.author_name),
+        "patient_id": text_or_null(&ids::text(&content.patient_id)),
+        "patient_name": text_or_null(&content.patient_name),
+        "phones": content.phones,
+        "existing_patient_id": text_or_null(&ids::text(&content.existing_patient_id)),
+        "wanted": content.wanted.as_ref().map(slot_value),
+        "current": content.current.as_ref().map(slot_value),
+        "holder": content.holder.as_ref().map(holder),
+        "steps": content.steps.iter().map(step_value).collect::<Vec<_>>(),
+    })
+}
+
+fn step_value(step: &PendingStep) -> Value {
+    let demographics = step.demographics.as_ref().map(|who| {
+        json!({ "name": who.name, "cpf": who.cpf, "birth_date": who.birth_date, "phones": who.phones, "email": who.email })
+    });
+    json!({
+        "request_id": ids::text(&step.request_id),
+        "made": when::rfc3339(step.made_ms),
+        "action": action(step),
+        "object_id": ids::text(&step.object_id),
+        "object_kind": text_or_null(&step.kind),
+        "reason": text_or_null(&step.reason),
+        "document": text_or_null(&String::from_utf8_lossy(&step.document)),
+        "demographics": demographics,
+    })
+}

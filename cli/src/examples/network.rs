@@ -1,0 +1,200 @@
+//! Examples of the commands for running the network.
+
+use super::{Examples, MEMBERS, MEMBERS_CHANGE, POLICY, READ, of};
+use crate::exit::Exit::{
+    self, Busy, Connect, Degraded, Denied, Done, Failed, GoalNotMet, Integrity, Interrupted, NoLeader, NotFound,
+    Partial, Provisional, Refused, Usage,
+};
+
+const MOVE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
+const ATTACH: &[Exit] =
+    &[Done, Failed, Usage, Partial, Refused, NotFound, Denied, Integrity, Busy, Connect, Interrupted];
+const COPY: &[Exit] = &[Done, Failed, Usage, Refused, NotFound, Integrity, Busy];
+const DRILL: &[Exit] =
+    &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Integrity, GoalNotMet, Busy, Connect, Interrupted];
+
+pub(super) static EXAMPLES: &[Examples] = &[
+    of(
+        "status",
+        "plantao status -W",
+        "plantao status --check -o json",
+        &[Done, Failed, Usage, Degraded, NoLeader, Connect],
+    ),
+    of("top", "plantao top", "plantao top --stale --lang en", &[Done, Failed, Usage, Connect, Interrupted]),
+    of("health", "plantao health", "plantao health -o json", &[Done, Failed, Usage, Degraded, NoLeader, Connect]),
+    of("doctor", "plantao doctor", "plantao doctor --all -o json", &[Done, Failed, Usage, Degraded, Connect]),
+    of("events", "plantao events", "plantao events -f -o jsonl", &[Done, Failed, Usage, Connect, Interrupted]),
+    of(
+        "endpoint",
+        "plantao endpoint --role leader",
+        "plantao endpoint --role reader --plane admin",
+        &[Done, Failed, Usage, NoLeader, Denied, Connect],
+    ),
+    of(
+        "switchover",
+        "plantao switchover --to jardins --reason 'troca de nobreak'",
+        "plantao switchover --expect-leader centro --reason manutencao --yes",
+        MOVE,
+    ),
+    of("switchover cancel", "plantao switchover cancel", "plantao switchover cancel --yes -o json", POLICY),
+    of(
+        "failover",
+        "plantao failover --to jardins --reason 'centro sem resposta'",
+        "plantao failover --to jardins --reason 'centro sem resposta' --yes -o json",
+        MOVE,
+    ),
+    of(
+        "failback",
+        "plantao failback --reason 'nobreak trocado'",
+        "plantao failback --reason 'fim da obra' --yes -o json",
+        MOVE,
+    ),
+    of(
+        "pause",
+        "plantao pause --until 2026-11-24T18:00-03:00",
+        "plantao pause --until '2026-11-24 18:00' --reason obra --yes",
+        POLICY,
+    ),
+    of("resume", "plantao resume", "plantao resume --yes -o json", POLICY),
+    of("node", "plantao node drain moema", "plantao node prefer centro", POLICY),
+    of("node drain", "plantao node drain moema", "plantao node drain moema --reason 'troca de disco' --yes", POLICY),
+    of("node undrain", "plantao node undrain moema", "plantao node undrain moema --yes -o json", POLICY),
+    of("node prefer", "plantao node prefer centro", "plantao node prefer --none --yes", POLICY),
+    of("maintenance", "plantao maintenance start --until '2026-11-24 18:00'", "plantao maintenance stop", POLICY),
+    of(
+        "maintenance start",
+        "plantao maintenance start --until '2026-11-24 18:00'",
+        "plantao maintenance start --until 2026-11-24T18:00-03:00 --reason 'novo roteador' --yes",
+        POLICY,
+    ),
+    of("maintenance stop", "plantao maintenance stop", "plantao maintenance stop --yes -o json", POLICY),
+    of(
+        "history",
+        "plantao history -n 20",
+        "plantao history --since 2026-11-01T00:00-03:00 -o json",
+        &[Done, Failed, Usage, NoLeader, Connect],
+    ),
+    of("notice", "plantao notice show", "plantao notice test", POLICY),
+    of(
+        "notice retire-page",
+        "plantao notice retire-page jardins",
+        "plantao notice retire-page jardins -o json",
+        POLICY,
+    ),
+    of("notice show", "plantao notice show", "plantao notice show -o json", MEMBERS),
+    of("notice test", "plantao notice test", "plantao notice test --report --node cofre", POLICY),
+    of(
+        "notice set",
+        "plantao notice set --smtp smtp.example:587 --user avisos --from avisos@clinica.example --to dona@clinica.example --contact 'TI: 11 5555-0100'",
+        "plantao notice set --contact 'TI: 11 5555-0100'",
+        POLICY,
+    ),
+    of(
+        "digest",
+        "plantao digest",
+        "plantao digest --wait 60 -o json",
+        &[Done, Failed, Usage, Partial, Integrity, GoalNotMet, Connect],
+    ),
+    of("quorum", "plantao quorum show", "plantao quorum show -o json", &[Done, Failed, Usage, NoLeader, Connect]),
+    of(
+        "quorum show",
+        "plantao quorum show",
+        "plantao quorum show --stale -o json",
+        &[Done, Failed, Usage, NoLeader, Connect],
+    ),
+    of(
+        "quorum recover",
+        "plantao quorum recover --keep cofre --reason 'fogo nas duas unidades' --dry-run",
+        "plantao quorum recover --keep cofre --reason 'fogo nas duas unidades' --confirm estetica-sul",
+        MEMBERS_CHANGE,
+    ),
+    of(
+        "copies",
+        "plantao copies --patient 0190d1c4-7c1e-7b3a-9f00-000000000001",
+        "plantao copies --module images -o json",
+        &[Done, Failed, Usage, NotFound, GoalNotMet, Connect],
+    ),
+    of(
+        "compliance",
+        "plantao compliance 321",
+        "plantao compliance 321 -o json",
+        &[Done, Failed, Usage, GoalNotMet, Connect],
+    ),
+    of(
+        "compliance 321",
+        "plantao compliance 321",
+        "plantao compliance 321 --report prova.json --sign relatorio.key",
+        &[Done, Failed, Usage, GoalNotMet, Connect],
+    ),
+    of(
+        "bench",
+        "plantao bench write --clients 64 --seconds 10 --value-bytes 256",
+        "plantao bench image-put --clients 8 --bytes 4000000 --seconds 10 -o json",
+        &[Done, Failed, Usage, Partial, Connect],
+    ),
+    of("archive", "plantao archive status", "plantao archive attach /media/backup", ATTACH),
+    of("archive status", "plantao archive status", "plantao archive status -o json", READ),
+    of(
+        "archive attach",
+        "plantao archive attach /media/backup",
+        "plantao archive attach s3://clinica/plantao --node centro",
+        ATTACH,
+    ),
+    of(
+        "archive auto",
+        "plantao archive auto",
+        "plantao archive auto --device /dev/sdb1",
+        &[Failed, Usage, Interrupted],
+    ),
+    of("archive detach", "plantao archive detach /media/backup", "plantao archive detach /media/backup -o json", COPY),
+    of(
+        "archive verify",
+        "plantao archive verify /media/backup",
+        "plantao archive verify /media/backup --recovery-file papel.txt",
+        &[Done, Failed, Usage, Degraded, Refused, NotFound, Integrity, Busy],
+    ),
+    of("archive forget", "plantao archive forget 3f9a01c2", "plantao archive forget 3f9a01c2 -o json", READ),
+    of("drill", "plantao drill run deletion", "plantao drill list --overdue", DRILL),
+    of(
+        "drill run",
+        "plantao drill run storage-failure",
+        "plantao drill run ransomware --node centro --from /media/backup",
+        DRILL,
+    ),
+    of(
+        "drill list",
+        "plantao drill list",
+        "plantao drill list --overdue -o json",
+        &[Done, Failed, Usage, Denied, GoalNotMet, Connect],
+    ),
+    of(
+        "drill report",
+        "plantao drill report 12 --out simulado-12.json",
+        "plantao drill report 12 --out simulado-12.json -o json",
+        READ,
+    ),
+    of(
+        "outbox",
+        "plantao outbox",
+        "plantao outbox --node jardins --entries",
+        &[Done, Failed, Usage, Partial, NotFound, Denied, Connect],
+    ),
+    of(
+        "outbox result",
+        "plantao outbox result 019abb1e-7400-7abc-8def-0123456789ab",
+        "plantao outbox result 019abb1e-7400-7abc-8def-0123456789ab -o json",
+        &[Done, Failed, Usage, Degraded, NoLeader, Refused, NotFound, Denied, Connect, Provisional],
+    ),
+    of(
+        "outbox import",
+        "plantao outbox import /mnt/resgate/var/lib/plantao",
+        "plantao outbox import /mnt/espelho --node centro -o json",
+        &[Done, Failed, Usage, Partial, NoLeader, NotFound, Denied, Connect, Interrupted],
+    ),
+    of(
+        "runbook",
+        "plantao runbook --out ./roteiros --contact 'Operação: 11 5555-0100'",
+        "plantao runbook -o json",
+        &[Done, Failed, Usage, NoLeader, Connect],
+    ),
+];
