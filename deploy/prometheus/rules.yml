@@ -79,6 +79,29 @@ groups:
         annotations:
           summary: "A web page has stopped, or cannot use its node."
           runbook: plantao explain PlantaoPageDown
+      - alert: PlantaoOutboxStalled
+        expr: >-
+          plantao_outbox_requests + plantao_outbox_files > 0 and plantao_raft_leader_known == 1
+          unless resets(plantao_outbox_requests[5m]) + resets(plantao_outbox_files[5m]) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node knows a leader, but has delivered none of its provisional work for 30 minutes."
+          runbook: plantao explain PlantaoOutboxStalled
+      - alert: PlantaoOutboxMirrorFailing
+        expr: plantao_outbox_mirror_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node cannot write the mirror of its outbox."
+          runbook: plantao explain PlantaoOutboxMirrorFailing
+      - alert: PlantaoPendingOpen
+        expr: max by (network) (plantao_pending_items and plantao_raft_leader_known == 1) > 0
+        for: 4h
+        labels: { severity: warning }
+        annotations:
+          summary: "Pending items have waited for a person for four hours."
+          runbook: plantao explain PlantaoPendingOpen
       - alert: PlantaoUnitSealed
         expr: plantao_keyring_unsealed{place!="off-site"} == 0
         for: 5m

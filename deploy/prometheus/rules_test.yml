@@ -169,3 +169,32 @@ tests:
               summary: "A node found bad copies of images within a day; they are fetched again."
               runbook: plantao explain PlantaoImageCopiesBad
       - { alertname: PlantaoImageCopiesBad, eval_time: 25h, exp_alerts: [] }
+  - name: one outbox stands still, one drains, and one is cut off
+    interval: 1m
+    input_series:
+      - series: 'plantao_outbox_requests{network="a", instance="jardins"}'
+        values: '40x60'
+      - series: 'plantao_outbox_files{network="a", instance="jardins"}'
+        values: '0x60'
+      - series: 'plantao_raft_leader_known{network="a", instance="jardins"}'
+        values: '1x60'
+      - series: 'plantao_outbox_requests{network="a", instance="moema"}'
+        values: '900-10x60'
+      - series: 'plantao_outbox_files{network="a", instance="moema"}'
+        values: '0x60'
+      - series: 'plantao_raft_leader_known{network="a", instance="moema"}'
+        values: '1x60'
+      - series: 'plantao_outbox_requests{network="a", instance="sul"}'
+        values: '40x60'
+      - series: 'plantao_outbox_files{network="a", instance="sul"}'
+        values: '0x60'
+      - series: 'plantao_raft_leader_known{network="a", instance="sul"}'
+        values: '0x60'
+    alert_rule_test:
+      - alertname: PlantaoOutboxStalled
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels: { severity: warning, network: a, instance: jardins }
+            exp_annotations:
+              summary: "A node knows a leader, but has delivered none of its provisional work for 30 minutes."
+              runbook: plantao explain PlantaoOutboxStalled

@@ -485,6 +485,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("proto/src/strict.rs", "=>"),
     ("node/services/src/admin/cluster.rs", "warn("),
     ("node/services/src/admin/archive/warnings.rs", "warn("),
+    ("node/services/src/admin/outbox/warnings.rs", "warn("),
     ("node/services/src/admin/certificates/mod.rs", "warn("),
     ("node/raft/src/transport/install.rs", "=>"),
     ("node/services/src/admin/copies.rs", "u32 ="),

@@ -25,4 +25,5 @@ pub mod protection;
 pub mod survivor;
 pub mod tasks;
 pub mod telemetry;
+mod units;
 pub mod upgrade;

@@ -110,6 +110,7 @@ impl AdminServices {
             );
         }
         super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
+        super::outbox::warnings(&self.requests, &mut warn);
         if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
             warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
         }

@@ -176,6 +176,17 @@ cases! {
     PAGES_OK = "D26", "ok", Ok, "web pages that use this node: {0}", "";
     PAGES_SILENT = "D26", "silent", Bad, "the page at {0} has stopped, or cannot use its node",
         "on its computer, see why: journalctl -u plantao-web; if it is gone on purpose: plantao notice retire-page --help";
+    OUTBOX_OK = "D27", "ok", Ok, "if it is cut off, this node takes the work of {0}", "";
+    OUTBOX_NONE = "D27", "none", Ok, "this node takes no provisional work; plantao outbox shows the reason", "";
+    OUTBOX_NO_UNIT = "D27", "no-unit", Attention,
+        "this node belongs to no unit, and could only be read if it were cut off; units without a node: {0}",
+        "set outbox.unit to the unit's short name and restart the node; if it stands in no unit, set outbox.accept_for to 0s";
+    OUTBOX_UNREADABLE = "D27", "unreadable", Bad, "the outbox of this node is still loading, or cannot be read",
+        "if this lasts, check the disk and the owner of the folder outbox in the data directory; do not delete it";
+    OUTBOX_STOPPED = "D27", "stopped", Bad, "this node takes no more provisional work",
+        "restore its link; plantao outbox shows the reason";
+    OUTBOX_MIRROR = "D27", "mirror", Attention, "the mirror of the outbox cannot be written",
+        "check the disk and the permissions of outbox.mirror";
 }
 
 #[cfg(test)]
@@ -194,7 +205,7 @@ mod tests {
             assert!(!case.seen.ends_with('.') && !case.help.ends_with('.'), "{} {}", case.id, case.name);
         }
         let ids: BTreeSet<_> = CASES.iter().map(|case| case.id).collect();
-        assert_eq!(ids.len(), 26);
+        assert_eq!(ids.len(), 27);
     }
 
     #[test]

@@ -4,6 +4,7 @@
 use super::cases::{self, Case};
 use super::encryption::Encryption;
 use super::facts::{Facts, Volume, VolumeKind};
+use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::Suspension;
 use plantao_text::links::Hub;
 use std::time::Duration;
@@ -40,7 +41,7 @@ fn found<const N: usize>(case: &'static Case, values: [String; N]) -> Finding {
 
 /// Every finding, in the order of the checks.
 pub(super) fn all(facts: &Facts) -> Vec<Finding> {
-    let checks: [fn(&Facts) -> Vec<Finding>; 26] = [
+    let checks: [fn(&Facts) -> Vec<Finding>; 27] = [
         clocks,
         |facts| vec![space(facts)],
         |facts| vec![image_space(facts)],
@@ -67,6 +68,7 @@ pub(super) fn all(facts: &Facts) -> Vec<Finding> {
         |facts| vec![identity(facts)],
         encryption,
         pages,
+        outbox,
     ];
     checks.iter().flat_map(|check| check(facts)).collect()
 }
@@ -403,6 +405,24 @@ fn encryption(facts: &Facts) -> Vec<Finding> {
 fn pages(facts: &Facts) -> Vec<Finding> {
     let silent = facts.silent_pages.iter().map(|address| found(&cases::PAGES_SILENT, [address.clone()]));
     or(silent.collect(), found(&cases::PAGES_OK, [facts.pages.to_string()]))
+}
+
+fn outbox(facts: &Facts) -> Vec<Finding> {
+    // A node that is alone is never cut off, and a spare node is no fault while every unit has one.
+    let is_needed = facts.others > 0 && !facts.units_without_node.is_empty();
+    let state = match facts.outbox {
+        State::Ready | State::Accepting => found(&cases::OUTBOX_OK, [facts.home_unit.clone()]),
+        State::Full | State::CutOffTooLong => found(&cases::OUTBOX_STOPPED, []),
+        State::Sealed if !facts.sealed => found(&cases::OUTBOX_UNREADABLE, []),
+        State::NoUnit if facts.keyed && is_needed => {
+            found(&cases::OUTBOX_NO_UNIT, [facts.units_without_node.join(", ")])
+        }
+        State::NoUnit | State::TurnedOff | State::LevelTooLow | State::Sealed | State::OldCopy => {
+            found(&cases::OUTBOX_NONE, [])
+        }
+    };
+    let mirror = (facts.mirror == Mirror::Failing).then(|| found(&cases::OUTBOX_MIRROR, []));
+    [state].into_iter().chain(mirror).collect()
 }
 
 #[cfg(test)]

@@ -98,6 +98,10 @@ fn good() -> Facts {
         encryption: vec![("/var/lib/plantao".to_owned(), Encryption::Encrypted("dm-crypt"))],
         pages: 1,
         silent_pages: Vec::new(),
+        outbox: State::Ready,
+        mirror: Mirror::None,
+        home_unit: "centro".to_owned(),
+        units_without_node: Vec::new(),
     }
 }
 
@@ -186,6 +190,13 @@ fn every_fault_is_found_and_nothing_else_is() {
         ("D25 plain", Box::new(|facts| facts.encryption[0].1 = Encryption::Plain("/dev/sda2".to_owned()))),
         ("D25 unknown", Box::new(|facts| facts.encryption[0].1 = Encryption::Unknown("zfs".to_owned()))),
         ("D26 silent", Box::new(|facts| facts.silent_pages.push("10.0.0.1:7443".to_owned()))),
+        (
+            "D27 no-unit",
+            Box::new(|facts| (facts.outbox, facts.units_without_node) = (State::NoUnit, vec!["sul".to_owned()])),
+        ),
+        ("D27 unreadable", Box::new(|facts| facts.outbox = State::Sealed)),
+        ("D27 stopped", Box::new(|facts| facts.outbox = State::Full)),
+        ("D27 mirror", Box::new(|facts| facts.mirror = Mirror::Failing)),
     ];
     for (expected, change) in faults {
         assert_eq!(told(change, &mut seen), [expected]);
@@ -194,6 +205,8 @@ fn every_fault_is_found_and_nothing_else_is() {
     assert_eq!(data, ["D02 unknown", "D05 unknown"]);
     let keyless = told(|facts| (facts.keyed, facts.sealed) = (false, true), &mut seen);
     assert_eq!(keyless, Vec::<String>::new(), "an off-site node is never unsealed");
+    let spare = told(|facts| facts.outbox = State::NoUnit, &mut seen);
+    assert_eq!(spare, Vec::<String>::new(), "every unit has a node");
     let all: BTreeSet<_> = CASES.iter().map(|case| (case.id, case.name)).collect();
     let untold: Vec<_> = all.difference(&seen).collect();
     assert_eq!(untold, Vec::<&(&str, &str)>::new(), "cases that nothing leads to");

@@ -1,6 +1,7 @@
 //! The inputs of the `Diagnose` checks, as plain values. `machine` and `service` collect them.
 
 use super::encryption::Encryption;
+use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::{Ahead, Suspension};
 use plantao_node_store::crypto::SlotSource;
 use std::net::SocketAddr;
@@ -179,4 +180,9 @@ pub(super) struct Facts {
     /// The web pages that this node expects, and the addresses of those that are down.
     pub(super) pages: usize,
     pub(super) silent_pages: Vec<String>,
+    pub(super) outbox: State,
+    pub(super) mirror: Mirror,
+    /// The short name of the unit whose provisional work this node takes.
+    pub(super) home_unit: String,
+    pub(super) units_without_node: Vec<String>,
 }

@@ -8,9 +8,10 @@ use super::facts::{ClockSeen, Facts, LinkSeen, Setup};
 use super::{encryption, machine, media};
 use crate::about::About;
 use crate::telemetry::RequestCounts;
+use crate::units;
 use plantao_node_base::work;
 use plantao_node_data::images::keeping::Keeper;
-use plantao_node_data::requests::Requests;
+use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::profile::snapshot_distance;
 use plantao_node_raft::consensus::{Link, Role, Status as RaftStatus};
 use plantao_proto::admin::v1;
@@ -111,10 +112,12 @@ impl HealthServices {
         };
         let images = keeper.own_report().map_err(|error| crate::api::convert::status(&error))?;
         let directory = keeper.own_directory();
-        let media = media::media(&**requests.state(), status.node, name)
-            .map_err(|fault| crate::api::convert::status(&fault.into()))?;
+        let (view, unreadable) = (&**requests.state(), |fault| crate::api::convert::status(&Error::from(fault)));
+        let media = media::media(view, status.node, name).map_err(unreadable)?;
         let journal = *requests.journal().backlog().borrow();
         let certificate = about.certificate.borrow().clone();
+        let outbox = requests.outbox_report().map_err(|error| crate::api::convert::status(&error))?;
+        let home_unit = outbox.unit.map(|unit| units::slug(view, unit)).transpose().map_err(unreadable)?;
         Ok(Facts {
             now_seconds: self.now_ms() / 1_000,
             clocks: status.members.iter().filter_map(clock).collect(),
@@ -162,6 +165,10 @@ impl HealthServices {
             encryption: encryption::of_directories(&setup.data_dir, &setup.chunk_dir),
             pages: about.pages.states().len(),
             silent_pages: about.pages.silent(),
+            outbox: outbox.state,
+            mirror: outbox.mirror,
+            home_unit: home_unit.unwrap_or_default(),
+            units_without_node: units::without_other_node(view, &status).map_err(unreadable)?,
         })
     }
 

@@ -7,9 +7,10 @@
 //! ```
 //! If a leader fails during a change, the next leader finishes it. A step that is not safe yet waits, and `GetMembers`
 //! gives the reason. This module makes only one decision by itself: it replaces a voter that has been silent for too
-//! long.
+//! long. `lost_outboxes` tells people when a node leaves while it is silent.
 
 mod check;
+mod lost_outboxes;
 mod plan;
 mod reconcile;
 mod settings;

@@ -2,6 +2,7 @@
 //! leader continues where the old one stopped, because both read the same rows.
 
 use super::check::{Forecast, Refusal, forecast};
+use super::lost_outboxes::LostOutboxes;
 use super::plan::{Plan, SilentVoterPolicy, Step, plan, wanted};
 use plantao_client_core::identity::Identity;
 use plantao_domain::layout::MemberChange;
@@ -102,6 +103,11 @@ impl Members {
 
     /// For as long as the node runs.
     pub async fn run(self) {
+        let lost_outboxes = LostOutboxes::new(self.requests.clone(), self.identity.clone());
+        tokio::join!(self.reconcile(), lost_outboxes.run());
+    }
+
+    async fn reconcile(&self) {
         let mut told: Option<String> = None;
         loop {
             sleep(PAUSE).await;

@@ -11,6 +11,7 @@ mod courier;
 mod outbox;
 mod settings;
 pub(crate) mod smtp;
+mod stalled;
 mod troubles;
 mod without_majority;
 pub(crate) mod wording;
@@ -30,6 +31,7 @@ use plantao_domain::{ClusterTime, Command, Interval, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use plantao_node_store::chunks::zone::Zone;
 use plantao_text::notices::{self as say, Trouble};
+use stalled::DeliveryWatch;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -65,9 +67,10 @@ impl Notices {
     pub async fn run(self) {
         let watch = async {
             let (mut seen, mut alone) = (TopicStates::new(), without_majority::MinorityNotifier::load(&self.file));
+            let mut delivery = DeliveryWatch::default();
             loop {
                 sleep(LOOK_EVERY).await;
-                if let Err(error) = self.look(&mut seen, &mut alone).await {
+                if let Err(error) = self.look(&mut seen, &mut alone, &mut delivery).await {
                     debug!(%error, "notices are queued later");
                 }
             }
@@ -104,7 +107,12 @@ impl Notices {
         Ok(())
     }
 
-    async fn look(&self, seen: &mut TopicStates, alone: &mut without_majority::MinorityNotifier) -> Result<(), Error> {
+    async fn look(
+        &self,
+        seen: &mut TopicStates,
+        alone: &mut without_majority::MinorityNotifier,
+        delivery: &mut DeliveryWatch,
+    ) -> Result<(), Error> {
         let view = &**self.requests.state();
         if rows::mail(view)?.server.is_empty() {
             return Ok(());
@@ -112,10 +120,11 @@ impl Notices {
         alone.look(self).await?;
         let condition = self.outages.condition();
         if !condition.is_confirmed {
+            *delivery = DeliveryWatch::default();
             seen.retain(|_, _| condition.lasting < self.after);
             return Ok(());
         }
-        let sight = troubles::look(&self.requests, &self.warnings, &self.pages)?;
+        let sight = troubles::look(&self.requests, &self.warnings, &self.pages, delivery)?;
         let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && sight.covers(&one.topic));
         let topics: BTreeSet<String> = open.map(|one| one.topic).chain(sight.troubles.keys().cloned()).collect();
         seen.retain(|topic, (is_trouble, _)| {

@@ -1,7 +1,8 @@
 //! Finds the problems that deserve an e-mail. The leader watches the network, and each node watches itself.
 
-use crate::links;
+use super::stalled::{DeliveryWatch, Waiting};
 use crate::pages::{PageState, Pages};
+use crate::{links, units};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::Warning;
@@ -9,11 +10,12 @@ use plantao_text::notices::Trouble;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Warnings about the network: full disks, a forgotten or failing backup, a failed drill.
 const OF_NETWORK: [u32; 7] = [2105, 2306, 2334, 2335, 2336, 2337, 2338];
-/// Warnings of a node about itself: its key, its certificate, its archive, its images.
-const OF_NODE: [u32; 6] = [2001, 2301, 2332, 3101, 3102, 3103];
+/// Warnings of a node about itself: its key, its certificate, its outbox, its archive, its images.
+const OF_NODE: [u32; 8] = [2001, 2122, 2124, 2301, 2332, 3101, 3102, 3103];
 
 /// This node's warnings, as `plantao status` shows them.
 pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
@@ -31,7 +33,12 @@ impl TroubleScan {
     }
 }
 
-pub(super) fn look(requests: &Requests, warnings: &Warnings, pages: &Pages) -> Result<TroubleScan, Error> {
+pub(super) fn look(
+    requests: &Requests,
+    warnings: &Warnings,
+    pages: &Pages,
+    delivery: &mut DeliveryWatch,
+) -> Result<TroubleScan, Error> {
     let (consensus, status) = (requests.consensus(), requests.consensus().status());
     let own = format!("node-{}-", status.node);
     let mut sight = TroubleScan { troubles: BTreeMap::new(), watched: vec![own.clone()] };
@@ -61,12 +68,21 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings, pages: &Pages) -> R
         };
         sight.troubles.entry(topic).or_insert((Trouble::warning(node, code, &message, &help), Duration::ZERO));
     }
+    if let Some(overdue) = delivery.overdue_for(waiting(requests)?, Instant::now()) {
+        sight
+            .troubles
+            .insert(format!("{own}outbox"), (Trouble::outbox_stalled(&links::name(&status, status.node)), overdue));
+    }
     if !watches_network {
         return Ok(sight);
     }
     sight.watched.extend(["network-", "silent-", "link-"].map(str::to_owned));
     if !requests.unreviewed_emergencies()?.is_empty() {
         sight.troubles.insert("network-emergency".to_owned(), (Trouble::emergency(), Duration::ZERO));
+    }
+    for (unit, _) in units::with_pending_items(&**requests.state())? {
+        let topic = format!("network-pending-{:08x}", crc32fast::hash(unit.as_bytes()));
+        sight.troubles.insert(topic, (Trouble::pending_items(&unit), Duration::ZERO));
     }
     let links = links::known(consensus, &status);
     let topology = links::topology(&status, &links);
@@ -90,6 +106,12 @@ pub(super) fn look(requests: &Requests, warnings: &Warnings, pages: &Pages) -> R
         sight.troubles.insert(format!("silent-{}", one.id), (trouble(&one.member.name, spare), lasting));
     }
     Ok(sight)
+}
+
+fn waiting(requests: &Requests) -> Result<Waiting, Error> {
+    let report = requests.outbox_report()?;
+    let delivered = report.round.confirmed + report.round.held;
+    Ok(Waiting { requests: report.requests, files: report.files, file_bytes: report.file_bytes, delivered })
 }
 
 /// Tells two full disks apart, but not the same forgotten disk on two days.

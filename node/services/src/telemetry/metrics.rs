@@ -3,10 +3,12 @@
 pub use plantao_node_data::metrics::*;
 
 use crate::tasks::Task;
+use crate::units;
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
 use plantao_node_data::requests::Requests;
+use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::{Role, Status};
 use plantao_node_raft::transport::ReloadStatus;
 use std::net::SocketAddr;
@@ -113,5 +115,22 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
         gauge!(CERTIFICATE_LIFE_LEFT).set(certificate.borrow().life_left(now));
         gauge!(CERTIFICATE_RELOAD_FAILED).set(f64::from(u8::from(certificate.borrow().is_failing())));
         gauge!(UPTIME).set(started.elapsed().as_secs_f64());
+        refresh_provisional_work(&requests);
+    }
+}
+
+/// A state that cannot be read stops the node elsewhere.
+fn refresh_provisional_work(requests: &Requests) {
+    if let Ok(outbox) = requests.outbox_report() {
+        let age_ms = outbox.oldest.map_or(0, |oldest| requests.consensus().time().millis() - oldest.millis());
+        gauge!(OUTBOX_ACCEPTING).set(u8::from(outbox.state == State::Accepting));
+        gauge!(OUTBOX_REQUESTS).set(outbox.requests);
+        gauge!(OUTBOX_FILES).set(outbox.files);
+        gauge!(OUTBOX_FILE_BYTES).set(number(outbox.file_bytes));
+        gauge!(OUTBOX_OLDEST).set(number(u64::try_from(age_ms / 1_000).unwrap_or(0)));
+        gauge!(OUTBOX_MIRROR_FAILING).set(u8::from(outbox.mirror == Mirror::Failing));
+    }
+    if let Ok(open) = units::with_pending_items(&**requests.state()) {
+        gauge!(PENDING_ITEMS).set(number(open.iter().map(|(_, count)| *count as u64).sum()));
     }
 }

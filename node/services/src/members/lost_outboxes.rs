@@ -1,0 +1,146 @@
+//! Opens a pending item when a unit's node leaves the network while it is silent, because its outbox may be lost with it.
+//!
+//! ```text
+//! last heard ─────────── silent: it may take provisional work ─────────── removed, replaced, or left out by a recovery
+//! ```
+//! Every node with the root key watches, since the leader may be the off-site node. The log takes one item for each node.
+
+use crate::links;
+use crate::outages::earlier;
+use plantao_client_core::identity::Identity;
+use plantao_domain::rows::{self, Standing};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{ClusterTime, Interval, NodeId, View};
+use plantao_node_data::requests::{Error, Requests};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::{debug, info};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// A greeting is sent each second and fails after two, so a node was last heard this long before its link counts as down.
+const NOTICED_AFTER: Duration = Duration::from_secs(3);
+/// The survivor of a recovery needs this long to report its own outage, which tells when the others were lost.
+const OUTAGE_REPORTED_AFTER: Duration = Duration::from_secs(5);
+/// The longest time for which a node takes provisional work.
+const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
+
+/// What the leader's link to a member showed while that member still belonged to the network.
+#[derive(Clone, Copy)]
+enum Contact {
+    Answers,
+    SilentSince(ClusterTime),
+}
+
+/// How a node left the network.
+#[derive(Clone, Copy)]
+enum Departure {
+    Removed(ClusterTime),
+    LeftOutByRecovery(ClusterTime),
+}
+
+pub(super) struct LostOutboxes {
+    requests: Requests,
+    identity: Identity,
+    contacts: BTreeMap<NodeId, Contact>,
+}
+
+impl LostOutboxes {
+    pub(super) fn new(requests: Requests, identity: Identity) -> Self {
+        Self { requests, identity, contacts: BTreeMap::new() }
+    }
+
+    pub(super) async fn run(mut self) {
+        loop {
+            sleep(LOOK_EVERY).await;
+            if let Err(error) = self.look().await {
+                debug!(%error, "lost outboxes are noted later");
+            }
+        }
+    }
+
+    async fn look(&mut self) -> Result<(), Error> {
+        let requests = self.requests.clone();
+        let Some(leader) = requests.consensus().status().leader else { return Ok(()) };
+        let view = &**requests.state();
+        let Some(level) = rows::level(view)?.filter(|row| row.level >= LEVEL_HISTORIES) else { return Ok(()) };
+        if requests.keyring().is_sealed() {
+            return Ok(());
+        }
+        for (node, row) in rows::every_node(view)? {
+            let Some(unit) = rows::home_unit(view, node)? else { continue };
+            let Some(departure) = departure(view, node)? else {
+                self.observe(leader, node);
+                continue;
+            };
+            let Some(Interval { start, end }) = self.silence(node, departure)? else { continue };
+            // No node took provisional work before it joined, or at an older level.
+            let period = Interval { start: start.max(row.joined_at).max(level.raised_at), end };
+            if period.start < period.end && !requests.has_noted_lost_outbox(node)? {
+                requests.note_lost_outbox(&self.identity, node, unit, period).await?;
+                info!(node = node.0, "a silent node has left the network; its provisional work may be lost");
+            }
+        }
+        Ok(())
+    }
+
+    /// Only the leader's link counts: a node that was cut off itself would take all others for silent.
+    fn observe(&mut self, leader: u64, node: NodeId) {
+        let consensus = self.requests.consensus();
+        let links = links::known(consensus, &consensus.status());
+        let contact = match links.iter().find(|link| (link.from, link.to) == (leader, node.0)) {
+            _ if node.0 == leader => Contact::Answers,
+            Some(link) if link.reachable => Contact::Answers,
+            Some(link) => {
+                let since = earlier(consensus.time(), link.lasting);
+                // A leader that has restarted knows only the end of the silence.
+                match self.contacts.get(&node) {
+                    Some(Contact::SilentSince(known)) => Contact::SilentSince(since.min(*known)),
+                    _ => Contact::SilentSince(since),
+                }
+            }
+            None => return,
+        };
+        self.contacts.insert(node, contact);
+    }
+
+    /// From when a node was last heard until it left. `None` if it answered to the end, or if that is not known yet.
+    fn silence(&self, node: NodeId, departure: Departure) -> Result<Option<Interval>, Error> {
+        let view = &**self.requests.state();
+        let (Departure::Removed(end) | Departure::LeftOutByRecovery(end)) = departure;
+        // Only a network that sends e-mail has this row. It outlasts restarts.
+        let incident = rows::incident(view, &format!("silent-{}", node.0))?;
+        let incident = incident.filter(|one| one.since < end && one.ended.is_none_or(|ended| ended >= end));
+        let reported = incident.as_ref().map(|one| one.since);
+        let since = match (departure, self.contacts.get(&node)) {
+            (Departure::LeftOutByRecovery(_), _) => {
+                if end > earlier(self.requests.consensus().time(), OUTAGE_REPORTED_AFTER) {
+                    return Ok(None);
+                }
+                let known = [majority_lost_at(view, end)?, reported].into_iter().flatten().min();
+                Some(known.unwrap_or(earlier(end, ACCEPT_FOR_MAX)))
+            }
+            (_, Some(Contact::Answers)) => None,
+            (_, Some(Contact::SilentSince(seen))) => Some(reported.map_or(*seen, |since| since.min(*seen))),
+            // An incident stays open for a while after its node is back, so only its end tells.
+            (_, None) => incident.filter(|one| one.ended.is_some()).map(|one| one.since),
+        };
+        Ok(since.filter(|since| *since < end).map(|since| Interval { start: earlier(since, NOTICED_AFTER), end }))
+    }
+}
+
+/// `None` for a node that still belongs to the network.
+fn departure(view: &dyn View, node: NodeId) -> Result<Option<Departure>, Error> {
+    if let Some(row) = rows::standing(view, node)?.filter(|row| row.standing == Standing::Removed) {
+        return Ok(Some(Departure::Removed(row.changed_at)));
+    }
+    let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
+    let first = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
+    Ok(first.map(|row| Departure::LeftOutByRecovery(row.at)))
+}
+
+/// The start of the outage that a recovery at this time has ended.
+fn majority_lost_at(view: &dyn View, recovered_at: ClusterTime) -> Result<Option<ClusterTime>, Error> {
+    let starts = rows::outages(view, recovered_at)?.into_iter().map(|outage| outage.during.start);
+    Ok(starts.filter(|start| *start < recovered_at).min())
+}

@@ -1,0 +1,283 @@
+//! What operators and scripts see of a unit that is cut off: the tool, status, metrics and e-mail.
+
+use super::{
+    ISLAND, MANAGER, SOON, cut, desk, new_patient, note, outbox_directory, provisional, reconnect, record, restart,
+};
+use crate::gallery::{MIB, dicom};
+use crate::secrecy::metrics;
+use crate::world::{Place, World};
+use plantao_node::local_network::NodeSpec;
+use plantao_tests::json_tables::holds;
+use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::wait::until;
+use serde_json::Value;
+use std::fs;
+use std::net::TcpListener;
+use std::process::{Output, Stdio};
+use tokio::process::Command;
+
+const TOOL: &str = env!("CARGO_BIN_EXE_plantao-under-test");
+const OPERATOR: &str = "rede/operator/plantao";
+const SOFTWARE: &str = "rede/integration/script";
+const NOTICE_SOON: &str = "notices.after=1s";
+const NAME: &str = "Quitéria";
+const SLOT: &str = "--unit jardins --practitioner jardins-prof-0 --room jardins-sala-0 \
+                    --start 2027-03-08T09:00-03:00 --end 2027-03-08T09:30-03:00";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn operators_and_scripts_see_what_waits() {
+    let mut world = World::start(&[SOON, NOTICE_SOON]).await;
+    // This mail server never answers, so `notice show` lists every message.
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mail = format!("--smtp {} --security none --from a@c.example --to b@c.example", server.local_addr().unwrap());
+    operator(&world).json(0, &format!("notice set {mail}")).await;
+
+    a_connected_unit_is_ready_and_its_writes_are_confirmed(&world).await;
+    let requests = a_script_works_while_its_unit_is_cut_off(&world).await;
+    a_conflict_is_reported_until_a_person_resolves_it(&world, &requests).await;
+    wrong_settings_and_an_unreadable_outbox_are_reported(&mut world).await;
+    a_node_that_answers_leaves_without_an_item(&mut world).await;
+    a_rescued_outbox_is_imported_once(&mut world).await;
+    a_silent_node_leaves_an_item_about_its_silence(&world).await;
+}
+
+async fn a_connected_unit_is_ready_and_its_writes_are_confirmed(world: &World) {
+    let outbox = operator(world).json(0, "outbox").await;
+    assert_eq!(column(&outbox["nodes"], "state"), ["ready", "ready", "sealed"]);
+    operator(world).until(0, "status --check", "").await;
+    operator(world).until(4, "doctor --all", "this node takes the work of jardins").await;
+    let written = script(world).json(0, "patient register --unit jardins --name Conectada").await;
+    assert_eq!(written["write"]["outcome"], "confirmed");
+}
+
+/// Returns the requests of a registration, a photograph, and a booking whose slot another unit takes meanwhile.
+async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] {
+    let (script, operator) = (script(world), operator(world));
+    fs::write(world.network.directory().join("foto.dcm"), dicom(1, 40_000)).unwrap();
+    fs::write(world.network.directory().join("termo.pdf"), "assinado").unwrap();
+    operator.says(0, "person invite julia --name Júlia --role reception --unit jardins").await;
+    cut(world).await;
+
+    let registered = script.json(13, &format!("patient register --unit jardins --id p-1 --name {NAME}")).await;
+    assert_eq!(registered["write"]["outcome"], "provisional");
+    let version = &registered["write"]["version"];
+    let said = script.says(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
+    assert!(said.contains("provisional") && said.contains("plantao outbox result "), "{said}");
+    let booked = script.json(13, &format!("agenda book --patient p-1 --id c-1 {SLOT}")).await;
+    script.json(13, &format!("agenda arrive c-1 --seen-version {}", booked["write"]["version"])).await;
+    let said = script.says(0, "agenda list --unit jardins --day 2027-03-08").await;
+    assert!(["arrived", "(provisional)", "forecast of one node"].iter().all(|word| said.contains(word)), "{said}");
+    let consent = "--patient p-1 --unit jardins --id t-1 --purpose clinical-images --from 2020-01-01T00:00Z";
+    script.json(13, &format!("consent grant {consent} --term termo.pdf")).await;
+    let photograph = script.json(13, "image put foto.dcm --patient p-1 --consent t-1").await;
+    assert_eq!((&photograph["provisional"], &photograph["stored"]), (&1.into(), &0.into()));
+    let ended = Tool { who: MANAGER, ..script }.json(13, "person end julia --yes").await;
+    assert_eq!(column(&ended["people"], "state"), ["ended"]);
+    assert!(script.says(5, "room add jardins-sala-9 --unit jardins --name Nova").await.contains("PLT-2110"));
+
+    let centro = Tool { world, who: SOFTWARE, node: "centro", flags: "--provisional" };
+    // Booking the same again changes nothing, so this can wait until centro has noticed the silence.
+    let same_slot = format!("agenda book --patient {} --id c-2 {SLOT}", world.patients[0]);
+    centro.until(0, &same_slot, "may have given this slot").await;
+
+    let outbox = operator.json(0, "outbox --node jardins").await;
+    let island = &outbox["nodes"][0];
+    assert_eq!((&island["state"], &island["requests"], &island["files"]), (&"accepting".into(), &6.into(), &2.into()));
+    let said = operator.says(0, "outbox --entries").await;
+    assert!(said.contains("register a patient") && said.contains("keep its disk") && !said.contains(NAME), "{said}");
+    operator.until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
+    operator.until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
+    for line in ["plantao_outbox_requests 6", "plantao_outbox_files 2", "plantao_outbox_accepting 1"] {
+        until_metric(world, ISLAND, line).await;
+    }
+    operator.until(0, "notice show", "jardins não responde").await;
+
+    let requests = [&registered["write"], &photograph["images"][0], &booked["write"]];
+    let requests = requests.map(|written| written["request_id"].as_str().unwrap().to_owned());
+    let results = script.json(13, &format!("outbox result {}", requests.join(" "))).await;
+    assert_eq!(column(&results["results"], "state"), ["waiting"; 3]);
+    requests
+}
+
+async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, requests: &[String; 3]) {
+    let (script, operator) = (script(world), operator(world));
+    let manager = Tool { world, who: MANAGER, node: "centro", flags: "" };
+    let ask = format!("outbox result {}", requests.join(" "));
+    reconnect(world).await;
+    assert_eq!(column(&script.json(4, &ask).await["results"], "state"), ["confirmed", "confirmed", "pending"]);
+    script.json(7, "outbox result 019abb1e-7400-7abc-8def-0123456789ab").await;
+
+    let listed = operator.json(0, "pending --unit jardins").await;
+    assert_eq!(listed["items"], manager.json(0, "pending").await["items"]);
+    assert_eq!((column(&listed["items"], "code"), &listed["items"][0]["count"]), (vec!["PLT-1204"], &2.into()));
+    operator.says(7, "pending --unit jardim").await;
+    operator.until(4, "status --check", "pending items of jardins wait for a person: 1").await;
+    operator.until(0, "notice show", "jardins tem pendências a resolver").await;
+    until_metric(world, "centro", "plantao_pending_items 1").await;
+
+    let item = &listed["items"][0]["id"].as_str().unwrap()[..8];
+    let content = &manager.json(0, &format!("pending show {item}")).await["item"]["content"];
+    assert!(content["patient_name"] == NAME && content["holder"].is_object(), "{content}");
+    assert!(content["phones"][0].as_str().unwrap().ends_with("0007"), "{content}");
+    assert!(manager.says(11, &format!("pending apply {item}")).await.contains("PLT-1204"));
+    manager.says(2, &format!("pending discard {item}")).await;
+    manager.says(6, &format!("pending discard {item} --seen-count 1 --yes")).await;
+    manager.json(0, &format!("pending apply {item} --start 2027-03-08T11:00-03:00")).await;
+    assert_eq!(manager.json(0, "agenda get c-1").await["appointment"]["end"], "2027-03-08T14:30:00.000Z");
+    manager.says(7, &format!("pending show {item}")).await;
+    script.until(0, &ask, "applied by a person").await;
+
+    let officer = Tool { world, who: "rede/dpo/encarregada", node: "centro", flags: "" };
+    let trail = officer.json(0, "audit list --patient p-1").await;
+    let entry = trail["entries"].as_array().unwrap().iter().find(|entry| entry["request_id"] == *requests[0]).unwrap();
+    assert!(entry["made"].as_str().unwrap() < entry["at"].as_str().unwrap(), "{entry}");
+    assert!(column(&officer.json(0, "audit list --module pending").await["entries"], "action").contains(&"hold"));
+    operator.until(0, "status --check", "").await;
+    operator.until(0, "notice show", "Resolvido: jardins tem pendências").await;
+}
+
+async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World) {
+    let no_directory = world.network.directory().join("termo.pdf/mirror");
+    restart(world, &[NOTICE_SOON, "outbox.unit=jardim", &format!("outbox.mirror={}", no_directory.display())]).await;
+    let operator = operator(world);
+    operator.until(0, "outbox", "set outbox.unit").await;
+    operator.until(4, "doctor", "units without a node: jardins").await;
+    operator.until(4, "status --check", "the mirror of the outbox cannot be written").await;
+    operator.until(0, "notice show", "PLT-2122").await;
+
+    world.network.kill(ISLAND).await;
+    let (outbox, aside) = (outbox_directory(world), world.network.directory().join("aside"));
+    fs::rename(&outbox, &aside).unwrap();
+    fs::write(&outbox, "no directory").unwrap();
+    world.network.set(&[SOON, NOTICE_SOON]);
+    world.network.run_node(ISLAND).await;
+    self::operator(world).until(4, "status --check", "PLT-2124").await;
+    fs::remove_file(&outbox).unwrap();
+    fs::rename(&aside, &outbox).unwrap();
+    self::operator(world).until(0, "status --check", "").await;
+}
+
+/// The last step of the test finds no item about this node.
+async fn a_node_that_answers_leaves_without_an_item(world: &mut World) {
+    Place::register(&world.through("centro"), "moema").await;
+    world.network.add(NodeSpec::unit("moema")).await;
+    let said = operator(world).says(0, "member remove moema --reason fechou --confirm moema").await;
+    assert!(!said.contains("outbox import"), "{said}");
+    operator(world).until(0, "status --check", "").await;
+}
+
+async fn a_rescued_outbox_is_imported_once(world: &mut World) {
+    let patient = new_patient(world).await;
+    fs::write(world.network.directory().join("laudo.pdf"), vec![b'x'; MIB + 5]).unwrap();
+    cut(world).await;
+    let noted = note(world, patient, "Retorna em um mês");
+    provisional(desk(world).add_record(noted.clone()).await);
+    let document = script(world).json(13, &format!("file put laudo.pdf --patient {patient}")).await;
+    world.network.kill(ISLAND).await;
+
+    let (operator, outbox) = (operator(world), outbox_directory(world));
+    let import = format!("outbox import {} --node centro", outbox.parent().unwrap().display());
+    assert!(operator.says(7, "outbox import .").await.contains("PLT-9130"));
+    Tool { who: MANAGER, ..operator }.says(8, &import).await;
+    assert!(operator.says(3, "outbox").await.contains("could not be seen"));
+
+    let files = fs::read_dir(&outbox).unwrap().map(|entry| entry.unwrap().path());
+    let part = files.filter(|path| path.extension().is_some_and(|ending| ending == "part")).max().unwrap();
+    let (aside, damaged) = (outbox.join("aside"), outbox.join("0000000000-damaged.request"));
+    fs::rename(&part, &aside).unwrap();
+    fs::write(&damaged, "no request").unwrap();
+    let first = &operator.json(3, &import).await["import"];
+    assert_eq!((&first["taken"], column(&first["failures"], "why").len()), (&1.into(), 2), "{first}");
+
+    fs::rename(&aside, &part).unwrap();
+    fs::remove_file(&damaged).unwrap();
+    assert_eq!(operator.json(0, &import).await["import"]["taken"], 1);
+    let centro = Tool { world, who: SOFTWARE, node: "centro", flags: "" };
+    centro.until(0, &format!("outbox result {}", document["file"]["request_id"].as_str().unwrap()), "confirmed").await;
+    assert_eq!(record(&world.through("centro"), &noted).await.unwrap().document, noted.document);
+    operator.until(0, &import, "already delivered  2").await;
+}
+
+async fn a_silent_node_leaves_an_item_about_its_silence(world: &World) {
+    let operator = operator(world);
+    let said = operator.says(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
+    assert!(said.contains("plantao outbox import"), "{said}");
+    operator.until(0, "pending", "may be lost").await;
+    let listed = operator.json(0, "pending").await;
+    assert_eq!((column(&listed["items"], "topic"), column(&listed["items"], "unit")), (vec!["lost"], vec![ISLAND]));
+    let item = &listed["items"][0];
+    assert!(item["made"].as_str() < item["last_made"].as_str(), "{item}");
+    operator.json(0, &format!("pending discard {} --yes", item["id"].as_str().unwrap())).await;
+    assert_eq!(operator.json(0, "pending").await["items"], serde_json::json!([]));
+}
+
+/// The tool with one certificate, at the public port of one node and the admin ports of the first three.
+#[derive(Clone, Copy)]
+struct Tool<'a> {
+    world: &'a World,
+    who: &'a str,
+    node: &'a str,
+    flags: &'a str,
+}
+
+fn operator(world: &World) -> Tool<'_> {
+    Tool { world, who: OPERATOR, node: "centro", flags: "" }
+}
+
+fn script(world: &World) -> Tool<'_> {
+    Tool { world, who: SOFTWARE, node: ISLAND, flags: "--provisional" }
+}
+
+impl Tool<'_> {
+    async fn run(&self, line: &str) -> Output {
+        let network = &self.world.network;
+        let (cert, key) = network.credentials(self.who);
+        let admin = ["centro", ISLAND, "cofre"].map(|name| network.node(name).admin());
+        let mut command = Command::new(TOOL);
+        command.args(line.split_whitespace().chain(self.flags.split_whitespace())).stdin(Stdio::null());
+        command.current_dir(network.directory()).env_clear().env("HOME", network.directory()).env("PLANTAO_LANG", "en");
+        command.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_CA", network.roots());
+        command.env("PLANTAO_CERT", cert).env("PLANTAO_KEY", key);
+        command
+            .env("PLANTAO_ENDPOINTS", network.node(self.node).public())
+            .env("PLANTAO_ADMIN_ENDPOINTS", admin.join(","));
+        command.kill_on_drop(true).output().await.unwrap()
+    }
+
+    /// All that the command prints. It must end with `exit`.
+    async fn says(&self, exit: i32, line: &str) -> String {
+        let output = self.run(line).await;
+        assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
+        text(&output)
+    }
+
+    /// The command's document, which must be as the manual describes it.
+    async fn json(&self, exit: i32, line: &str) -> Value {
+        let output = self.run(&format!("{line} -o json")).await;
+        assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
+        let document = serde_json::from_slice(&output.stdout).unwrap();
+        holds(&document);
+        document
+    }
+
+    async fn until(&self, exit: i32, line: &str, words: &str) {
+        until(&format!("{line} to end with {exit} and say “{words}”"), || async {
+            let output = self.run(line).await;
+            let said = text(&output);
+            if output.status.code() == Some(exit) && said.contains(words) { Ok(()) } else { Err(said) }
+        })
+        .await;
+    }
+}
+
+fn column<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
+    list.as_array().unwrap().iter().map(|item| item[key].as_str().unwrap()).collect()
+}
+
+async fn until_metric(world: &World, node: &str, line: &str) {
+    until(line, || async {
+        let served = String::from_utf8(metrics(&world.network.node(node).metrics())).unwrap();
+        if served.lines().any(|one| one == line) { Ok(()) } else { Err(node) }
+    })
+    .await;
+}
