@@ -5,10 +5,13 @@
 //! {"at_ns":1203,"client":2,"call":17,"invoked":{"amend_record":{"record":"…","seen":3,"value":8589934609}},"request":"…"}
 //! {"at_ns":1950,"client":2,"call":17,"returned":{"confirmed":{"version":4,"changed":true,"index":118}}}
 //! ```
+//! A provisional answer leaves its call open. The call's [`Fate`] closes it, and stands beside the answer as `"fate"`.
+//!
 //! A file holds opaque ids and numbers only: a document is told by the number in it.
 
 use plantao_client::Id;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -84,6 +87,25 @@ impl Operation {
         matches!(self, Self::ReadRecord { .. } | Self::ListAgenda { .. })
     }
 
+    /// The record or booking that it writes.
+    pub(crate) const fn object(&self) -> Option<Id> {
+        match self {
+            Self::AddRecord { record, .. } | Self::AmendRecord { record, .. } => Some(*record),
+            Self::Book { appointment, .. } | Self::Move { appointment, .. } | Self::Change { appointment, .. } => {
+                Some(*appointment)
+            }
+            _ => None,
+        }
+    }
+
+    /// The version that a change builds on.
+    pub(crate) const fn seen_mut(&mut self) -> Option<&mut u32> {
+        match self {
+            Self::AmendRecord { seen, .. } | Self::Move { seen, .. } | Self::Change { seen, .. } => Some(seen),
+            _ => None,
+        }
+    }
+
     /// Whether its answer may be old.
     pub(crate) const fn is_local(&self) -> bool {
         matches!(self, Self::ReadRecord { local: true, .. } | Self::ListAgenda { local: true, .. })
@@ -119,6 +141,24 @@ pub(crate) enum Outcome {
     Unfit { code: Option<u32> },
     /// Nobody said. It may have been done, may be done later, or never.
     Unknown,
+    /// It waits in the outbox of one node. Unlike an unknown call, it must be decided exactly once.
+    Provisional { version: u32, changed: bool },
+    /// A refusal or a read by the forecast of one node. The call did nothing, and says nothing about the network.
+    Forecast(Box<Outcome>),
+    /// No program is told this. The checks put it in the place of `Provisional` if the request took effect at `index`.
+    Delivered { version: u32, index: u64 },
+    /// The same, if the request had no effect.
+    WithoutEffect,
+}
+
+/// What the network says at the end about a request that was in an outbox.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Fate {
+    /// `version` replaces the provisional one.
+    Confirmed { version: u32 },
+    /// It waits for a person in `item`, because of the refusal `code`.
+    Pending { item: Id, code: u32 },
 }
 
 /// How long a write may be applied.
@@ -140,11 +180,15 @@ pub(crate) struct Call {
     pub(crate) life: Option<Life>,
     /// The same request once more, after the first was answered: no new write.
     pub(crate) again: bool,
+    /// The program accepts provisional work.
+    pub(crate) opts_in: bool,
     pub(crate) operation: Operation,
     pub(crate) invoked_ns: u64,
     /// `None` while it runs, or when the run ended before it did.
     pub(crate) returned_ns: Option<u64>,
     pub(crate) outcome: Outcome,
+    /// `None` until the end, and for a request that no outbox delivered.
+    pub(crate) fate: Option<Fate>,
 }
 
 impl Call {
@@ -185,6 +229,15 @@ impl Recorder {
         });
     }
 
+    /// The network said what became of these requests.
+    pub(crate) fn close(&self, fates: &BTreeMap<Id, Fate>) {
+        self.with(|calls| {
+            for call in calls {
+                call.fate = call.request.and_then(|request| fates.get(&request).copied());
+            }
+        });
+    }
+
     /// How many calls began so far, and how many writes were confirmed.
     pub(crate) fn progress(&self) -> (usize, usize) {
         self.with(|calls| {
@@ -198,6 +251,14 @@ impl Recorder {
         self.with(|calls| {
             let since = calls.partition_point(|call| call.invoked_ns < since_ns);
             calls.get(since..).unwrap_or_default().iter().filter(|call| call.confirmed_at().is_some()).count()
+        })
+    }
+
+    /// The write for whose answer a program waits now.
+    pub(crate) fn open_request(&self, client: u32) -> Option<Id> {
+        self.with(|calls| {
+            let last = calls.iter().rfind(|call| call.client == client)?;
+            last.request.filter(|_| last.returned_ns.is_none())
         })
     }
 
@@ -225,6 +286,8 @@ struct Line<'a> {
     again: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     returned: Option<&'a Outcome>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fate: Option<Fate>,
 }
 
 /// Writes every event on a line of its own, in the order of time; of two at once, in the order of the calls.
@@ -239,20 +302,13 @@ pub(crate) fn write(calls: &[Call], mut into: impl Write) -> io::Result<()> {
             request: None,
             again: false,
             returned: None,
+            fate: None,
         };
         let invoked = Some(&call.operation);
         let (request, again) = (call.request, call.again);
         lines.push(Line { at_ns: call.invoked_ns, invoked, request, again, ..line });
         if let Some(returned_ns) = call.returned_ns {
-            lines.push(Line {
-                at_ns: returned_ns,
-                returned: Some(&call.outcome),
-                request: None,
-                again: false,
-                invoked: None,
-                client: call.client,
-                call: nth,
-            });
+            lines.push(Line { at_ns: returned_ns, returned: Some(&call.outcome), fate: call.fate, ..line });
         }
     }
     lines.sort_by_key(|line| (line.at_ns, line.call, line.returned.is_some()));
@@ -279,10 +335,12 @@ pub(crate) mod tests {
             request: None,
             life: None,
             again: false,
+            opts_in: false,
             operation,
             invoked_ns: from,
             returned_ns: to,
             outcome,
+            fate: None,
         }
     }
 

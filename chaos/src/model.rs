@@ -17,11 +17,15 @@ pub(crate) mod refusal {
     pub(crate) const STALE_VERSION: u32 = 1203;
     pub(crate) const SLOT_TAKEN: u32 = 1204;
     pub(crate) const NOT_A_STEP: u32 = 1209;
+    pub(crate) const DELIVERED_ALREADY: u32 = 1821;
 }
 
 /// Refusals of the request itself, which any state gives.
 pub(crate) const fn is_about_the_request(code: u32) -> bool {
-    matches!(code, refusal::EXPIRED | refusal::REQUEST_ID_REUSED | refusal::LIFETIME_TOO_LONG)
+    matches!(
+        code,
+        refusal::EXPIRED | refusal::REQUEST_ID_REUSED | refusal::LIFETIME_TOO_LONG | refusal::DELIVERED_ALREADY
+    )
 }
 
 /// What a write comes to in a state: the state after it, or the number of the refusal.
@@ -40,6 +44,9 @@ where
         (Decision::No(_), Outcome::Unknown) => Some(before.clone()),
         (Decision::Done { version, changed, after }, Outcome::Confirmed { version: told, changed: also, .. }) => {
             (version == *told && changed == *also).then_some(after)
+        }
+        (Decision::Done { version, after, .. }, Outcome::Delivered { version: told, .. }) => {
+            (version == *told).then_some(after)
         }
         (_, Outcome::Refused { code, .. }) if is_about_the_request(*code) => Some(before.clone()),
         (Decision::No(decided), Outcome::Refused { code, .. }) => (decided == *code).then(|| before.clone()),

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
-/// Faults under which each bug is looked for. Named, so that another kind does not change what a seed shows.
+/// Faults under which most bugs are looked for. Named, so that another kind does not change what a seed shows.
 const FAULTS: [Kind; 10] = [
     Kind::Kill,
     Kind::KillAll,
@@ -28,6 +28,11 @@ const FAULTS: [Kind; 10] = [
     Kind::Rot,
     Kind::Switchover,
 ];
+
+/// For mistakes in delivery. A unit is cut off again and again, often just when an answer is on its way.
+const CUTS: [Kind; 1] = [Kind::Isolate];
+/// For an outbox that is not durable: power must fail while requests wait.
+const CUTS_AND_POWER: [Kind; 3] = [Kind::Isolate, Kind::Kill, Kind::KillAll];
 
 /// Which bugs, and how many seeds each gets.
 #[derive(Debug, clap::Args)]
@@ -63,13 +68,30 @@ pub(crate) struct Mutants {
     ground: Ground,
 }
 
-/// A seed, and the name of its profile.
-type Run = (u64, &'static str);
+/// How faults come, and which.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct Weather {
+    profile: &'static str,
+    faults: &'static [Kind],
+}
+
+/// A seed, and the faults that it chooses from.
+type Run = (u64, Weather);
 
 impl Mutants {
-    /// A storm leaves the nodes no time to delete a chunk, so the mistake in deleting one is looked for in calm.
-    fn profile_of(&self, bug: Bug) -> &'static str {
-        if bug == Bug::EpochIgnored { Profile::Calm } else { self.profile }.name()
+    /// The faults under which a bug shows. The first seeds without a bug get the usual ones.
+    fn weather_of(&self, bug: Option<Bug>) -> Weather {
+        let (profile, faults): (Profile, &[Kind]) = match bug {
+            // A storm leaves the nodes no time to delete a chunk.
+            Some(Bug::EpochIgnored) => (Profile::Calm, &FAULTS),
+            // Conflicts need a majority that goes on while one node is cut off, and a storm of cuts leaves none.
+            Some(Bug::ProvisionalVersionPlain | Bug::ForecastKeyKept | Bug::TrailNotSearched) => {
+                (Profile::Standard, &CUTS)
+            }
+            Some(Bug::OutboxNotSynced) => (self.profile, &CUTS_AND_POWER),
+            _ => (self.profile, &FAULTS),
+        };
+        Weather { profile: profile.name(), faults }
     }
 
     /// A line of progress, for people only.
@@ -132,14 +154,14 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
     let first_seeds = (arguments.seed..).take(usize::try_from(arguments.controls)?);
-    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, arguments.profile.name())).collect();
+    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, arguments.weather_of(None))).collect();
     control(arguments, &program, &permits, &controls).await?;
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut under_way = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
         let seeds = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
         let commands =
-            seeds.map(|seed| (seed, words(arguments, (seed, arguments.profile_of(bug)), Some(bug)))).collect();
+            seeds.map(|seed| (seed, words(arguments, (seed, arguments.weather_of(Some(bug))), Some(bug)))).collect();
         let (program, permits) = (program.clone(), Arc::clone(&permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
@@ -153,7 +175,7 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
         fates.insert(nth, fate);
     }
     let bugs: Vec<Fate> = fates.into_values().collect();
-    let run_of = |fate: &Fate| Some((fate.seed?, arguments.profile_of(Bug::named(fate.bug)?)));
+    let run_of = |fate: &Fate| Some((fate.seed?, arguments.weather_of(Bug::named(fate.bug))));
     let catching: BTreeSet<Run> = bugs.iter().filter_map(run_of).collect();
     control(arguments, &program, &permits, &(&catching - &controls)).await?;
     let controls = controls.union(&catching).count();
@@ -176,9 +198,9 @@ async fn control(
     runs: &BTreeSet<Run>,
 ) -> anyhow::Result<()> {
     let mut under_way = JoinSet::new();
-    for &(seed, profile) in runs {
+    for &(seed, weather) in runs {
         let (words, program, permits) =
-            (words(arguments, (seed, profile), None), program.to_owned(), Arc::clone(permits));
+            (words(arguments, (seed, weather), None), program.to_owned(), Arc::clone(permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
             one(program, words, seed, SEED_TIME_MAX).await
@@ -192,13 +214,13 @@ async fn control(
     Ok(())
 }
 
-fn words(arguments: &Mutants, (seed, profile): Run, bug: Option<Bug>) -> Vec<String> {
+fn words(arguments: &Mutants, (seed, Weather { profile, faults }): Run, bug: Option<Bug>) -> Vec<String> {
     let nodes = nodes_of(&arguments.nodes, seed).to_string();
     let (seed, seconds) = (seed.to_string(), arguments.duration.to_string());
     let mut words =
         ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();
     words.extend(["--healing", "8", "--first-only", "--faults"].map(str::to_owned));
-    words.push(FAULTS.map(Kind::name).join(","));
+    words.push(faults.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(","));
     words.extend(bug.into_iter().flat_map(|bug| ["--bug".to_owned(), bug.name().to_owned()]));
     words
 }

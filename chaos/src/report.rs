@@ -165,7 +165,12 @@ fn outcomes(calls: &[Call]) -> Outcomes {
             Outcome::Record { .. } | Outcome::Absent | Outcome::Agenda { .. } => counted.reads += 1,
             Outcome::NotDone { .. } => counted.not_done += 1,
             Outcome::Unknown => counted.unknown += 1,
-            Outcome::Unfit { .. } => {}
+            // Only the simulated world has provisional work, and its findings count it.
+            Outcome::Unfit { .. }
+            | Outcome::Provisional { .. }
+            | Outcome::Forecast(_)
+            | Outcome::Delivered { .. }
+            | Outcome::WithoutEffect => {}
         }
     }
     counted

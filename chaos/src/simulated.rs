@@ -16,6 +16,8 @@ use tokio::task::JoinSet;
 pub(crate) const SEED_TIME_MAX: Duration = Duration::from_secs(900);
 /// And so much longer for each node above ten: what all of them say to each other, and look at, grows faster than their number.
 const NODE_TIME_MAX: Duration = Duration::from_secs(180);
+/// So many seeds with all kinds of fault cut a unit off many times. If they have no provisional work, they prove nothing about it.
+const SEEDS_WITH_PROVISIONAL_WORK: u64 = 10;
 /// Violations that a line for people shows.
 const SHOWN_MAX: usize = 8;
 
@@ -91,9 +93,14 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     }
     let count = |verdict: &str| told.iter().filter(|it| it.verdict == verdict).count();
     let (passes, violations) = (count("pass"), count("violation"));
-    let failures = harness_failures + count("harness-failure") + differing.len();
+    let provisional: u64 = told.iter().map(|it| it.provisional("requests")).sum();
+    let lacks_work = provisional == 0 && arguments.faults.is_empty() && arguments.seeds >= SEEDS_WITH_PROVISIONAL_WORK;
+    if lacks_work {
+        say("harness failure: no seed had provisional work; check that the nodes have a home unit and format level 5");
+    }
+    let failures = harness_failures + count("harness-failure") + differing.len() + usize::from(lacks_work);
     say(&format!(
-        "{passes} pass, {violations} violations, {failures} harness failures; {} run twice; {} simulated minutes",
+        "{passes} pass, {violations} violations, {failures} harness failures; {} run twice; {} simulated minutes; {provisional} provisional requests",
         again.len(),
         seconds / 60
     ));
@@ -163,6 +170,11 @@ pub(crate) async fn one(
 }
 
 impl Told {
+    /// One of the counts of provisional work.
+    fn provisional(&self, name: &str) -> u64 {
+        self.report["findings"]["provisional"][name].as_u64().unwrap_or(0)
+    }
+
     fn say(&self, arguments: &Run, nth: usize, all: usize) {
         let it = &self.report;
         let faults = it["faults"].as_object().map_or_else(String::new, |faults| {
@@ -185,6 +197,9 @@ impl Told {
             it["findings"]["replayed"],
             self.trace,
         ));
+        let names = ["requests", "confirmed", "pending", "lost", "decided_before", "imported", "files"];
+        let counts = names.map(|name| format!("{} {}", self.provisional(name), name.replace('_', " ")));
+        say(&format!("  provisional: {}", counts.join(", ")));
         if let Some(why) = it["why"].as_str() {
             say(&format!("  {why}"));
         }

@@ -3,18 +3,20 @@
 //! when their time is over. Both worlds run it; a world gives time and a way to the network, and starts each program as it starts
 //! its own tasks.
 //!
-//! Others store images and look at them ([`images`]).
+//! Others store images and look at them ([`images`]), or stay with the node of their unit and accept provisional work ([`clerk`]).
 //!
 //! Nothing here depends on the order in which tasks run, on a clock of the computer or on an order of hashing: where the world
 //! is deterministic, so is the workload.
 
+mod clerk;
 mod clinic;
 mod images;
 mod requests;
 
+pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
 pub(crate) use clinic::{AGENDA_START_MS, Clinic, NEEDLE, day_of};
-pub(crate) use images::{Album, Look, Photographer, Sight, look as look_at};
-pub(crate) use requests::{agenda_of, record_of, write};
+pub(crate) use images::{Album, Kept, Look, Photographer, Sight, look as look_at};
+pub(crate) use requests::{agenda_of, number, record_of, write};
 
 use crate::history::{Begun, Booking, Call, Life, Operation, Outcome, Recorder, Stage};
 use crate::model::refusal;
@@ -334,10 +336,12 @@ impl<W: World> Program<W> {
             request: sent.and_then(|(header, _)| Id::from_wire(&header.request_id).ok()),
             life: sent.map(|(_, life)| life),
             again,
+            opts_in: self.cluster.accepts_provisional(),
             operation: operation.clone(),
             invoked_ns: self.world.now_ns(),
             returned_ns: None,
             outcome: Outcome::Unknown,
+            fate: None,
         })
     }
 

@@ -2,6 +2,7 @@
 //! shows. Asked as any program asks, so it knows of no world.
 
 use super::oracle::{self, Entry, Finale, Noted, Replay};
+use super::provisional::{self, Break};
 use super::watch::{self, Change, Screen};
 use super::{Findings, Lie, images};
 use crate::history::Call;
@@ -41,20 +42,25 @@ pub(crate) struct End<'a> {
     pub(crate) whole: (i64, i64),
     /// Disks that lied.
     pub(crate) lies: Vec<Lie>,
+    /// When clerks were parted from their outboxes.
+    pub(crate) breaks: Vec<Break>,
 }
 
-/// Compares the trail and each node's rows with what programs were told. Nothing of unknown outcome may still come.
+/// Compares the trail and each node's rows with what programs were told. Nothing of unknown outcome may still come, and the outboxes
+/// must be empty. Returns the calls as [`provisional::settle`] leaves them.
 ///
 /// # Errors
 /// The network does not answer.
-pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::Result<()> {
+pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::Result<Vec<Call>> {
     // Notes of the last reads are on their way.
     tokio::time::sleep(NOTES_MAX).await;
     let Trail { entries: trail, noted, images_noted, changes } =
         trail(&end.auditor).await.context("cannot read the audit trail")?;
-    let replay = Replay::of(end.calls, &trail, findings);
-    replay.check_writes(end.calls, findings);
-    replay.check_reads(end.calls, findings);
+    let settled = provisional::settle(end.calls, &trail);
+    let replay = Replay::of(&settled, &trail, findings);
+    replay.check_writes(&settled, findings);
+    replay.check_reads(&settled, findings);
+    provisional::check(end.calls, &settled, &replay, &end.breaks, findings);
     oracle::check_noted(end.calls, &noted, &end.lies, findings);
     images::check_looks(&end.album, &images_noted, &end.lies, findings);
     images::check_all(end, findings).await?;
@@ -71,7 +77,7 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
             format!("{name}: the trail is broken at {}", trail.broken_at)
         });
     }
-    Ok(())
+    Ok(settled)
 }
 
 /// What one node shows.
@@ -122,14 +128,18 @@ async fn trail(auditor: &Cluster) -> Result<Trail, plantao_client::Error> {
     let mut entries = pin!(auditor.entries(request));
     let mut trail = Trail::default();
     while let Some(entry) = entries.try_next().await? {
+        // It says that a request waits for a person, and decides nothing.
+        if entry.module() == v1::Module::Pending {
+            continue;
+        }
         if entry.refusal == 0 && entry.action != "read" && watch::is_followed(&entry.object_kind) {
             let (action, object) = (entry.action.clone(), entry.object_id.to_vec());
             trail.changes.push(Change { index: entry.index, action, object, version: entry.version });
         }
         // What nodes do by themselves has a request too, and none of the workload's.
         if let Ok(request) = Id::from_wire(&entry.request_id) {
-            let (index, at_ms) = (entry.index, entry.at_ms);
-            trail.entries.push(Entry { index, at_ms, request, version: entry.version, refusal: entry.refusal });
+            let v1::AuditEntry { index, at_ms, version, refusal, made_ms, .. } = entry;
+            trail.entries.push(Entry { index, at_ms, request, version, refusal, is_delivery: made_ms != 0 });
         } else if let Ok(object) = Id::from_wire(&entry.object_id)
             && (entry.action.as_str(), entry.refusal) == ("read", 0)
         {

@@ -1,12 +1,15 @@
 //! Takes a history apart into objects that have nothing to do with each other, and asks of each for an order of its calls. A
 //! record is one object; so are all bookings of one day in all units, because no call of the workload leaves its day.
+//!
+//! A provisional call takes part once [`super::provisional::settle`] has closed it. An object with an open one is undecided.
 
 use super::Findings;
 use super::linear::{self, Specification, Timed, Verdict};
-use crate::history::{Call, Operation, Outcome};
+use crate::history::{Booking, Call, Operation, Outcome};
 use crate::model::{OneDay, OneRecord, double_booking, refusal};
 use crate::workload::day_of;
 use plantao_client::Id;
+use plantao_proto::provisional::is_provisional;
 use std::collections::BTreeMap;
 
 /// Tries of a call for one object. Ordinary ones need some hundred; the bound keeps a build without optimisation to seconds.
@@ -23,21 +26,26 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
     let mut records: BTreeMap<Id, Vec<Told>> = BTreeMap::new();
     let mut agendas: BTreeMap<i64, Vec<Told>> = BTreeMap::new();
     for call in calls {
-        if let Outcome::Agenda { bookings, .. } = &call.outcome
-            && let Some((one, other)) = double_booking(bookings)
-        {
+        if let Some((one, other)) = double_booking_in(&call.outcome) {
             findings.add("double booking", format!("an agenda showed {} and {} together", one.id, other.id));
         }
         // The same request again is no further write, and a local read may be old.
         if call.again || call.operation.is_local() || matches!(call.outcome, Outcome::Unfit { .. }) {
             continue;
         }
-        let returned_ns = call.returned_ns.filter(|_| call.outcome != Outcome::Unknown);
+        if says_nothing_of_its_object(call) {
+            continue;
+        }
+        let (invoked_ns, returned_ns) = match call.outcome {
+            Outcome::Unknown => (call.invoked_ns, None),
+            Outcome::Delivered { index, .. } => time_of_delivery(calls, call, index),
+            _ => (call.invoked_ns, call.returned_ns),
+        };
         if returned_ns.is_none() && call.operation.is_read() {
             continue;
         }
         let action = (call.operation.clone(), call.outcome.clone());
-        let timed = Timed { invoked_ns: call.invoked_ns, returned_ns, action };
+        let timed = Timed { invoked_ns, returned_ns, action };
         match &call.operation {
             Operation::AddRecord { record, .. }
             | Operation::AmendRecord { record, .. }
@@ -61,6 +69,45 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
     for (day, calls) in &agendas {
         judge(&OneDay, calls, || format!("bookings of day {day}"), findings);
     }
+}
+
+/// When the link returns, a forecast may show a provisional booking beside a confirmed one that has won its slot. Two bookings of
+/// the same sort never overlap.
+fn double_booking_in(outcome: &Outcome) -> Option<(Booking, Booking)> {
+    match outcome {
+        Outcome::Agenda { bookings, .. } => double_booking(bookings),
+        Outcome::Forecast(forecast) => {
+            let Outcome::Agenda { bookings, .. } = &**forecast else { return None };
+            let (provisional, confirmed): (Vec<_>, Vec<_>) =
+                bookings.iter().copied().partition(|it| is_provisional(it.version));
+            double_booking(&provisional).or_else(|| double_booking(&confirmed))
+        }
+        _ => None,
+    }
+}
+
+/// Forecasts and requests without an effect have no place in an order. Nor has a note for a patient whose provisional registration
+/// was lost, because the model of a record knows no patients.
+fn says_nothing_of_its_object(call: &Call) -> bool {
+    match (&call.operation, &call.outcome) {
+        (_, Outcome::Forecast(_) | Outcome::WithoutEffect) => true,
+        (Operation::AddRecord { .. }, Outcome::Refused { code: refusal::UNKNOWN, .. }) => call.opts_in,
+        _ => false,
+    }
+}
+
+/// A delivered request took effect after every write before it in the log had begun, and before any write after it was answered.
+/// If it stayed open until the end of the run, the search would have to try far more orders.
+fn time_of_delivery(calls: &[Call], delivered: &Call, index: u64) -> (u64, Option<u64>) {
+    let (mut from_ns, mut to_ns) = (delivered.invoked_ns, u64::MAX - 1);
+    for call in calls {
+        match call.confirmed_at() {
+            Some(other) if other < index => from_ns = from_ns.max(call.invoked_ns),
+            Some(other) if other > index => to_ns = to_ns.min(call.returned_ns.unwrap_or(u64::MAX)),
+            _ => {}
+        }
+    }
+    (from_ns, Some(to_ns.max(from_ns)))
 }
 
 /// Without faults, nothing is refused as late that was sent in time: a clock that was wrong once must not be felt for ever.
@@ -88,6 +135,9 @@ fn judge<S>(specification: &S, calls: &[Told], object: impl Fn() -> String, find
 where
     S: Specification<Action = (Operation, Outcome)>,
 {
+    if calls.iter().any(|call| matches!(call.action.1, Outcome::Provisional { .. })) {
+        return findings.undecided.push(object());
+    }
     match linear::check(specification, calls, STEPS_MAX) {
         Verdict::Linearizable => {
             findings.linearizable += 1;
@@ -110,7 +160,7 @@ where
 mod tests {
     use super::*;
     use crate::history::tests::{call, id};
-    use crate::history::{AsOf, Booking, Slot, Stage};
+    use crate::history::{AsOf, Slot, Stage};
 
     fn found(calls: &[Call]) -> (u64, u64) {
         let mut findings = Findings::default();

@@ -7,6 +7,8 @@ pub(crate) mod images;
 pub(crate) mod linear;
 pub(crate) mod needles;
 pub(crate) mod oracle;
+pub(crate) mod outboxes;
+pub(crate) mod provisional;
 pub(crate) mod watch;
 
 pub(crate) use histories::{check as histories, fresh};
@@ -69,6 +71,8 @@ pub(crate) struct Findings {
     pub(crate) images_kept: u64,
     /// Bytes of files that were searched for what must not be in them.
     pub(crate) searched_bytes: u64,
+    /// How much provisional work there was.
+    pub(crate) provisional: provisional::Tally,
 }
 
 impl Findings {

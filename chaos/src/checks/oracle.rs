@@ -20,6 +20,7 @@ use plantao_domain::{
     Outcome as Decided, PatientId, PractitionerId, RecordId, RequestId, Role, RoomId, Sealed, UnitId, apply, rows,
 };
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 /// What the trail says of one request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,6 +31,8 @@ pub(crate) struct Entry {
     pub(crate) version: u32,
     /// 0: it was done.
     pub(crate) refusal: u32,
+    /// An outbox delivered it, so the time limit of its client does not count.
+    pub(crate) is_delivery: bool,
 }
 
 /// What a node shows when all is over.
@@ -51,6 +54,8 @@ type Shown = (u64, Vec<Booking>);
 pub(crate) struct Replay {
     /// Where each request was decided, and what the trail says of it.
     decided: BTreeMap<Id, Entry>,
+    /// Where each request changed something.
+    effects: BTreeMap<Id, u64>,
     /// Index, version and number of every version of a record, in order.
     records: BTreeMap<Id, Vec<(u64, u32, u64)>>,
     /// Index and row of every version of a booking, in order of the log.
@@ -82,10 +87,12 @@ impl Replay {
             }
             findings.replayed += 1;
             match rules.decide(entry, operation) {
-                Ok(decided)
-                    if decided == (entry.refusal, entry.version) || entry.refusal > 0 && decided.0 == entry.refusal => {
+                Ok(Ruled { refusal, version, changed })
+                    if refusal == entry.refusal && (refusal > 0 || version == entry.version) =>
+                {
+                    replay.effects.extend(changed.then_some((entry.request, entry.index)));
                 }
-                Ok((refusal, version)) => findings.add(
+                Ok(Ruled { refusal, version, .. }) => findings.add(
                     "rules",
                     format!(
                         "at {}: the network says refusal {} version {}, the rules say {refusal} and {version}",
@@ -137,6 +144,7 @@ impl Replay {
             if let (Some(entry), Some(life)) = (entry, call.life)
                 && !is_about_the_request(entry.refusal)
                 && !call.again
+                && !entry.is_delivery
                 && !heard_decision_in_time(call, life)
             {
                 findings.require(entry.at_ms <= life.not_after_ms, "late", || {
@@ -155,7 +163,7 @@ impl Replay {
                     let fits = entry.refusal == *code || entry.refusal > 0 && is_about_the_request(*code);
                     findings.require(fits, "honest", || format!("{}: the trail says {entry:?}", told()));
                 }
-                (Outcome::NotDone { .. }, Some(entry)) => {
+                (Outcome::NotDone { .. } | Outcome::Forecast(_), Some(entry)) => {
                     findings.add("honest", format!("{}: the trail says {entry:?}", told()));
                 }
                 (Outcome::Unfit { .. }, _) => findings.add("fit", format!("{}: a fault of the workload", told())),
@@ -169,7 +177,8 @@ impl Replay {
     /// A write that was over before another began stands before it in the log, and a read sees what was over before it.
     fn check_order(&self, calls: &[Call], findings: &mut Findings) {
         let place = |call: &Call| {
-            let confirmed = matches!(call.outcome, Outcome::Confirmed { .. }) && !call.again;
+            let confirmed =
+                matches!(call.outcome, Outcome::Confirmed { .. } | Outcome::Delivered { .. }) && !call.again;
             self.decided.get(&call.request?).filter(|_| confirmed).map(|entry| entry.index)
         };
         let mut over: Vec<(u64, u64)> =
@@ -257,6 +266,41 @@ impl Replay {
         }
     }
 
+    /// The log index at which a request changed something.
+    pub(crate) fn effect_of(&self, request: Id) -> Option<u64> {
+        self.effects.get(&request).copied()
+    }
+
+    /// Whether the rules decided a request as its client sent it, and not from an outbox.
+    pub(crate) fn is_decided_without_delivery(&self, request: Id) -> bool {
+        self.decided.get(&request).is_some_and(|entry| !entry.is_delivery && !is_about_the_request(entry.refusal))
+    }
+
+    /// The number with which the rules refused a request.
+    pub(crate) fn refusal_of(&self, request: Id) -> Option<u32> {
+        let refusal = self.decided.get(&request)?.refusal;
+        (refusal > 0 && !is_about_the_request(refusal)).then_some(refusal)
+    }
+
+    /// Whether the object of a write has what the write asked for, at one of these versions.
+    pub(crate) fn grants(&self, operation: &Operation, versions: &RangeInclusive<u32>) -> bool {
+        let bookings = self.bookings.iter().map(|(_, booking)| booking);
+        let mut bookings = bookings.filter(|it| Some(it.id) == operation.object() && versions.contains(&it.version));
+        match operation {
+            Operation::AddRecord { record, value, .. } | Operation::AmendRecord { record, value, .. } => {
+                let mut all = self.records.get(record).into_iter().flatten();
+                all.any(|(_, version, number)| versions.contains(version) && number == value)
+            }
+            Operation::Book { slot, .. } | Operation::Move { slot, .. } => bookings.any(|it| it.slot == *slot),
+            // A visit that is closed has arrived.
+            Operation::Change { to, .. } => {
+                bookings.any(|it| it.stage == *to || (*to, it.stage) == (Stage::Arrived, Stage::Closed))
+            }
+            // Nothing amends what the workload registers.
+            _ => versions.contains(&1),
+        }
+    }
+
     /// Records that the log has.
     pub(crate) fn records(&self) -> impl Iterator<Item = Id> + '_ {
         self.records.keys().copied()
@@ -337,6 +381,14 @@ pub(crate) fn check_noted(calls: &[Call], noted: &Noted, lies: &[Lie], findings:
     }
 }
 
+/// What the rules say of a request.
+struct Ruled {
+    /// 0: it was done.
+    refusal: u32,
+    version: u32,
+    changed: bool,
+}
+
 /// The rows of a network of its own, with the workload's requests in the order of the log.
 struct Rules(MemView);
 
@@ -365,20 +417,25 @@ impl Rules {
             first_node: node,
             level: None,
         };
-        let beginning =
-            Entry { index: Self::BEGINNING, at_ms: 0, request: Id::from_bytes([1; 16]), version: 0, refusal: 0 };
+        let beginning = Entry {
+            index: Self::BEGINNING,
+            at_ms: 0,
+            request: Id::from_bytes([1; 16]),
+            version: 0,
+            refusal: 0,
+            is_delivery: false,
+        };
         // Nothing refuses it: every later request would be, and say so.
         let _ = rules.apply(&beginning, Role::Node, command);
         rules
     }
 
-    /// Number of the refusal, 0 for none, and version.
-    fn decide(&mut self, entry: &Entry, operation: &Operation) -> Result<(u32, u32), String> {
+    fn decide(&mut self, entry: &Entry, operation: &Operation) -> Result<Ruled, String> {
         let command = command(operation).ok_or_else(|| "a read has no place in the log".to_owned())?;
         self.apply(entry, Role::Integration, command)
     }
 
-    fn apply(&mut self, entry: &Entry, role: Role, command: Command) -> Result<(u32, u32), String> {
+    fn apply(&mut self, entry: &Entry, role: Role, command: Command) -> Result<Ruled, String> {
         let at = ClusterTime::saturating_from_millis(entry.at_ms);
         let envelope = Envelope {
             request_id: RequestId::from_bytes(*entry.request.as_bytes()),
@@ -393,9 +450,9 @@ impl Rules {
         let applied = apply(&self.0, log_id, &envelope).map_err(|fault| fault.to_string())?;
         self.0.write(&applied.changes);
         Ok(match applied.outcome {
-            Decided::Confirmed { version, .. } => (0, version),
-            Decided::ConfirmedWithConflict { .. } => (0, 1),
-            Decided::Rejected(rejection) => (u32::from(rejection.code()), 0),
+            Decided::Confirmed { version, changed, .. } => Ruled { refusal: 0, version, changed },
+            Decided::ConfirmedWithConflict { .. } => Ruled { refusal: 0, version: 1, changed: true },
+            Decided::Rejected(rejection) => Ruled { refusal: rejection.code().into(), version: 0, changed: false },
         })
     }
 
@@ -519,4 +576,4 @@ fn command(operation: &Operation) -> Option<Command> {
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -55,7 +55,8 @@ pub(super) async fn compare(
     let nodes = network.nodes().iter().filter(|node| node.spec().keyed);
     let nodes = nodes.map(|node| (node.name().to_owned(), node.public())).collect();
     let holders = network.nodes().len();
-    let end = End { auditor, programs, nodes, clinic, calls, seed, album, holders, screen, whole, lies };
+    let end =
+        End { auditor, programs, nodes, clinic, calls, seed, album, holders, screen, whole, lies, breaks: Vec::new() };
     let Ok(compared) = tokio::time::timeout(COMPARED_MAX, end::compare(&end, findings)).await else {
         findings.add("answers", format!("the healed network did not answer everything within {COMPARED_MAX:?}"));
         return Ok(());

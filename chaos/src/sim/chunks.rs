@@ -1,4 +1,4 @@
-//! A node's chunk directory, which is real files, under a power cut: what no sync made durable may be gone. And what must
+//! A node's chunks and its outbox, which are real files, under a power cut: what no sync made durable may be gone. And what must
 //! hold of images whenever one shows.
 
 use super::cluster::Cluster;

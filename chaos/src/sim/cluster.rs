@@ -6,8 +6,10 @@ use super::engine::EngineDisk;
 use super::log::LogDisk;
 use super::sockets::{self, Silent};
 use crate::checks::Lie;
+use crate::checks::provisional::Break;
 use crate::printed::Reinit;
 use crate::rot;
+use crate::workload::Clinic;
 use anyhow::Context;
 use plantao_chaos_common::seed::Chance;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
@@ -280,6 +282,8 @@ pub(crate) struct Cluster {
     pub(crate) refused: Rc<RefCell<BTreeMap<u64, Reinit>>>,
     /// What was lost with directories that were put back: notes of reads on their way into the trail.
     pub(crate) lies: Rc<RefCell<Vec<Lie>>>,
+    /// When clerks were parted from their outboxes.
+    pub(crate) breaks: Rc<RefCell<Vec<Break>>>,
     pub(super) tenants: Rc<RefCell<BTreeMap<u64, Tenant>>>,
     pub(super) twin: Rc<RefCell<Option<Twin>>>,
     /// Of each host.
@@ -325,6 +329,7 @@ impl Cluster {
             renewed: Rc::default(),
             refused: Rc::default(),
             lies: Rc::default(),
+            breaks: Rc::default(),
             tenants: Rc::new(RefCell::new(ids.clone().map(|id| (id, Tenant::Node(id))).collect())),
             twin: Rc::default(),
             addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host(id)))).collect()),
@@ -392,12 +397,13 @@ impl Cluster {
         let directory = self.directory(id);
         let at = |file: &str| directory.join(file).display().to_string();
         let any = Ipv4Addr::UNSPECIFIED;
+        let clinic = Clinic::of(self.options.seed);
         let text = format!(
             "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"s{id}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\
              peer_address = {:?}\n[listen]\npublic = \"{any}:{PUBLIC}\"\nadmin = \"{any}:{ADMIN}\"\npeer = \"{any}:{PEER}\"\n\
              [tls]\ncertificate = {:?}\nkey = {:?}\nroots = {:?}\n[slots]\nstorage = {{ key_file = {:?} }}\n\
              root = {{ key_file = {:?} }}\n[storage]\nreserve = \"0 B\"\n[archive]\nenabled = false\n\
-             [chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
+             [outbox]\nunit = {:?}\nafter = \"1s\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
             at("data"),
             self.address(place, PEER),
             at("node.crt"),
@@ -405,6 +411,7 @@ impl Cluster {
             at("ca.crt"),
             at("storage.key"),
             at("root.key"),
+            clinic.slug(clinic.home_of(usize::try_from(id).unwrap_or(0))),
             chunks(self.options.pace),
             if self.options.lan { "lan" } else { "wan" },
             // Every other pair of seeds makes many snapshots, and sends them to nodes that were away for a moment.

@@ -5,6 +5,7 @@ use super::chunks::{SITES_MIN, chunks_of};
 use super::cluster::{Cluster, Machine, SPARE, Tenant, Twin, host};
 use super::engine::Rows;
 use super::log::Image;
+use super::outboxes;
 use crate::checks::Lie;
 use crate::{directories, rot};
 use plantao_chaos_common::ground::nanos;
@@ -59,6 +60,7 @@ impl Cluster {
         self.renewed.borrow_mut().insert(id);
         let lie = Lie { node: machine.number(), from_ns: copy.made_ns, to_ns: nanos(sim.elapsed()) };
         self.lies.borrow_mut().push(lie);
+        self.part_from_outbox(id, lie.from_ns, lie.to_ns);
         Ok(())
     }
 
@@ -90,20 +92,22 @@ impl Cluster {
         chunks.map(|chunk| chunk.to_string()).collect()
     }
 
-    /// The directory of a node that does not run is set aside: when it starts it joins anew.
-    pub(crate) fn set_aside(&self, sim: &Sim<'static>, id: u64) -> io::Result<()> {
+    /// The directory of a node that does not run is set aside: when it starts it joins anew. Returns where its outbox is now.
+    pub(crate) fn set_aside(&self, sim: &Sim<'static>, id: u64) -> io::Result<PathBuf> {
         let (data, machine) = (self.data(id), &self.machines[&id]);
         let number = machine.number();
         // What it noted since it was put back is set aside too.
         if let Some(lie) = self.lies.borrow_mut().iter_mut().rfind(|lie| lie.node == number) {
             lie.to_ns = nanos(sim.elapsed());
         }
-        fs::rename(&data, data.with_file_name(format!("data-{number}")))?;
+        let aside = data.with_file_name(format!("data-{number}"));
+        fs::rename(&data, &aside)?;
+        self.part_from_outbox(id, nanos(sim.elapsed()), nanos(sim.elapsed()));
         machine.log.put_back(&Image::default());
         machine.engine.put_back(&data, &BTreeMap::new());
         machine.chunks.put_back(BTreeSet::new());
         self.renewed.borrow_mut().insert(id);
-        Ok(())
+        Ok(aside.join(outboxes::DIRECTORY))
     }
 
     /// Starts a copy of a node beside it, at a host of its own.
@@ -134,6 +138,7 @@ impl Cluster {
         for (id, _) in nodes {
             let place = self.place(*id);
             self.crash(sim, *id, random);
+            self.part_from_outbox(*id, nanos(sim.elapsed()), nanos(sim.elapsed()));
             self.tenants.borrow_mut().remove(&place);
         }
         for (id, place) in nodes {

@@ -2,7 +2,7 @@
 //!
 //! Faults that want to be alone wait until the network is whole, and all others wait until it is whole again:
 //! ```text
-//! old copy   copied ── goes on ── put back ─► refused ─► operator: reinit, join ─► whole
+//! old copy   copied ── goes on ── put back ─► refused ─► operator: reinit, join, import ─► whole
 //! two of them                     the second one is put back when the first has its vote again, unless more may fail at once
 //! ```
 
@@ -10,6 +10,7 @@ use super::cluster::{Cluster, SPARE, host};
 use super::copies::Copy;
 use super::operator::{Desk, Errand};
 use crate::faults::{Fault, Kind, Planned, Whom};
+use crate::history::Recorder;
 use crate::run::Span;
 use plantao_chaos_common::ground::nanos;
 use plantao_chaos_common::seed::Chance;
@@ -44,6 +45,10 @@ const BEHIND_MAX: u64 = 50;
 const FILES: &str = "the files of a node are this process's own";
 /// A node that was put back finds out within this what it is, and an operator reads it.
 const FOUND_OUT: Duration = Duration::from_secs(4);
+/// Half of the nodes that are put back have no link for so long. They cannot know what they are, so they take provisional work.
+const UNPLUGGED: Duration = Duration::from_secs(3);
+/// The isolation of a node waits at most so long for the worst moment. Its clerk makes a call or two meanwhile.
+const AIMING_MAX: Duration = Duration::from_secs(1);
 /// What a fault that came alone did to a node shows within this.
 const SHOWN: Duration = Duration::from_secs(2);
 /// A leader that runs for so long has heard every node. Of two machines with one identity it works with the one that it heard first.
@@ -85,13 +90,18 @@ pub(crate) struct Injector {
     copies: Vec<(u64, Copy)>,
     /// Those that are put back as soon as the others are a majority without these nodes.
     returning: Vec<(u64, Copy)>,
+    /// Nodes that were put back without a link, and when they get one.
+    unplugged: Option<(Vec<u64>, Duration)>,
+    /// Until when the next fault waits for the worst moment.
+    aims_until: Option<Duration>,
+    recorder: Recorder,
     desk: Desk,
     /// What came so far, and what was left out.
     pub(crate) spans: Vec<Span>,
 }
 
 impl Injector {
-    pub(crate) fn new(cluster: &Cluster, planned: Vec<Planned>, desk: Desk) -> Self {
+    pub(crate) fn new(cluster: &Cluster, planned: Vec<Planned>, desk: Desk, recorder: Recorder) -> Self {
         let mut planned = planned.into_iter();
         let next = planned.next();
         let (cluster, random, chance) = (cluster.clone(), cluster.random(7), Chance::of(cluster.options.seed, ROT));
@@ -108,6 +118,9 @@ impl Injector {
             down: BTreeSet::new(),
             copies: Vec::new(),
             returning: Vec::new(),
+            unplugged: None,
+            aims_until: None,
+            recorder,
             desk,
             spans: Vec::new(),
         }
@@ -119,11 +132,11 @@ impl Injector {
         self.mend(sim);
         while let Some(planned) = self.next.filter(|planned| Duration::from_millis(planned.from_ms) + self.late <= now)
         {
-            if !self.may_begin(&planned.fault, sim.elapsed()) {
+            if !self.may_begin(&planned.fault, sim.elapsed()) || self.is_aiming(planned.fault, now) {
                 self.late = now.saturating_sub(Duration::from_millis(planned.from_ms));
                 break;
             }
-            self.next = self.planned.next();
+            (self.next, self.aims_until) = (self.planned.next(), None);
             changed |= self.begin(sim, planned, now);
         }
         for at in (0..self.active.len()).rev() {
@@ -147,12 +160,16 @@ impl Injector {
 
     /// What an operator does about nodes that say that they are old copies, and older copies that are to be put back.
     pub(crate) fn mend(&mut self, sim: &mut Sim<'static>) {
+        if self.unplugged.take_if(|(_, until)| *until <= sim.elapsed()).is_some() {
+            self.set_links(sim);
+        }
         let refused: Vec<u64> = self.cluster.refused.borrow().keys().copied().collect();
         for id in refused {
             // Those that do not run are joining anew.
             if self.cluster.running.borrow().contains_key(&id) {
                 self.cluster.crash(sim, id, &mut self.random);
-                self.cluster.set_aside(sim, id).expect(FILES);
+                let outbox = self.cluster.set_aside(sim, id).expect(FILES);
+                self.desk.ask(Errand::Import(outbox));
                 self.cluster.bounce(sim, id);
             }
         }
@@ -173,6 +190,11 @@ impl Injector {
             self.cluster.put_back(sim, id, &copy).expect(FILES);
             self.cluster.bounce(sim, id);
             self.whole_from = sim.elapsed() + FOUND_OUT;
+        }
+        if count > 0 && self.chance.percent(50) {
+            self.unplugged = Some((nodes, sim.elapsed() + UNPLUGGED));
+            self.whole_from += UNPLUGGED;
+            self.set_links(sim);
         }
     }
 
@@ -200,6 +222,14 @@ impl Injector {
         is_free
             && (!fault.wants_to_be_alone() || self.active.is_empty() && self.is_whole())
             && (!matches!(fault, Fault::Clone(_)) || is_familiar())
+    }
+
+    /// Whether an isolation still waits until the leader has decided a request of the node's clerk, whose answer is then lost.
+    /// Chance alone hardly ever cuts a link at that moment.
+    fn is_aiming(&mut self, fault: Fault, now: Duration) -> bool {
+        let Fault::Isolate(Whom::Node(at)) = fault else { return false };
+        let until = *self.aims_until.get_or_insert(now + AIMING_MAX);
+        now < until && !self.cluster.is_answer_on_its_way(node_at(at), &self.recorder)
     }
 
     /// Ends everything.
@@ -336,6 +366,9 @@ impl Injector {
                 Fault::Pause(_) => others.for_each(|other| self.cluster.hold(sim, *node, other)),
                 _ => {}
             }
+        }
+        for node in self.unplugged.iter().flat_map(|(nodes, _)| nodes) {
+            cut.extend((1..=nodes).filter(|id| id != node).flat_map(|other| [(*node, other), (other, *node)]));
         }
         self.cluster.cut(sim, &cut);
     }

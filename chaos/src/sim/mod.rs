@@ -4,7 +4,7 @@
 //! ```text
 //!  programs ── client, mutual TLS ──► [ node: api, requests, sealing, consensus, state ] ── mutual TLS ──► other nodes
 //!                                          │ log: log.rs        │ rows: engine.rs      sockets: sockets.rs
-//!                                          └ flushed later, lost at a power cut ┘   chunk files: chunks.rs
+//!                                          └ flushed later, lost at a power cut ┘   files of chunks and outbox: chunks.rs
 //!  each tick: faults.rs does what is due, invariants.rs looks into every node, trace.rs takes it down
 //! ```
 //! What runs here and what does not is in docs/decisions/testing.md.
@@ -17,6 +17,7 @@ mod faults;
 mod invariants;
 mod log;
 mod operator;
+mod outboxes;
 pub(crate) mod program;
 pub(crate) mod run;
 mod sockets;

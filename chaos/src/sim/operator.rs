@@ -18,6 +18,7 @@ use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::fs;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
@@ -37,12 +38,14 @@ const LEAD_CLAIMED_MAX: Duration = Duration::from_secs(3);
 const POLICY_MAX: u32 = 60;
 
 /// Something to be done once the network is asked.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Errand {
     /// Hand the lead over.
     Switchover,
     /// Hand it over to a node that stalls for so long, while leaders may not change by themselves.
     StalledTransfer(Duration),
+    /// Import this outbox, whose directory was set aside.
+    Import(PathBuf),
 }
 
 /// What operators still have to do; somebody on a host of the simulation does it.
@@ -83,6 +86,11 @@ impl Desk {
                 // Refused while nobody leads or nobody can take over: then there is no switchover.
                 Errand::Switchover => {
                     let _ = Box::pin(operator.transfer_leadership(admin::TransferLeadershipRequest::default())).await;
+                }
+                Errand::Import(outbox) => {
+                    if let Err(error) = Box::pin(cluster.import(operator, &outbox, findings)).await {
+                        findings.borrow_mut().add("import", format!("{error:#}"));
+                    }
                 }
                 Errand::StalledTransfer(stall) => {
                     if !Box::pin(cluster.stalled_transfer(operator, stall)).await {

@@ -9,15 +9,17 @@ use super::time::SteadyTime;
 use super::trace::Trace;
 use crate::checks::end::{self, End};
 use crate::checks::needles::{Needle, search};
+use crate::checks::outboxes::Outboxes;
 use crate::checks::watch::Screen;
 use crate::checks::{self, Findings};
 use crate::faults::{self, Profile, schedule};
-use crate::history::{Outcome, Recorder};
+use crate::history::{Call, Outcome, Recorder};
 use crate::report::{counted, write};
 use crate::rot;
 use crate::run::Course;
-use crate::workload::{Album, Clinic, NEEDLE, Photographer, Program, Shape, World};
+use crate::workload::{Album, Clerk, Clinic, NEEDLE, Photographer, Program, Shape, World, clerk_at};
 use anyhow::Context;
+use futures_util::future::join_all;
 use plantao_chaos_common::ground::nanos;
 use plantao_client::Cluster as Way;
 use plantao_client::identity::Kind;
@@ -54,6 +56,9 @@ const BEHIND_MAX: Duration = Duration::from_secs(60);
 const WHOLE_MAX: Duration = Duration::from_secs(60);
 /// Calls under way may take a write's life, and reads their deadline.
 const ENDING_MAX: Duration = Duration::from_secs(180);
+
+/// The first so many nodes have a clerk, so that two of them serve one unit.
+const CLERKS: u64 = 3;
 
 /// Programs that store images. A third, the careless one, stores as much as both, in every third seed: and only where messages are
 /// fast, because at the end every node is asked for every image.
@@ -135,6 +140,8 @@ struct Run {
     desk: Desk,
     /// What the network itself said at the end.
     end: Rc<RefCell<Findings>>,
+    /// The history with the provisional calls closed; `None` if the run did not get that far.
+    settled: Rc<RefCell<Option<Vec<Call>>>>,
     first_only: bool,
     /// When faults began, when the last was gone, and when programs stopped; 0 where it did not come to that.
     began_ns: u64,
@@ -160,6 +167,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         stop: Arc::default(),
         desk: Desk::default(),
         end: Rc::default(),
+        settled: Rc::default(),
         first_only: plan.first_only,
         began_ns: 0,
         healed_ns: 0,
@@ -175,10 +183,10 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
     };
     run.people(plan.options.seed);
     let planned = schedule(plan.options.seed, plan.profile, &plan.kinds, nodes_of(&plan.options), plan.faults);
-    let mut faults = Injector::new(&run.cluster, planned, run.desk.clone());
+    let mut faults = Injector::new(&run.cluster, planned, run.desk.clone(), run.recorder.clone());
     let failure = run.drive(plan, &mut faults).err().map(|error| format!("{error:#}"));
     let calls = run.recorder.calls();
-    checks::histories(&calls, &mut run.findings);
+    checks::histories(run.settled.take().as_ref().unwrap_or(&calls), &mut run.findings);
     if run.healed_ns > 0 {
         checks::fresh(&calls, run.healed_ns, &mut run.findings);
     }
@@ -243,6 +251,7 @@ fn absorb(findings: &mut Findings, end: Findings) {
     findings.watched += end.watched;
     findings.images_seen += end.images_seen;
     findings.images_kept += end.images_kept;
+    findings.provisional += end.provisional;
 }
 
 async fn until(flag: &Cell<bool>) {
@@ -269,7 +278,8 @@ impl Run {
         let (seen, over) = (screen.clone(), Rc::clone(&is_over));
         let (ended, end, day) = (Rc::new(Cell::new(0)), Rc::clone(&self.end), shape.day);
         let (programs, all_ended, life) =
-            (shape.programs + photographers(&self.cluster.options), Rc::clone(&ended), shape.write_life);
+            (shape.programs + photographers(&self.cluster.options) + 1, Rc::clone(&ended), shape.write_life);
+        let settled = Rc::clone(&self.settled);
         let (album, holders) = (self.album.clone(), nodes_of(&self.cluster.options));
         self.sim.client("desk", async move {
             while !world.0.is_whole() {
@@ -286,20 +296,27 @@ impl Run {
             while all_ended.get() < programs {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
-            let calls = recorder.calls();
-            if calls.iter().any(|call| call.outcome == Outcome::Unknown) {
+            if recorder.calls().iter().any(|call| call.outcome == Outcome::Unknown) {
                 // Nothing of unknown outcome may still come after the trail was read.
                 tokio::time::sleep(life + Duration::from_secs(1)).await;
             }
             let (auditor, programs) = (world.0.way(Kind::Auditor, 0)?, world.0.way(Kind::Integration, 0)?);
+            let (breaks, mut found) = (world.0.breaks.borrow().clone(), Findings::default());
+            let outboxes = Outboxes { operator: &operator, programs: &programs, breaks: &breaks };
+            let closed = Box::pin(outboxes.close(&recorder, &album, || world.now_ns(), &mut found)).await;
+            absorb(&mut end.borrow_mut(), found);
+            closed.map_err(|error| format!("{error:#}"))?;
+            let calls = recorder.calls();
             let names = (1..).map(super::cluster::host);
             let nodes = names.zip(programs.addresses()).map(|(name, at)| (name, at.to_owned())).collect();
             let whole = Clinic::whole(day, world.now_ns());
             let (clinic, calls) = (&*furniture, &calls[..]);
             let (screen, lies) = (seen, world.0.lies.borrow().clone());
-            let at_end = End { auditor, programs, nodes, clinic, calls, seed, album, holders, screen, whole, lies };
+            let at_end =
+                End { auditor, programs, nodes, clinic, calls, seed, album, holders, screen, whole, lies, breaks };
             let mut found = Findings::default();
-            Box::pin(end::compare(&at_end, &mut found)).await.map_err(|error| format!("{error:#}"))?;
+            let compared = Box::pin(end::compare(&at_end, &mut found)).await.map_err(|error| format!("{error:#}"))?;
+            settled.replace(Some(compared));
             absorb(&mut end.borrow_mut(), found);
             over.set(true);
             Ok(())
@@ -336,6 +353,26 @@ impl Run {
                 Ok(())
             });
         }
+        self.clerks(shape, clinic, ended);
+    }
+
+    /// All clerks share one host, because each host costs time at every tick. They count as one program that ends.
+    fn clerks(&mut self, shape: Shape, clinic: Arc<Clinic>, ended: Rc<Cell<u32>>) {
+        let Options { seed, pace, .. } = self.cluster.options;
+        let (world, recorder, album) = (Inside(self.cluster.clone()), self.recorder.clone(), self.album.clone());
+        let (ready, stop) = (Rc::clone(&self.ready), Arc::clone(&self.stop));
+        self.sim.client("clerks", async move {
+            until(&ready).await;
+            let mut clerks = Vec::new();
+            for node in 1..=CLERKS {
+                let program = Program::new(&world, clerk_at(node), seed, &shape, &clinic, &recorder);
+                let clerk = Clerk::new(program, seed, &album).ok_or("a clerk has no node")?;
+                clerks.push(Box::pin(clerk.run(pace, Arc::clone(&stop))));
+            }
+            join_all(clerks).await;
+            ended.set(ended.get() + 1);
+            Ok(())
+        });
     }
 
     /// `true` once all programs have ended.
@@ -352,6 +389,7 @@ impl Run {
         self.invariants.tick(&self.cluster, &mut self.findings);
         if self.sim.elapsed().as_millis().is_multiple_of((LOOKS_EVERY * self.cluster.options.pace).as_millis()) {
             self.two_sites.look(&self.cluster, &mut self.findings);
+            self.cluster.search_outboxes(&mut self.findings).context("an outbox cannot be read")?;
             self.steady_time.look(&self.cluster, self.sim.elapsed(), &mut self.findings);
         }
         self.trace.tick(self.sim.elapsed(), self.invariants.nodes()).context("the trace cannot be written")?;

@@ -21,10 +21,13 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 const QUARTER_MS: i64 = 15 * 60 * 1_000;
 /// Of a day that programs book in, from eight o'clock.
 const QUARTERS: u64 = 8;
+/// From eight o'clock to two.
+const AFTERNOON_MS: i64 = 24 * QUARTER_MS;
 
 /// Streams of the seed, beside those of the programs.
 const FURNITURE: u64 = 1 << 32;
 const HOT: u64 = 1 << 33;
+const NEWCOMERS: u64 = 1 << 37;
 
 /// Programs begin at 1; this one prepares.
 const PREPARING: u32 = 0;
@@ -85,10 +88,12 @@ impl Clinic {
                 request: Some(request),
                 life: Some(Life { not_after_ms, for_ms: life_ms }),
                 again: false,
+                opts_in: false,
                 operation: operation.clone(),
                 invoked_ns: world.now_ns(),
                 returned_ns: None,
                 outcome: Outcome::Unknown,
+                fate: None,
             });
             let outcome = requests::write(&cluster, &operation, &header).await;
             if let Some(begun) = begun {
@@ -103,10 +108,11 @@ impl Clinic {
 
     fn registrations(&self) -> Vec<Operation> {
         let unit_of = |nth: usize| self.units[nth % self.units.len()];
-        let units = self.units.iter().enumerate().map(|(nth, unit)| Operation::RegisterUnit {
-            unit: *unit,
-            slug: format!("caos-{nth}-{}", &unit.to_string()[..8]),
-        });
+        let units = self
+            .units
+            .iter()
+            .enumerate()
+            .map(|(nth, unit)| Operation::RegisterUnit { unit: *unit, slug: self.slug(nth) });
         let practitioners = self.practitioners.iter().enumerate();
         let practitioners =
             practitioners.map(|(nth, id)| Operation::RegisterPractitioner { practitioner: *id, unit: unit_of(nth) });
@@ -119,6 +125,22 @@ impl Clinic {
     /// Its units.
     pub(crate) fn units(&self) -> &[Id] {
         &self.units
+    }
+
+    /// The short name of the unit at a position.
+    pub(crate) fn slug(&self, nth: usize) -> String {
+        format!("caos-{nth}-{}", &self.units[nth].to_string()[..8])
+    }
+
+    /// The position of the unit whose work a node takes. Nodes count from 1, and the units alternate.
+    pub(crate) fn home_of(&self, node: usize) -> usize {
+        (node + 1) % self.units.len()
+    }
+
+    /// The new patient of a day in the unit at a position, and the id of the first note about that patient.
+    pub(super) fn newcomer(&self, day: u64, nth: usize) -> (Id, Id) {
+        let mut chance = Chance::of(self.seed, NEWCOMERS + day * self.units.len() as u64 + nth as u64);
+        (chance.id(), chance.id())
     }
 
     /// The `nth` record of an epoch, with its patient and unit.
@@ -154,6 +176,15 @@ impl Clinic {
         let quarter = |n: u64| i64::try_from(n).unwrap_or(0) * QUARTER_MS;
         let start_ms = Self::day(day).0 + quarter(32 + chance.below(QUARTERS));
         Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + chance.below(3)) }
+    }
+
+    /// The same in a room of one unit. Half of these slots lie in the afternoon, which few programs want.
+    pub(super) fn slot_in(&self, unit: Id, day: u64, chance: &mut Chance) -> Slot {
+        let rooms: Vec<Id> = self.rooms.iter().filter(|(_, of)| *of == unit).map(|(room, _)| *room).collect();
+        let slot = self.slot(day, chance);
+        let room = chance.one_of(&rooms).copied().unwrap_or(slot.room);
+        let later_ms = if chance.percent(50) { AFTERNOON_MS } else { 0 };
+        Slot { unit, room, start_ms: slot.start_ms + later_ms, end_ms: slot.end_ms + later_ms, ..slot }
     }
 
     /// First instant of a day, and first instant after it.

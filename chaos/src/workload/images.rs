@@ -26,6 +26,11 @@ const LENGTHS: [usize; 6] = [900, 12_345, 140_000, 400_000, 1_048_577, 2_300_000
 const HEAD: &[u8] = b"\xff\xd8\xff\xe0\0\x10JFIF\0";
 /// Where the segment that `HEAD` begins is over.
 const HEAD_SEGMENT_END: usize = 20;
+/// Where the text stands that no disk may show.
+const NEEDLE_AT: usize = 64;
+/// The contents that a clerk sends: mostly short ones, and one of two chunks.
+const CLERKS_CONTENTS: [u64; 8] = [0, 1, 2, 4, 6, 7, 7, 8];
+const CLERKS_PATIENCE: Duration = Duration::from_secs(3);
 /// Between two calls.
 const PAUSE: [Duration; 2] = [Duration::from_millis(150), Duration::from_millis(1_200)];
 /// A program that waits longer does something else.
@@ -81,8 +86,19 @@ pub(crate) struct Look {
     pub(crate) sight: Sight,
 }
 
+/// A file that a node took into its outbox.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Kept {
+    pub(crate) image: Id,
+    /// The program that sent it.
+    pub(crate) client: u32,
+    pub(crate) begun_ns: u64,
+    pub(crate) answered_ns: u64,
+}
+
 #[derive(Debug, Default)]
 struct Pages {
+    kept: Vec<Kept>,
     stored: BTreeMap<Id, Stored>,
     looks: Vec<Look>,
     /// Answers to uploads that the workload should never get.
@@ -114,7 +130,13 @@ impl Album {
         self.with(|pages| pages.odd.clone())
     }
 
-    fn acknowledged(&self, image: Id, now_ns: u64) {
+    /// Every file that got a provisional answer.
+    pub(crate) fn kept(&self) -> Vec<Kept> {
+        self.with(|pages| pages.kept.clone())
+    }
+
+    /// The network has the image from now on.
+    pub(crate) fn acknowledged(&self, image: Id, now_ns: u64) {
         self.with(|pages| {
             if let Some(stored) = pages.stored.get_mut(&image) {
                 stored.acknowledged_ns.get_or_insert(now_ns);
@@ -142,6 +164,7 @@ fn content(seed: u64, number: u64) -> Bytes {
     for eight in bytes[HEAD.len()..].chunks_mut(8) {
         eight.copy_from_slice(&chance.word().to_be_bytes()[..eight.len()]);
     }
+    bytes[NEEDLE_AT..][..NEEDLE.len()].copy_from_slice(NEEDLE.as_bytes());
     // The client library refuses a JPEG without an end. The zero keeps it from taking chance for a segment's length.
     bytes[HEAD_SEGMENT_END] = 0;
     bytes[length - 2..].copy_from_slice(b"\xff\xd9");
@@ -152,6 +175,22 @@ impl Stored {
     /// The bytes that it was sent with.
     pub(crate) fn bytes(&self, seed: u64) -> Bytes {
         content(seed, self.content)
+    }
+}
+
+fn new_image(image_id: Id, unit_id: Id, (patient_id, consent_id): (Id, Id)) -> NewImage {
+    NewImage {
+        upload_id: upload_id(image_id),
+        image_id,
+        patient_id,
+        unit_id,
+        visit_id: None,
+        consent_id,
+        kind: "antes".to_owned(),
+        media_type: v1::MediaType::Jpeg,
+        taken_ms: 0,
+        name: NEEDLE.to_owned(),
+        remarks: NEEDLE.to_owned(),
     }
 }
 
@@ -246,6 +285,11 @@ impl<W: World> Photographer<W> {
         Self { pace, ..self }
     }
 
+    /// The same, with another way to the network.
+    pub(super) fn through(self, cluster: Cluster) -> Self {
+        Self { cluster, ..self }
+    }
+
     /// Asks the patients for their consent: once, before any photographer works.
     ///
     /// # Errors
@@ -323,20 +367,7 @@ impl<W: World> Photographer<W> {
         };
         let resumed = returning.and_then(|left| left.interrupted);
         let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.chance.id(), self.clinic.unit(&mut self.chance)));
-        let new = NewImage {
-            upload_id: upload_id(image_id),
-            image_id,
-            patient_id,
-            unit_id,
-            visit_id: None,
-            consent_id,
-            kind: "antes".to_owned(),
-            media_type: v1::MediaType::Jpeg,
-            taken_ms: 0,
-            name: NEEDLE.to_owned(),
-            remarks: NEEDLE.to_owned(),
-        };
-        let document = as_document(&new, number);
+        let new = new_image(image_id, unit_id, (patient_id, consent_id));
         let stored = Stored { content: number, acknowledged_ns: None };
         self.album.with(|pages| pages.stored.insert(new.image_id, stored));
         let bytes = content(self.seed, number);
@@ -344,14 +375,7 @@ impl<W: World> Photographer<W> {
         loop {
             let [least, most] = if is_hasty || is_interrupted { HASTE } else { PATIENCE };
             let patience = self.chance.between(least, most);
-            let options = PutOptions { patience, ..PutOptions::default() };
-            let source = Arc::new(bytes.clone());
-            let putting = async {
-                match &document {
-                    Some(document) => self.cluster.put_document(document, source, &options, |_| {}).await,
-                    None => self.cluster.put_image_with(&new, source, &options, |_| {}).await,
-                }
-            };
+            let putting = self.put(&new, number, bytes.clone(), patience);
             match tokio::time::timeout(patience, Box::pin(putting)).await {
                 Ok(Ok(_)) => return self.album.acknowledged(new.image_id, self.world.now_ns()),
                 Ok(Err(error)) => self.judge(new.image_id, &error),
@@ -372,6 +396,40 @@ impl<W: World> Photographer<W> {
         let (upload, patient, consent) = (new.upload_id, patient_id, consent_id);
         let interrupted = is_interrupted.then_some((image_id, unit_id));
         self.left.push(Left { due_ns, upload, content: number, patient, consent, interrupted });
+    }
+
+    /// Stores one file of a unit for the program `client`, which accepts provisional work, and does not try again.
+    pub(super) async fn store_once(&mut self, client: u32, unit: Id) {
+        let number = self.chance.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
+        let new = new_image(self.chance.id(), unit, self.clinic.consent(&mut self.chance));
+        let (image, begun_ns) = (new.image_id, self.world.now_ns());
+        self.album.with(|pages| pages.stored.insert(image, Stored { content: number, acknowledged_ns: None }));
+        let putting = self.put(&new, number, content(self.seed, number), CLERKS_PATIENCE);
+        match tokio::time::timeout(CLERKS_PATIENCE, Box::pin(putting)).await {
+            Ok(Ok(told)) if told.image.as_ref().is_some_and(|image| image.provisional) => {
+                let kept = Kept { image, client, begun_ns, answered_ns: self.world.now_ns() };
+                self.album.with(|pages| pages.kept.push(kept));
+            }
+            Ok(Ok(_)) => self.album.acknowledged(image, self.world.now_ns()),
+            Ok(Err(error)) => self.judge(image, &error),
+            Err(_) => {}
+        }
+    }
+
+    /// Sends the bytes of a content, as an image or as a document.
+    async fn put(
+        &self,
+        new: &NewImage,
+        content: u64,
+        bytes: Bytes,
+        patience: Duration,
+    ) -> Result<v1::ImageCommitted, PutError> {
+        let options = PutOptions { patience, ..PutOptions::default() };
+        let source = Arc::new(bytes);
+        match as_document(new, content) {
+            Some(document) => self.cluster.put_document(&document, source, &options, |_| {}).await,
+            None => self.cluster.put_image_with(new, source, &options, |_| {}).await,
+        }
     }
 
     /// What an upload may be told while faults come, and what not.

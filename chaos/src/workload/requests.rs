@@ -4,7 +4,7 @@ use super::clinic::NEEDLE;
 use crate::history::{AsOf, Booking, Operation, Outcome, Slot, Stage};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
-use plantao_client::services::{LINEARIZABLE, LOCAL, Written};
+use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, Written};
 use plantao_client::{Cluster, Error, Id};
 use plantao_domain::planted::{Bug, planted};
 use plantao_proto::public::v1;
@@ -16,15 +16,19 @@ const MARK: &str = "caos-";
 /// Sends a write and waits for its end, until the life in its header is over.
 pub(crate) async fn write(cluster: &Cluster, operation: &Operation, header: &v1::RequestHeader) -> Outcome {
     match Box::pin(send(cluster, operation, Some(header.clone()))).await {
+        Some(Ok(Written { version, changed, is_provisional: true, .. })) => Outcome::Provisional { version, changed },
         Some(Ok(Written { version, changed, index, conflict: None, .. })) => {
             Outcome::Confirmed { version, changed, index }
         }
-        Some(Err(Error::Refused(refusal))) => Outcome::Refused {
-            code: refusal.code,
-            current_version: refusal.current_version,
-            holder: refusal.held.map(|held| held.holder),
-            index: refusal.index,
-        },
+        Some(Err(Error::Refused(refusal))) => {
+            let refused = Outcome::Refused {
+                code: refusal.code,
+                current_version: refusal.current_version,
+                holder: refusal.held.map(|held| held.holder),
+                index: refusal.index,
+            };
+            if refusal.is_provisional { Outcome::Forecast(Box::new(refused)) } else { refused }
+        }
         Some(Err(Error::Unavailable(answer))) => Outcome::NotDone { code: answer.code },
         // A node whose clock is years ahead takes every certificate for expired, and does nothing.
         Some(Err(Error::Denied(answer))) if answer.code.is_none() => Outcome::NotDone { code: None },
@@ -139,13 +143,17 @@ async fn send(
 
 /// Reads.
 pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
-    let how = if operation.is_local() { LOCAL } else { LINEARIZABLE };
+    let how = match (operation.is_local(), cluster.accepts_provisional()) {
+        (true, _) => LOCAL,
+        (false, true) => FRESHEST,
+        (false, false) => LINEARIZABLE,
+    };
     let answered = match operation {
         Operation::ReadRecord { record, .. } => {
             let request = v1::GetRecordRequest { read: Some(how), record_id: record.to_wire(), version: 0 };
             cluster.get_record(request).await.map(|response| {
                 let version = response.head.map_or(0, |head| head.version);
-                Some(Outcome::Record { version, value: number(&response.document), as_of: as_of(response.as_of)? })
+                shown(response.as_of, |as_of| Outcome::Record { version, value: number(&response.document), as_of })
             })
         }
         Operation::ListAgenda { unit, from_ms, to_ms, .. } => {
@@ -161,13 +169,15 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
                 let bookings = response.appointments.iter().map(booking).collect::<Option<Vec<_>>>();
                 let mut bookings = bookings.filter(|_| response.next_page_token.is_empty())?;
                 bookings.sort_unstable();
-                Some(Outcome::Agenda { bookings, as_of: as_of(response.as_of)? })
+                shown(response.as_of, |as_of| Outcome::Agenda { bookings, as_of })
             })
         }
         _ => return Outcome::Unfit { code: None },
     };
     match answered {
         Ok(Some(outcome)) => outcome,
+        // An error does not say whether it comes from a forecast.
+        Err(Error::NotFound(_)) if cluster.accepts_provisional() => Outcome::Forecast(Box::new(Outcome::Absent)),
         Err(Error::NotFound(_)) => Outcome::Absent,
         Err(Error::Unavailable(answer)) => Outcome::NotDone { code: answer.code },
         Err(Error::Denied(answer)) if answer.code.is_none() => Outcome::NotDone { code: None },
@@ -204,8 +214,11 @@ pub(crate) async fn record_of(cluster: &Cluster, record: Id) -> Result<Option<(u
     }
 }
 
-fn as_of(told: Option<v1::AsOf>) -> Option<AsOf> {
-    told.map(|as_of| AsOf { index: as_of.index, node: as_of.node_id })
+/// The answer to a read, which is a forecast if the node says so.
+fn shown(told: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
+    let told = told?;
+    let outcome = answer(AsOf { index: told.index, node: told.node_id });
+    Some(if told.provisional { Outcome::Forecast(Box::new(outcome)) } else { outcome })
 }
 
 fn slot_to_wire(slot: &Slot) -> v1::Slot {
@@ -252,7 +265,8 @@ fn document(value: u64) -> Bytes {
     ))
 }
 
-fn number(document: &[u8]) -> Option<u64> {
+/// The number in a document of this workload; `None` for any other bytes.
+pub(crate) fn number(document: &[u8]) -> Option<u64> {
     let text = std::str::from_utf8(document).ok()?;
     let digits = text.split_once(MARK)?.1.get(..16)?;
     let value = u64::from_str_radix(digits, 16).ok()?;

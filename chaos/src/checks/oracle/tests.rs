@@ -4,22 +4,29 @@ use super::*;
 use crate::history::AsOf;
 use crate::history::tests::{call, id};
 
-fn request(n: u8, call: Call) -> Call {
+pub(in crate::checks) fn request(n: u8, call: Call) -> Call {
     Call { request: Some(id(n)), ..call }
 }
 
-fn entry(index: u64, request: u8, version: u32, refusal: u32) -> Entry {
-    Entry { index, at_ms: 1_000 + i64::try_from(index).unwrap_or(0), request: id(request), version, refusal }
+pub(in crate::checks) fn entry(index: u64, request: u8, version: u32, refusal: u32) -> Entry {
+    Entry {
+        index,
+        at_ms: 1_000 + i64::try_from(index).unwrap_or(0),
+        request: id(request),
+        version,
+        refusal,
+        is_delivery: false,
+    }
 }
 
 fn yes(version: u32, index: u64) -> Outcome {
     Outcome::Confirmed { version, changed: true, index }
 }
 
-const SLOT: fn(u8) -> Slot =
+pub(in crate::checks) const SLOT: fn(u8) -> Slot =
     |room| Slot { unit: id(1), practitioner: id(room), room: id(room), start_ms: 1_000_000, end_ms: 1_900_000 };
 
-fn book(n: u8, patient: u8, slot: Slot) -> Operation {
+pub(in crate::checks) fn book(n: u8, patient: u8, slot: Slot) -> Operation {
     Operation::Book { appointment: id(n), patient: id(patient), slot }
 }
 
@@ -32,7 +39,7 @@ fn amend(value: u64) -> Operation {
 }
 
 /// A clinic, a booking, a refused one, a record with two versions; requests 41 to 52 at indexes 10 to 21.
-fn run() -> (Vec<Call>, Vec<Entry>) {
+pub(in crate::checks) fn run() -> (Vec<Call>, Vec<Entry>) {
     let registered = [
         Operation::RegisterUnit { unit: id(1), slug: "caos-0-1".to_owned() },
         Operation::RegisterPractitioner { practitioner: id(2), unit: id(1) },

@@ -1,0 +1,179 @@
+//! Asks a healed network about provisional work, as an operator and a program would. It waits until the outboxes are empty, gets
+//! the result of each request, and looks for the content: a note must open on another node, or in the item that holds it.
+
+use super::Findings;
+use super::provisional::{Break, has_break};
+use crate::history::{Call, Fate, Operation, Outcome, Recorder};
+use crate::workload::{Album, Kept, node_of_clerk, number};
+use anyhow::Context;
+use futures_util::future::join_all;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use plantao_client::images::provisional_request_id;
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Outboxes that get no shorter for so long are stuck.
+const STUCK_AFTER: Duration = Duration::from_secs(30);
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// What one call of `GetResults` takes.
+const RESULTS_MAX: usize = 500;
+const READS_AT_ONCE: usize = 10;
+
+/// A healed network whose clerks have ended.
+pub(crate) struct Outboxes<'a> {
+    pub(crate) operator: &'a Cluster,
+    pub(crate) programs: &'a Cluster,
+    pub(crate) breaks: &'a [Break],
+}
+
+impl Outboxes<'_> {
+    /// Gives each call of the history its fate, and notes the delivered files as acknowledged at `now_ns`.
+    ///
+    /// # Errors
+    /// The network does not answer.
+    pub(crate) async fn close(
+        &self,
+        recorder: &Recorder,
+        album: &Album,
+        now_ns: impl Fn() -> u64,
+        findings: &mut Findings,
+    ) -> anyhow::Result<()> {
+        self.wait_until_empty(findings).await;
+        let of_clerks = recorder.calls().into_iter().filter(|call| call.opts_in).filter_map(|call| call.request);
+        let of_files = album.kept().into_iter().map(|kept| provisional_request_id(kept.image));
+        let requests: Vec<Id> = of_clerks.chain(of_files).collect();
+        let fates = self.fates(&requests, findings).await.context("cannot get the results")?;
+        recorder.close(&fates);
+        self.check_files(album, &fates, now_ns(), findings);
+        let calls = recorder.calls();
+        self.check_items(&calls, findings).await.context("cannot list the pending items")?;
+        self.check_notes(&calls, findings).await;
+        Ok(())
+    }
+
+    async fn wait_until_empty(&self, findings: &mut Findings) {
+        let (mut least, mut since) = (u32::MAX, Instant::now());
+        loop {
+            let answers = join_all(self.operator.admin_nodes().iter().map(|node| node.outbox())).await;
+            let waiting: Vec<Option<u32>> =
+                answers.iter().map(|told| told.as_ref().ok().map(|it| it.requests + it.files)).collect();
+            match waiting.iter().copied().sum::<Option<u32>>() {
+                Some(0) => return,
+                Some(all) if all < least => (least, since) = (all, Instant::now()),
+                _ if since.elapsed() > STUCK_AFTER => {
+                    return findings
+                        .add("outbox stuck", format!("for {STUCK_AFTER:?} the nodes have had {waiting:?} requests"));
+                }
+                _ => {}
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn fates(&self, requests: &[Id], findings: &mut Findings) -> anyhow::Result<BTreeMap<Id, Fate>> {
+        let mut fates = BTreeMap::new();
+        for some in requests.chunks(RESULTS_MAX) {
+            let request_ids = some.iter().map(|request| request.to_wire()).collect();
+            let told =
+                self.programs.get_results(v1::GetResultsRequest { read: Some(LINEARIZABLE), request_ids }).await?;
+            for (request, result) in some.iter().zip(told.results) {
+                let fate = match result.state() {
+                    v1::ResultState::Unspecified => continue,
+                    v1::ResultState::Confirmed => Fate::Confirmed { version: result.version },
+                    v1::ResultState::Pending => {
+                        Fate::Pending { item: Id::from_wire(&result.pending_id)?, code: result.code }
+                    }
+                    // The outboxes are empty, and nobody has resolved an item.
+                    other => {
+                        findings.add("result", format!("request {request} is {other:?} at the end"));
+                        continue;
+                    }
+                };
+                fates.insert(*request, fate);
+            }
+        }
+        Ok(fates)
+    }
+
+    /// No consent ends in this workload, so nothing can refuse a file.
+    fn check_files(&self, album: &Album, fates: &BTreeMap<Id, Fate>, now_ns: u64, findings: &mut Findings) {
+        for Kept { image, client, begun_ns, answered_ns } in album.kept() {
+            findings.provisional.files += 1;
+            match fates.get(&provisional_request_id(image)) {
+                Some(Fate::Confirmed { .. }) => album.acknowledged(image, now_ns),
+                Some(held) => findings.add("pending", format!("file {image} is {held:?}")),
+                None => findings.require(has_break(self.breaks, client, begun_ns, answered_ns), "outbox lost", || {
+                    format!("file {image}, kept at {answered_ns} ns, has no result")
+                }),
+            }
+        }
+    }
+
+    /// An open item holds each pending request with its content, and holds nothing else.
+    async fn check_items(&self, calls: &[Call], findings: &mut Findings) -> anyhow::Result<()> {
+        let request = v1::ListPendingRequest { read: Some(LINEARIZABLE), content: true, ..Default::default() };
+        let items: Vec<v1::Pending> = self.programs.pending(request).try_collect().await?;
+        let mut steps = BTreeMap::new();
+        for item in items {
+            let id = Id::from_wire(&item.id)?;
+            let is_explained = item.topic() != v1::PendingTopic::Lost || !self.breaks.is_empty();
+            findings.require(is_explained, "outbox lost", || format!("node {} reports lost work", item.node_id));
+            for step in item.content.into_iter().flat_map(|content| content.steps) {
+                let request = Id::from_wire(&step.request_id)?;
+                let is_first = steps.insert(request, (id, number(&step.document))).is_none();
+                findings.require(is_first, "once", || format!("request {request} is held twice"));
+            }
+        }
+        for call in calls {
+            let Some(request) = call.request else { continue };
+            let expected = match call.fate {
+                Some(Fate::Pending { item, .. }) => Some((item, note(&call.operation).map(|(_, value)| value))),
+                _ => None,
+            };
+            let found = steps.get(&request).copied();
+            findings.require(found == expected, "pending", || {
+                format!("item and note of request {request} are {found:?}, not {expected:?}")
+            });
+        }
+        Ok(())
+    }
+
+    /// Reads each confirmed note through the node after the one that took it, in the version that it made.
+    async fn check_notes(&self, calls: &[Call], findings: &mut Findings) {
+        let addresses = self.programs.addresses();
+        let notes = calls.iter().filter_map(|call| {
+            let (Outcome::Provisional { changed: true, .. }, Some(Fate::Confirmed { version })) =
+                (&call.outcome, call.fate)
+            else {
+                return None;
+            };
+            let other = self.programs.only(addresses.get(node_of_clerk(call.client) % addresses.len())?)?;
+            Some((other, note(&call.operation)?, version))
+        });
+        let reads = notes.map(|(other, (record, value), version)| async move {
+            let request = v1::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version };
+            match other.get_record(request).await.map(|told| number(&told.document)) {
+                Ok(Some(shown)) if shown == value => None,
+                shown => {
+                    Some(format!("version {version} of record {record} is {shown:?} on another node, not {value}"))
+                }
+            }
+        });
+        let wrong: Vec<Option<String>> = stream::iter(reads).buffered(READS_AT_ONCE).collect().await;
+        wrong.into_iter().flatten().for_each(|what| findings.add("notes", what));
+    }
+}
+
+/// The record that a request writes, and the number in its document.
+const fn note(operation: &Operation) -> Option<(Id, u64)> {
+    match *operation {
+        Operation::AddRecord { record, value, .. } | Operation::AmendRecord { record, value, .. } => {
+            Some((record, value))
+        }
+        _ => None,
+    }
+}

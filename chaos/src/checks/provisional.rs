@@ -1,0 +1,225 @@
+//! Provisional work in a history: each request is decided exactly once, in the order of its outbox, and none is lost.
+//!
+//! ```text
+//! answer         result at the end    what must hold
+//! provisional    confirmed            its object has what it asked for, by its own effect or because it was so already
+//! provisional    pending              it had no effect, and there is a reason for that
+//! provisional    none                 the directory with its outbox was put back
+//! unknown        any or none          the same, but it may never have entered an outbox
+//! ```
+//! [`settle`] rewrites such calls as ordinary ones, so that the model and the rules judge them like all others.
+//! [`super::outboxes`] asks the network for the results.
+
+use super::Findings;
+use super::oracle::{Entry, Replay};
+use crate::history::{Call, Fate, Operation, Outcome};
+use crate::model::{is_about_the_request, refusal};
+use plantao_client::Id;
+use plantao_proto::provisional::is_provisional;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::ops::{AddAssign, RangeInclusive};
+
+/// The errors that only a call which opts in may get.
+const OUTBOX_ERRORS: RangeInclusive<u32> = 2110..=2112;
+
+/// A clerk was parted from its outbox: its node was put back from a copy, set aside or moved. Requests on both sides of a break
+/// have no order, and work that the node took between these two times may be lost.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Break {
+    /// The clerk.
+    pub(crate) client: u32,
+    pub(crate) from_ns: u64,
+    pub(crate) to_ns: u64,
+}
+
+/// Whether a clerk had a break during this time.
+pub(super) fn has_break(breaks: &[Break], client: u32, from_ns: u64, to_ns: u64) -> bool {
+    breaks.iter().any(|it| it.client == client && it.from_ns <= to_ns && from_ns <= it.to_ns)
+}
+
+/// How much provisional work a run had.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub(crate) struct Tally {
+    /// Requests with a provisional answer. The next three say what became of them.
+    pub(crate) requests: u64,
+    pub(crate) confirmed: u64,
+    pub(crate) pending: u64,
+    /// With a directory that was put back.
+    pub(crate) lost: u64,
+    /// Requests whose first try, before the outbox took them, had reached the log.
+    pub(crate) decided_before: u64,
+    /// Images and documents with a provisional answer.
+    pub(crate) files: u64,
+    /// Requests that an operator imported from a directory that was set aside.
+    pub(crate) imported: u64,
+}
+
+impl AddAssign for Tally {
+    fn add_assign(&mut self, other: Self) {
+        self.requests += other.requests;
+        self.confirmed += other.confirmed;
+        self.pending += other.pending;
+        self.lost += other.lost;
+        self.decided_before += other.decided_before;
+        self.files += other.files;
+        self.imported += other.imported;
+    }
+}
+
+/// The same calls, in which real versions replace provisional ones, and what the trail says replaces provisional answers.
+/// A provisional version stays if its request was not confirmed, so the rules refuse whatever builds on it.
+pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
+    let mut decisions: BTreeMap<Id, &Entry> = BTreeMap::new();
+    for entry in trail.iter().filter(|entry| !is_about_the_request(entry.refusal)) {
+        decisions.entry(entry.request).or_insert(entry);
+    }
+    // By clerk, object and provisional version. A node that was replaced gives the same versions again, so the latest counts.
+    let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<Fate>> = BTreeMap::new();
+    let mut settled = calls.to_vec();
+    for call in settled.iter_mut().filter(|call| call.opts_in) {
+        let (client, object) = (call.client, call.operation.object());
+        let decision = call.request.and_then(|request| decisions.get(&request).copied());
+        if !is_stale_outside_an_outbox(call, decision)
+            && let Some(seen) = call.operation.seen_mut()
+            && let Some(Some(Fate::Confirmed { version })) = makers.get(&(client, object, *seen))
+        {
+            *seen = *version;
+        }
+        let was_in_outbox = match call.outcome {
+            Outcome::Provisional { version, changed } => {
+                if changed {
+                    makers.insert((client, object, version), call.fate);
+                }
+                true
+            }
+            // A retry that comes after the delivery is confirmed, also if the request had no effect.
+            Outcome::Unknown | Outcome::Confirmed { .. } => call.fate.is_some(),
+            _ => false,
+        };
+        if was_in_outbox {
+            call.returned_ns = None;
+            call.outcome = match decision {
+                Some(&Entry { refusal: 0, version, index, .. }) => Outcome::Delivered { version, index },
+                _ => Outcome::WithoutEffect,
+            };
+        }
+    }
+    settled
+}
+
+/// A node need not remember a provisional version for ever. It may refuse a later request that names one as stale.
+fn is_stale_outside_an_outbox(call: &Call, decision: Option<&Entry>) -> bool {
+    let is_told = matches!(call.outcome, Outcome::Refused { code: refusal::STALE_VERSION, .. });
+    let is_decided = decision.is_some_and(|entry| entry.refusal == refusal::STALE_VERSION && !entry.is_delivery);
+    is_decided || is_told && decision.is_none()
+}
+
+/// Holds the result of each request against the log. `settled` is what [`settle`] made of `calls`.
+pub(crate) fn check(calls: &[Call], settled: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
+    for (call, settled) in calls.iter().zip(settled) {
+        if !call.opts_in {
+            findings.require(!shows_provisional_work(call), "opt in", || format!("{call:?} did not opt in"));
+        } else if let Some(request) = call.request {
+            count(call, replay, request, &mut findings.provisional);
+            if let Err((check, why)) = judge(call, &settled.operation, request, replay, breaks) {
+                let Call { operation, outcome, fate, invoked_ns, .. } = call;
+                let told = serde_json::to_string(&(operation, outcome, fate)).unwrap_or_default();
+                findings.add(check, format!("request {request} at {invoked_ns} ns {why}: {told}"));
+            }
+        }
+    }
+    check_order(calls, replay, breaks, findings);
+}
+
+fn shows_provisional_work(call: &Call) -> bool {
+    match call.outcome {
+        Outcome::Provisional { .. } | Outcome::Forecast(_) => true,
+        Outcome::NotDone { code: Some(code) } => OUTBOX_ERRORS.contains(&code),
+        _ => false,
+    }
+}
+
+fn count(call: &Call, replay: &Replay, request: Id, tally: &mut Tally) {
+    if !matches!(call.outcome, Outcome::Provisional { .. }) {
+        return;
+    }
+    tally.requests += 1;
+    tally.decided_before += u64::from(replay.is_decided_without_delivery(request));
+    match call.fate {
+        Some(Fate::Confirmed { .. }) => tally.confirmed += 1,
+        Some(Fate::Pending { .. }) => tally.pending += 1,
+        None => tally.lost += 1,
+    }
+}
+
+/// The check that fails, and why. `asked` is the call's operation with real versions.
+fn judge(
+    call: &Call,
+    asked: &Operation,
+    request: Id,
+    replay: &Replay,
+    breaks: &[Break],
+) -> Result<(), (&'static str, &'static str)> {
+    let has_effect = replay.effect_of(request).is_some();
+    match (&call.outcome, call.fate) {
+        (Outcome::NotDone { .. } | Outcome::Forecast(_), Some(_)) => Err(("honest", "was not done, and has a result")),
+        (Outcome::Provisional { .. }, None) => {
+            let answered_ns = call.returned_ns.unwrap_or(call.invoked_ns);
+            if has_break(breaks, call.client, call.invoked_ns, answered_ns) {
+                Ok(())
+            } else {
+                Err(("outbox lost", "has no result"))
+            }
+        }
+        (_, None) => Ok(()),
+        (Outcome::Confirmed { version, .. }, Some(fate)) if fate != (Fate::Confirmed { version: *version }) => {
+            Err(("confirmed", "has another result than its answer"))
+        }
+        (_, Some(Fate::Confirmed { version })) => {
+            // If it was so already, the result names the version after the seen one, whichever version had it.
+            let versions = if has_effect { version..=version } else { version.saturating_sub(1)..=u32::MAX };
+            let is_granted = replay.grants(asked, &versions);
+            if is_granted {
+                Ok(())
+            } else {
+                Err(("confirmed", "is confirmed, and the network lacks what it asked for"))
+            }
+        }
+        (_, Some(Fate::Pending { .. })) if has_effect => Err(("pending", "took effect, and waits for a person")),
+        (_, Some(Fate::Pending { code, .. })) if has_reason(asked, code, replay.refusal_of(request)) => Ok(()),
+        (_, Some(Fate::Pending { .. })) => Err(("pending", "waits for a person without a reason")),
+    }
+}
+
+/// The rules have judged a refusal that is in the trail. A node holds some requests without one: those that build on a request
+/// that failed, those whose object it does not know, and creations whose id exists with other content.
+fn has_reason(asked: &Operation, code: u32, refusal: Option<u32>) -> bool {
+    let builds_on_a_failure = asked.clone().seen_mut().is_some_and(|seen| is_provisional(*seen));
+    refusal.is_some() || builds_on_a_failure || matches!(code, refusal::EXISTS | refusal::UNKNOWN)
+}
+
+/// A clerk makes one call at a time, so the order of its calls is the order of its outbox. A new booking is always work of the
+/// clerk's own unit, so it queues behind what waits even if its answer is an ordinary one.
+fn check_order(calls: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
+    let mut last: BTreeMap<u32, (&Call, u64)> = BTreeMap::new();
+    for call in calls.iter().filter(|call| call.opts_in) {
+        let has_its_place = matches!(
+            (&call.operation, &call.outcome),
+            (_, Outcome::Provisional { .. }) | (Operation::Book { .. }, Outcome::Confirmed { .. })
+        );
+        let Some(index) = call.request.and_then(|request| replay.effect_of(request)).filter(|_| has_its_place) else {
+            continue;
+        };
+        if let Some((before, earlier)) = last.insert(call.client, (call, index))
+            && !has_break(breaks, call.client, before.invoked_ns, call.returned_ns.unwrap_or(u64::MAX))
+        {
+            findings.require(earlier < index, "outbox order", || {
+                format!("{:?} took effect at {earlier}, and the later {:?} at {index}", before.request, call.request)
+            });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,133 @@
+//! Made-up deliveries, right ones and wrong ones. All begin with the log of the oracle's tests, which leaves a record at version 2.
+
+use super::*;
+use crate::checks::oracle::tests::{SLOT, book, entry, request, run};
+use crate::history::Stage;
+use crate::history::tests::{call, id};
+use plantao_proto::provisional::VERSION_MIN;
+
+const CLERK: u32 = 7;
+/// The ids of its requests lie above those of the log before.
+const REQUESTS_FROM: u8 = 100;
+const HELD: Option<Fate> = Some(Fate::Pending { item: Id::from_bytes([9; 16]), code: refusal::STALE_VERSION });
+
+struct Story {
+    calls: Vec<Call>,
+    trail: Vec<Entry>,
+    breaks: Vec<Break>,
+}
+
+impl Story {
+    fn new() -> Self {
+        let (calls, trail) = run();
+        Self { calls, trail, breaks: Vec::new() }
+    }
+
+    /// The clerk's request `n` waits at position `n`.
+    fn waits(mut self, n: u8, operation: Operation, fate: Option<Fate>) -> Self {
+        let answer = Outcome::Provisional { version: VERSION_MIN + u32::from(n), changed: true };
+        let from = 10_000 + 100 * u64::from(n);
+        let call = request(REQUESTS_FROM + n, call(from, Some(from + 50), operation, answer));
+        self.calls.push(Call { client: CLERK, opts_in: true, fate, ..call });
+        self
+    }
+
+    /// The next entry of the trail is the delivery of request `n`.
+    fn delivers(mut self, n: u8, version: u32, refusal: u32) -> Self {
+        let index = 100 + self.trail.len() as u64;
+        self.trail.push(Entry { is_delivery: true, ..entry(index, REQUESTS_FROM + n, version, refusal) });
+        self
+    }
+
+    /// The checks that find something.
+    fn judged(&self) -> Vec<&'static str> {
+        let mut findings = Findings::default();
+        let settled = settle(&self.calls, &self.trail);
+        let replay = Replay::of(&settled, &self.trail, &mut findings);
+        replay.check_writes(&settled, &mut findings);
+        check(&self.calls, &settled, &replay, &self.breaks, &mut findings);
+        crate::checks::histories(&settled, &mut findings);
+        assert_eq!(findings.undecided, [""; 0]);
+        findings.violations.iter().map(|violation| violation.check).collect()
+    }
+}
+
+fn amend(seen: u32, value: u64) -> Operation {
+    Operation::AmendRecord { record: id(30), seen, value }
+}
+
+fn confirmed(version: u32) -> Option<Fate> {
+    Some(Fate::Confirmed { version })
+}
+
+#[test]
+fn a_request_builds_on_the_real_version_of_the_one_before() {
+    let story = Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, amend(VERSION_MIN + 1, 101), confirmed(4));
+    assert_eq!(story.delivers(1, 3, 0).delivers(2, 4, 0).judged(), [""; 0]);
+}
+
+#[test]
+fn a_request_that_builds_on_a_held_one_is_held_even_if_the_plain_version_fits() {
+    let first = || Story::new().waits(1, amend(1, 100), HELD).delivers(1, 0, refusal::STALE_VERSION);
+    assert_eq!(first().waits(2, amend(VERSION_MIN + 1, 101), HELD).judged(), [""; 0]);
+    let applied = first().waits(2, amend(VERSION_MIN + 1, 101), confirmed(3)).delivers(2, 3, 0);
+    assert_eq!(applied.judged(), ["rules", "confirmed", "linearizable"]);
+}
+
+#[test]
+fn a_stale_request_is_confirmed_only_if_it_was_so_already() {
+    let stale = |to| {
+        let change = Operation::Change { appointment: id(20), seen: 1, to };
+        Story::new().waits(1, change, confirmed(2)).delivers(1, 0, refusal::STALE_VERSION).judged()
+    };
+    assert_eq!(stale(Stage::Cancelled), [""; 0]);
+    assert_eq!(stale(Stage::Arrived), ["confirmed"]);
+}
+
+#[test]
+fn a_note_whose_id_exists_with_other_content_is_not_confirmed() {
+    let add = Operation::AddRecord { record: id(30), patient: id(3), unit: id(1), value: 100 };
+    let held = Some(Fate::Pending { item: id(1), code: refusal::EXISTS });
+    assert_eq!(Story::new().waits(1, add.clone(), held).delivers(1, 2, 0).judged(), [""; 0]);
+    assert_eq!(Story::new().waits(1, add, confirmed(2)).delivers(1, 2, 0).judged(), ["confirmed"]);
+}
+
+#[test]
+fn a_pending_request_has_a_reason_and_no_effect() {
+    let held = || Story::new().waits(1, amend(2, 100), HELD);
+    assert_eq!(held().judged(), ["pending"]);
+    assert_eq!(held().delivers(1, 3, 0).judged(), ["pending"]);
+}
+
+#[test]
+fn a_request_is_decided_once() {
+    let once = || Story::new().waits(1, amend(2, 100), confirmed(3)).delivers(1, 3, 0);
+    assert_eq!(once().delivers(1, 0, refusal::DELIVERED_ALREADY).judged(), [""; 0]);
+    assert_eq!(once().delivers(1, 0, refusal::STALE_VERSION).judged(), ["once"]);
+}
+
+#[test]
+fn only_a_directory_that_was_put_back_may_lose_a_request() {
+    let mut story = Story::new().waits(1, amend(2, 100), None);
+    story.breaks.push(Break { client: CLERK, from_ns: 0, to_ns: 10_000 });
+    story.breaks.push(Break { client: CLERK + 1, from_ns: 0, to_ns: 20_000 });
+    assert_eq!(story.judged(), ["outbox lost"]);
+    story.breaks.push(Break { client: CLERK, from_ns: 10_000, to_ns: 20_000 });
+    assert_eq!(story.judged(), [""; 0]);
+}
+
+#[test]
+fn requests_take_effect_in_the_order_of_their_outbox() {
+    let both = || Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, book(22, 5, SLOT(4)), confirmed(1));
+    assert_eq!(both().delivers(1, 3, 0).delivers(2, 1, 0).judged(), [""; 0]);
+    assert_eq!(both().delivers(2, 1, 0).delivers(1, 3, 0).judged(), ["outbox order"]);
+}
+
+#[test]
+fn a_program_that_does_not_opt_in_sees_no_provisional_work() {
+    for outcome in [Outcome::Forecast(Box::new(Outcome::Absent)), Outcome::NotDone { code: Some(2110) }] {
+        let mut story = Story::new();
+        story.calls.push(call(10_000, Some(10_050), Operation::ReadRecord { record: id(30), local: false }, outcome));
+        assert_eq!(story.judged(), ["opt in"]);
+    }
+}

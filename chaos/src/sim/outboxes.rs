@@ -1,0 +1,115 @@
+//! The outboxes of simulated nodes: an operator imports those of directories that were set aside, and none shows plaintext.
+
+use super::cluster::Cluster;
+use crate::checks::Findings;
+use crate::checks::needles::{Needle, search};
+use crate::checks::provisional::Break;
+use crate::history::Recorder;
+use crate::workload::{NEEDLE, clerk_at};
+use anyhow::{Context, bail};
+use plantao_client::{AdminNode, Cluster as Way};
+use plantao_domain::{RequestId, rows};
+use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult};
+use std::cell::RefCell;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Within a data directory.
+pub(super) const DIRECTORY: &str = "outbox";
+/// An operator repeats an import so often, with a pause after each, until the network has everything.
+const ROUNDS_MAX: u32 = 60;
+const PAUSE: Duration = Duration::from_millis(500);
+/// No file of the workload has more chunks.
+const PARTS_MAX: u32 = 4;
+
+impl Cluster {
+    /// Notes that the clerk of a node has lost its outbox, with what the node took during this time.
+    pub(super) fn part_from_outbox(&self, id: u64, from_ns: u64, to_ns: u64) {
+        self.breaks.borrow_mut().push(Break { client: clerk_at(id), from_ns, to_ns });
+    }
+
+    /// Whether the leader has decided the request for which the clerk of a node still waits. Outside of all hosts.
+    pub(super) fn is_answer_on_its_way(&self, id: u64, recorder: &Recorder) -> bool {
+        let Some((leader, request)) = self.leader().zip(recorder.open_request(clerk_at(id))) else { return false };
+        let request = RequestId::from_bytes(*request.as_bytes());
+        rows::outcome(self.running.borrow()[&leader].view(), request).is_ok_and(|outcome| outcome.is_some())
+    }
+
+    /// Outboxes are empty at the end of a run, so this searches them while it goes on.
+    pub(super) fn search_outboxes(&self, findings: &mut Findings) -> io::Result<()> {
+        let needle = Needle::of(NEEDLE);
+        for outbox in self.machines.keys().map(|id| self.data(*id).join(DIRECTORY)).filter(|outbox| outbox.exists()) {
+            let (found, bytes) = search(&outbox, &needle)?;
+            findings.searched_bytes += bytes;
+            found.iter().for_each(|file| findings.add("plaintext", file.display().to_string()));
+        }
+        Ok(())
+    }
+
+    /// Imports an outbox through the leader, again and again until each request is delivered. So most requests are also
+    /// imported while they wait and after their delivery, which must change nothing.
+    pub(super) async fn import(
+        &self,
+        operator: &Way,
+        outbox: &Path,
+        findings: &RefCell<Findings>,
+    ) -> anyhow::Result<()> {
+        let files = request_files(outbox)?;
+        let leader = || operator.admin_nodes().get(usize::try_from(self.leader_now()?).ok()? - 1);
+        // The node stays the same when the lead moves: two outboxes would deliver in no order.
+        let mut through = None;
+        for _ in 0..ROUNDS_MAX {
+            through = through.or_else(leader);
+            if let Some(node) = through
+                && import_all(node, &files, findings).await?
+            {
+                return Ok(());
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+        bail!("the {} requests of {} are not all delivered", files.len(), outbox.display())
+    }
+}
+
+/// One round. Returns whether the network has decided every request.
+async fn import_all(node: &AdminNode, files: &[PathBuf], findings: &RefCell<Findings>) -> anyhow::Result<bool> {
+    let mut is_delivered = true;
+    for file in files {
+        // Later requests must not overtake one that got no answer.
+        let Some(result) = import_file(node, file).await? else { return Ok(false) };
+        match result {
+            ImportResult::Taken => findings.borrow_mut().provisional.imported += 1,
+            ImportResult::AlreadyWaiting | ImportResult::AlreadyDelivered => {}
+            other => bail!("{} is {other:?}", file.display()),
+        }
+        is_delivered &= result == ImportResult::AlreadyDelivered;
+    }
+    Ok(is_delivered)
+}
+
+/// In the order of their positions.
+fn request_files(outbox: &Path) -> io::Result<Vec<PathBuf>> {
+    if !outbox.exists() {
+        return Ok(Vec::new());
+    }
+    let mut files = fs::read_dir(outbox)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "request"));
+    files.sort();
+    Ok(files)
+}
+
+/// Sends one request with the parts that the node asks for. `None` if the node does not answer.
+async fn import_file(node: &AdminNode, file: &Path) -> anyhow::Result<Option<ImportResult>> {
+    let mut request = ImportOutboxRequest { request: fs::read(file)?.into(), ..Default::default() };
+    for _ in 0..=PARTS_MAX {
+        let Ok(answer) = node.import_outbox(request.clone()).await else { return Ok(None) };
+        if answer.result() != ImportResult::NeedsPart {
+            return Ok(Some(answer.result()));
+        }
+        let part = file.with_file_name(&answer.part_name);
+        request.part = fs::read(&part).with_context(|| format!("cannot read {}", part.display()))?.into();
+    }
+    Ok(Some(ImportResult::NeedsPart))
+}

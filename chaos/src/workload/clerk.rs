@@ -1,0 +1,231 @@
+//! A clerk is a program at the desk of one unit. It stays with the node of that unit and accepts provisional work, so it goes on
+//! while the node is cut off. It seeks the conflicts that delivery must handle:
+//!
+//! - It books, moves, cancels and amends what the other programs want too.
+//! - It builds on its own provisional versions.
+//! - Each day has one new patient for each unit. Clerks on both sides of a cut register that patient and write the same note.
+//! - It retries soon, and its requests expire soon. So a request whose answer was lost enters the outbox, and the network has
+//!   forgotten the answer when the link returns.
+
+use super::{Album, Clinic, Photographer, Program, World, day_of, requests};
+use crate::history::{Booking, Life, Operation, Outcome, Stage};
+use plantao_client::Id;
+use plantao_client::retry::RetryPolicy;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// The number of a clerk is this plus the number of its node.
+const NUMBERS_FROM: u32 = 1_000;
+/// Longer than a node needs to notice a cut, and shorter than most cuts.
+const WRITE_LIFE_MS: i64 = 2_500;
+const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(700);
+/// An ordinary answer proves little that the other programs do not, so a clerk pauses for long after one.
+const PAUSE: [Duration; 2] = [Duration::from_millis(200), Duration::from_millis(600)];
+const HURRY: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(50)];
+/// After so many provisional answers in a row, the clerk rests between calls. Otherwise its outbox would never become empty, and
+/// the next cut could not meet an ordinary request on its way.
+const HURRIED_MAX: u32 = 30;
+const REST: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
+/// A clerk remembers the bookings of so many days before the current one.
+const DAYS_BACK: u64 = 1;
+
+/// The number in a history of the clerk at a node. Nodes count from 1, in the order of their addresses.
+pub(crate) fn clerk_at(node: u64) -> u32 {
+    NUMBERS_FROM + u32::try_from(node).unwrap_or(0)
+}
+
+/// The node of the clerk with this number.
+pub(crate) fn node_of_clerk(number: u32) -> usize {
+    usize::try_from(number.saturating_sub(NUMBERS_FROM)).unwrap_or(0)
+}
+
+/// One program that accepts provisional work.
+pub(crate) struct Clerk<W> {
+    program: Program<W>,
+    photographer: Photographer<W>,
+    /// The position of its unit.
+    home: usize,
+    /// Provisional answers since the last decision of the network.
+    waiting: u32,
+    /// The new patients that it has registered, and the first notes that it has sent.
+    welcomed: BTreeSet<Id>,
+}
+
+impl<W: World> Clerk<W> {
+    /// Makes a clerk of a program whose number comes from [`clerk_at`]. `None` if the network has no such node.
+    pub(crate) fn new(mut program: Program<W>, seed: u64, album: &Album) -> Option<Self> {
+        let node = node_of_clerk(program.number);
+        let all = program.world.cluster(program.number);
+        let own = all.only(all.addresses().get(node.checked_sub(1)?)?)?;
+        let policy =
+            RetryPolicy { attempt_timeout: ATTEMPT_TIMEOUT, read_deadline: ATTEMPT_TIMEOUT, ..own.policy().clone() };
+        program.cluster = own.with_policy(policy).accepting_provisional();
+        let photographer = Photographer::new(&program.world, program.number, seed, &program.clinic, album);
+        let photographer = photographer.through(own.accepting_provisional());
+        let home = program.clinic.home_of(node);
+        Some(Self { program, photographer, home, waiting: 0, welcomed: BTreeSet::new() })
+    }
+
+    /// Works until it is told to stop, and finishes the call under way. Its pauses are `pace` times as long.
+    pub(crate) async fn run(mut self, pace: u32, stop: Arc<AtomicBool>) {
+        while !stop.load(Ordering::Relaxed) {
+            self.turn();
+            if self.waiting > 0 && self.program.chance.percent(4) {
+                let unit = self.unit();
+                Box::pin(self.photographer.store_once(self.program.number, unit)).await;
+            }
+            let operation = self.choose();
+            if !self.call(&operation).await {
+                return;
+            }
+            let [least, most] = match self.waiting {
+                0 => PAUSE,
+                1..HURRIED_MAX => HURRY,
+                _ => REST,
+            };
+            tokio::time::sleep(self.program.chance.between(least, most) * pace).await;
+        }
+    }
+
+    fn unit(&self) -> Id {
+        self.program.clinic.units()[self.home]
+    }
+
+    /// A cut outlasts a day, so a clerk keeps its bookings for longer than other programs do.
+    fn turn(&mut self) {
+        let mut bookings = std::mem::take(&mut self.program.bookings);
+        self.program.turn();
+        bookings.retain(|_, booking| day_of_booking(booking) + DAYS_BACK >= self.program.day);
+        self.program.bookings = bookings;
+    }
+
+    fn choose(&mut self) -> Operation {
+        // While it works with the network, it also registers the other unit's new patients: it is the other side of their cuts.
+        let units = self.program.clinic.units();
+        let in_turn = usize::try_from(self.program.day + u64::from(self.program.number)).unwrap_or(0) % units.len();
+        let nth = if self.waiting > 0 { self.home } else { in_turn };
+        let (unit, (patient, note)) = (units[nth], self.program.clinic.newcomer(self.program.day, nth));
+        if !self.welcomed.contains(&patient) {
+            return Operation::RegisterPatient { patient, unit };
+        }
+        if self.welcomed.insert(note) {
+            return Operation::AddRecord { record: note, patient, unit, value: self.program.value() };
+        }
+        match self.program.chance.below(100) {
+            0..15 => self.amend_or_read(note),
+            15..25 => {
+                let record = self.program.chance.id();
+                Operation::AddRecord { record, patient, unit, value: self.program.value() }
+            }
+            25..40 => {
+                let record = self.hot_record();
+                self.amend_or_read(record)
+            }
+            40..45 => Operation::ReadRecord { record: self.hot_record(), local: self.program.chance.percent(30) },
+            45..65 => self.book(),
+            65..78 => self.change_or_book(),
+            78..91 => self.move_or_book(),
+            _ => {
+                let (from_ms, to_ms) = Clinic::day(self.program.day);
+                Operation::ListAgenda { unit: self.unit(), from_ms, to_ms, local: self.program.chance.percent(30) }
+            }
+        }
+    }
+
+    /// A record of its unit that every program wants now.
+    fn hot_record(&mut self) -> Id {
+        loop {
+            let (record, _, unit) = self.program.hot();
+            if unit == self.unit() {
+                return record;
+            }
+        }
+    }
+
+    fn amend_or_read(&mut self, record: Id) -> Operation {
+        match self.program.records.get(&record).copied() {
+            Some(seen) => Operation::AmendRecord { record, seen, value: self.program.value() },
+            None => Operation::ReadRecord { record, local: false },
+        }
+    }
+
+    fn book(&mut self) -> Operation {
+        let unit = self.unit();
+        let Program { clinic, chance, day, .. } = &mut self.program;
+        let (patient, slot) = (clinic.patient(chance), clinic.slot_in(unit, *day, chance));
+        Operation::Book { appointment: chance.id(), patient, slot }
+    }
+
+    fn change_or_book(&mut self) -> Operation {
+        let Some(Booking { id, version, .. }) = self.program.known() else { return self.book() };
+        let to = if self.program.chance.percent(50) { Stage::Arrived } else { Stage::Cancelled };
+        Operation::Change { appointment: id, seen: version, to }
+    }
+
+    fn move_or_book(&mut self) -> Operation {
+        let Some(booking) = self.program.known() else { return self.book() };
+        let unit = self.unit();
+        let slot = self.program.clinic.slot_in(unit, day_of_booking(&booking), &mut self.program.chance);
+        Operation::Move { appointment: booking.id, seen: booking.version, slot }
+    }
+
+    /// Makes a call and remembers what it says. `false`: the history is full.
+    async fn call(&mut self, operation: &Operation) -> bool {
+        let not_after_ms = self.program.world.unix_ms().saturating_add(WRITE_LIFE_MS);
+        let header = v1::RequestHeader { request_id: self.program.chance.id().to_wire(), not_after_ms };
+        let sent = (!operation.is_read()).then_some((&header, Life { not_after_ms, for_ms: WRITE_LIFE_MS }));
+        let Some(begun) = self.program.begin(operation, sent, false) else { return false };
+        let outcome = match sent {
+            Some(_) => Box::pin(requests::write(&self.program.cluster, operation, &header)).await,
+            None => Box::pin(requests::read(&self.program.cluster, operation)).await,
+        };
+        self.learn(operation, &outcome);
+        self.program.recorder.end(begun, outcome, self.program.world.now_ns());
+        true
+    }
+
+    fn learn(&mut self, operation: &Operation, outcome: &Outcome) {
+        match outcome {
+            Outcome::Provisional { .. } => self.waiting += 1,
+            Outcome::Confirmed { .. } | Outcome::Refused { .. } => self.waiting = 0,
+            _ => {}
+        }
+        if let Operation::RegisterPatient { patient, .. } = operation
+            && matches!(outcome, Outcome::Provisional { .. } | Outcome::Confirmed { .. })
+        {
+            self.welcomed.insert(*patient);
+        }
+        if let Some(lesson) = lesson(outcome) {
+            self.program.learn(operation, &lesson);
+        }
+    }
+}
+
+/// What a clerk learns from an answer, as the answer of a network would say it. It takes a provisional version only from the
+/// request that made it, so that the checks know which request that was.
+fn lesson(outcome: &Outcome) -> Option<Outcome> {
+    match outcome {
+        &Outcome::Provisional { version, changed } => {
+            (changed || !is_provisional(version)).then_some(Outcome::Confirmed { version, changed, index: 0 })
+        }
+        Outcome::Forecast(forecast) => lesson(forecast),
+        Outcome::Record { version, .. } | Outcome::Refused { current_version: Some(version), .. }
+            if is_provisional(*version) =>
+        {
+            None
+        }
+        Outcome::Agenda { bookings, as_of } => {
+            let bookings = bookings.iter().filter(|booking| !is_provisional(booking.version)).copied().collect();
+            Some(Outcome::Agenda { bookings, as_of: *as_of })
+        }
+        other => Some(other.clone()),
+    }
+}
+
+fn day_of_booking(booking: &Booking) -> u64 {
+    u64::try_from(day_of(booking.slot.start_ms)).unwrap_or(0)
+}
