@@ -1,5 +1,7 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
+/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number}} Beat */
+
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
 const PAUSE_MS = 100;
@@ -28,6 +30,32 @@ function showStanding(tone, word) {
   Object.assign(part("standing"), { className: `pill ${tone}`, textContent: word });
   part("silence").hidden = tone !== "mute";
   document.body.classList.toggle("silent", tone === "mute");
+}
+
+/** Every page follows the banner and the count of pending items, also one with a form. @param {Beat} beat @returns {void} */
+function showFrame({ banner = "", pending }) {
+  const fresh = new DOMParser().parseFromString(banner, "text/html").body.firstElementChild;
+  if (!fresh?.isEqualNode(part("banner").firstElementChild)) part("banner").replaceChildren(...(fresh ? [fresh] : []));
+  if (pending === undefined) return;
+  const link = part("pending");
+  link.dataset.count = String(pending);
+  link.textContent = pending > 0 ? `Pendências · ${pending}` : "Pendências";
+  link.hidden = pending === 0 && !link.ariaCurrent;
+}
+
+/** The value of `data-live` says what a page's content follows. @param {Beat} beat @returns {boolean} */
+function isOutdatedBy(beat) {
+  const hasNewStanding = part("standing").textContent !== beat.word;
+  switch (document.querySelector("[data-live]")?.getAttribute("data-live")) {
+    case "":
+      return beat.version !== version;
+    case "standing":
+      return hasNewStanding;
+    case "pending":
+      return hasNewStanding || part("pending").dataset.count !== String(beat.pending);
+    default:
+      return false;
+  }
 }
 
 /** @returns {void} */
@@ -65,20 +93,20 @@ async function pulse() {
     location.replace(isAgenda ? `/entrar?volta=${encodeURIComponent(location.pathname + location.search)}` : "/entrar");
     return new Promise(() => {});
   }
-  /** @type {{version: string, tone: string, word: string}} */
+  /** @type {Beat} */
   const beat = await answer.json();
   if (isCleared) {
     location.replace("/entrar");
     return new Promise(() => {});
   }
-  const live = document.querySelector("[data-live]")?.getAttribute("data-live");
-  const isOutdated = live === "standing" ? !part("standing").classList.contains(beat.tone) : live === "" && beat.version !== version;
+  const isOutdated = isOutdatedBy(beat);
   // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.
   if (isOutdated && document.hidden) await pause(RETRY_MS);
   else {
     if (isOutdated) await refresh();
     version = beat.version;
     showStanding(beat.tone, beat.word);
+    showFrame(beat);
   }
   expectAnswer();
 }

@@ -36,7 +36,7 @@ function showProgress(form, which, sent, total) {
   const megabytes = (/** @type {number} */ bytes) => (bytes / MEGABYTE).toLocaleString("pt-BR", { maximumFractionDigits: 1 });
   Object.assign(find(form, "progress"), { max: total, value: sent });
   find(form, ".progress p").textContent =
-    sent < total ? `Enviando${which}: ${megabytes(sent)} de ${megabytes(total)} MB` : `Guardando${which} em dois locais…`;
+    sent < total ? `Enviando${which}: ${megabytes(sent)} de ${megabytes(total)} MB` : `Guardando${which}…`;
 }
 
 /** @param {HTMLFormElement} form @returns {Promise<Answer>} */
@@ -54,7 +54,8 @@ async function send(form) {
       const saved = at > 0 ? ` Já guardados: ${at} de ${files.length}.` : "";
       return { what: files.length > 1 ? `${file.name}: ${answer.what}` : answer.what, fix: answer.fix + saved };
     }
-    next = answer.next.replace("quantos=1", `quantos=${files.length}`);
+    // If one file only waits in this unit, the confirmation must not call them all safe.
+    if (!next.includes("provisorio=")) next = answer.next.replace("quantos=1", `quantos=${files.length}`);
     // The signed term has gone with the first photograph.
     body.delete("termo");
   }

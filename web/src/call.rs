@@ -1,11 +1,13 @@
 //! One request of a browser, before anybody is known.
 
 use crate::App;
+use crate::banner::Banner;
 use crate::fields::Fields;
 use crate::guard::{authority, is_outside};
-use crate::monitor::Sight;
 use crate::networks::Peer;
 use crate::problem::Problem;
+use crate::sight::Sight;
+use crate::standing::Standing;
 use crate::unit_links;
 use crate::visit::Visit;
 use askama::Template;
@@ -53,6 +55,8 @@ struct Frame<'a> {
     call: &'a Call,
     visit: Option<&'a Visit>,
     title: &'a str,
+    standing: Standing,
+    banner: Option<Banner>,
     content: String,
 }
 
@@ -77,7 +81,8 @@ impl FromRequest<Arc<App>> for Call {
 impl Call {
     pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
-        let page = Frame { call: self, visit, title, content: content.render()? }.render()?;
+        let (standing, banner) = (visit.map_or(self.sight.standing, Visit::standing), visit.and_then(Banner::of));
+        let page = Frame { call: self, visit, title, standing, banner, content: content.render()? }.render()?;
         let page = unit_links::in_page(page, visit.map_or("", |visit| &visit.unit.slug));
         Ok((status, Html(page)).into_response())
     }
@@ -104,7 +109,9 @@ impl Call {
 
     /// Pages read the node's own copy. After a write, this waits until the copy has it.
     pub(crate) async fn catch_up(&self, token: &str) {
-        if self.sight.can_write() {
+        // The link may have fallen during the write. A provisional change is in the node's copy at once.
+        let works_fully = self.app.sight.borrow().works_fully();
+        if works_fully {
             // The write is done either way, and the open page follows when the copy does.
             let _ = self
                 .sight
@@ -115,6 +122,11 @@ impl Call {
                 })
                 .await;
         }
+    }
+
+    /// Whether the change that led to this page was saved only in this unit.
+    pub(crate) fn follows_provisional_change(&self) -> bool {
+        self.fields.has("provisorio")
     }
 
     pub(crate) fn cookie(&self, cookie: Cookie) -> &str {

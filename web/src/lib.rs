@@ -6,6 +6,7 @@
 //!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
 //! ```
 
+mod banner;
 mod call;
 mod desks;
 mod fields;
@@ -17,6 +18,7 @@ mod other_page;
 mod pages;
 mod problem;
 mod receipts;
+mod sight;
 mod standing;
 mod transport;
 mod unit_links;
@@ -36,7 +38,7 @@ const AGENDAS_AT_ONCE: usize = 4;
 /// What all requests share.
 struct App {
     options: options::Options,
-    sight: watch::Receiver<monitor::Sight>,
+    sight: watch::Receiver<sight::Sight>,
     desks: desks::Desks,
     attempts: guard::Attempts,
     agendas: Semaphore,

@@ -1,7 +1,8 @@
 //! Keeps asking the unit's node how it is and what changed. While that node is not well, other units are asked too, and pages
-//! use the best one.
+//! use the best one. Pages stay with a node that holds provisional work, because no other node can show that work.
 
 use crate::options::Options;
+use crate::sight::{Sight, waiting_in};
 use crate::standing::Standing;
 use anyhow::{Context as _, ensure};
 use futures_util::future::join_all;
@@ -27,45 +28,8 @@ const RELOAD_EVERY: Duration = Duration::from_secs(60);
 const RELOAD_UNHEARD_EVERY: Duration = Duration::from_secs(5);
 const FOLLOW_ROOT_EVERY: Duration = Duration::from_secs(2);
 const OTHERS_MAX: usize = 4;
-
-/// What pages know of the network.
-#[derive(Clone)]
-pub(crate) struct Sight {
-    pub(crate) standing: Standing,
-    pub(crate) since_ms: i64,
-    /// Up to when the node's data is complete.
-    pub(crate) data_ms: i64,
-    pub(crate) name: String,
-    pub(crate) contact: String,
-    pub(crate) other_page: Option<String>,
-    pub(crate) other_units: Vec<Ports>,
-    /// At the computer of this unit, whichever node answers the pages.
-    pub(crate) disk: BackupDisk,
-    nodes: Cluster,
-    best: usize,
-    /// Counts changes for each unit; the empty id counts those that concern all.
-    changes: BTreeMap<Vec<u8>, u64>,
-}
-
-impl Sight {
-    pub(crate) fn cluster(&self) -> Cluster {
-        self.nodes.spread(self.best)
-    }
-
-    pub(crate) fn can_write(&self) -> bool {
-        self.standing == Standing::Works
-    }
-
-    /// Differs whenever an open page of this unit is outdated.
-    pub(crate) fn version(&self, unit: Option<&[u8]>) -> String {
-        let changes: u64 = unit.into_iter().flat_map(|unit| [unit, &[]]).filter_map(|id| self.changes.get(id)).sum();
-        // "For 3 min" ages too, but an agenda that works shows no such words.
-        let minutes =
-            if unit.is_some() && self.can_write() { 0 } else { (crate::when::now_ms() - self.since_ms) / 60_000 };
-        let disk = if unit.is_some() { 0 } else { i32::from(self.disk) };
-        format!("{}-{changes}-{minutes}-{disk}", self.since_ms)
-    }
-}
+/// When the link returns, the page reaches other units before its node does. They do not know yet who signed in meanwhile.
+const RETURN_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Name, contact and the other units' peer addresses. They are needed most when the node does not start, so a file keeps them.
 type Remembered = (String, String, Vec<String>);
@@ -79,6 +43,8 @@ pub(crate) struct Monitor {
     remembered: Remembered,
     index: u64,
     heard: Instant,
+    /// Since when another node works, while pages work provisionally with the own one.
+    outdone: Option<Instant>,
     /// Tells the own node that this page runs.
     address: String,
     /// Older nodes refuse a request with the address, so the page sends it only to a node that offered to watch.
@@ -104,6 +70,8 @@ impl Monitor {
             other_page: options.other_page.clone(),
             other_units: Vec::new(),
             disk: BackupDisk::Unspecified,
+            outbox: None,
+            node_id: 0,
             nodes: connect(&tls, &options.node)?,
             best: 0,
             changes: BTreeMap::new(),
@@ -119,6 +87,7 @@ impl Monitor {
             remembered,
             index: 0,
             heard: Instant::now(),
+            outdone: None,
             address: options.origin("").trim_start_matches("https://").to_owned(),
             is_watched: false,
             fault: None,
@@ -181,23 +150,55 @@ impl Monitor {
         if let Some(own) = &answers[0] {
             self.remember(own);
         }
-        if !answers[0].as_ref().is_some_and(|own| own.confirmed && own.unsealed) {
-            let (count, began) = (self.sight.borrow().nodes.addresses().len(), Instant::now());
-            answers.extend(join_all((1..count).map(|at| self.ask(at))).await.into_iter().map(Result::ok));
+        let needs_others = match &answers[0] {
+            Some(own) => !((own.confirmed && own.unsealed) || holds_work(own)),
+            None => self.sight.borrow().waiting() == 0 || self.heard.elapsed() > SILENCE_MAX,
+        };
+        if needs_others {
+            let began = Instant::now();
+            let is_accepting = answers[0].as_ref().is_some_and(|own| Standing::of(own) == Standing::Provisional);
+            tokio::select! {
+                others = self.ask_others() => answers.extend(others),
+                // Other desks must see the first provisional change as soon as any other.
+                () = self.wait_for_own_work(), if is_accepting => {}
+            }
             // Silent units took their time, and the first answer has aged.
             if answers[0].is_some() && began.elapsed() > ASK_EVERY {
                 answers[0] = self.ask(0).await.ok();
             }
         }
-        let answers = answers.into_iter().enumerate().filter_map(|(at, answer)| Some((at, answer?)));
-        match answers.min_by_key(|(_, answer)| (Standing::of(answer), !answer.confirmed)) {
+        match self.choose(&answers) {
             Some((at, answer)) => {
                 (self.heard, self.index) = (Instant::now(), answer.index);
-                self.publish(at, &answer);
+                self.publish(at, answer);
             }
             None if self.heard.elapsed() > SILENCE_MAX => self.publish(0, &GetConditionResponse::default()),
             None => {}
         }
+    }
+
+    async fn ask_others(&self) -> Vec<Option<GetConditionResponse>> {
+        let count = self.sight.borrow().nodes.addresses().len();
+        join_all((1..count).map(|at| self.ask(at))).await.into_iter().map(Result::ok).collect()
+    }
+
+    async fn wait_for_own_work(&self) {
+        loop {
+            tokio::time::sleep(ASK_EVERY).await;
+            if self.ask(0).await.is_ok_and(|own| holds_work(&own)) {
+                return;
+            }
+        }
+    }
+
+    /// The best node, except that provisional work gives the own one time to find the network again.
+    fn choose<'a>(&mut self, answers: &'a [Option<GetConditionResponse>]) -> Option<(usize, &'a GetConditionResponse)> {
+        let best = best_of(answers)?;
+        let was_provisional = self.sight.borrow().standing == Standing::Provisional;
+        let own = answers[0].as_ref().filter(|own| own.unsealed && was_provisional && best.0 != 0);
+        self.outdone = own.map(|_| self.outdone.unwrap_or_else(Instant::now));
+        let is_patient = self.outdone.is_some_and(|since| since.elapsed() < RETURN_TIME_MAX);
+        Some(own.filter(|_| is_patient).map_or(best, |own| (0, own)))
     }
 
     /// Logs why the own node does not answer, once a minute, and when it answers again.
@@ -235,19 +236,24 @@ impl Monitor {
     }
 
     fn publish(&self, at: usize, answer: &GetConditionResponse) {
-        let (standing, now_ms) = (Standing::of(answer), crate::when::now_ms());
+        let (standing, now_ms) = (standing_at(at, answer), crate::when::now_ms());
         self.sight.send_if_modified(|sight| {
             let is_new = sight.standing != standing;
             if is_new {
                 let knows_since = standing == Standing::CutOff || (standing == Standing::Works && sight.data_ms == 0);
-                sight.since_ms = now_ms.saturating_sub_unsigned(if knows_since { answer.lasting_ms } else { 0 });
+                sight.since_ms = match &answer.outbox {
+                    Some(outbox) if standing == Standing::Provisional => outbox.cut_off_since_ms,
+                    _ => now_ms.saturating_sub_unsigned(if knows_since { answer.lasting_ms } else { 0 }),
+                };
             }
+            let has_new_outbox = sight.outbox != answer.outbox;
+            (sight.outbox, sight.node_id) = (answer.outbox.clone(), answer.node_id);
             (sight.standing, sight.best, sight.data_ms) =
                 (standing, at, now_ms.saturating_sub_unsigned(answer.data_age_ms));
             for unit in &answer.changed_unit_ids {
                 *sight.changes.entry(unit.to_vec()).or_default() += 1;
             }
-            is_new || !answer.changed_unit_ids.is_empty()
+            is_new || has_new_outbox || !answer.changed_unit_ids.is_empty()
         });
     }
 
@@ -277,6 +283,25 @@ impl Monitor {
     }
 }
 
+/// The own node is the first of `answers`.
+fn best_of(answers: &[Option<GetConditionResponse>]) -> Option<(usize, &GetConditionResponse)> {
+    let given = answers.iter().enumerate().filter_map(|(at, answer)| Some((at, answer.as_ref()?)));
+    given.min_by_key(|(at, answer)| (!(*at == 0 && holds_work(answer)), standing_at(*at, answer), !answer.confirmed))
+}
+
+/// The node of another unit takes no provisional work of this one.
+fn standing_at(at: usize, answer: &GetConditionResponse) -> Standing {
+    match Standing::of(answer) {
+        Standing::Provisional if at != 0 => Standing::CutOff,
+        standing => standing,
+    }
+}
+
+/// Whether the node can show changes that no other node has.
+fn holds_work(node: &GetConditionResponse) -> bool {
+    node.outbox.as_ref().is_some_and(|outbox| waiting_in(outbox) > 0) && Standing::of(node) != Standing::Down
+}
+
 const fn reason(distrust: Distrust) -> &'static str {
     match distrust {
         Distrust::Revoked => "the page's certificate was revoked; issue a new one: plantao pki issue --role web",
@@ -304,4 +329,26 @@ fn connect(tls: &ClientTls, addresses: &[String]) -> anyhow::Result<Cluster> {
         ..RetryPolicy::default()
     };
     Ok(Cluster::with_tls(tls, addresses, tls, &[], &ConnectOptions { retry, ..ConnectOptions::default() })?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_proto::public::v1::OutboxCondition;
+
+    fn node(confirmed: bool, outbox: Option<OutboxCondition>) -> GetConditionResponse {
+        GetConditionResponse { unsealed: true, confirmed, lasting_ms: 60_000, outbox, ..Default::default() }
+    }
+
+    #[test]
+    fn pages_leave_their_node_for_one_that_works_only_while_nothing_waits() {
+        let accepting = |requests, files| {
+            node(false, Some(OutboxCondition { accepting: true, requests, files, ..Default::default() }))
+        };
+        let chosen = |own, other| best_of(&[Some(own), Some(other)]).map(|(at, _)| at);
+        assert_eq!(chosen(accepting(0, 0), node(true, None)), Some(1));
+        assert_eq!(chosen(accepting(1, 0), node(true, None)), Some(0));
+        assert_eq!(chosen(accepting(0, 1), node(true, None)), Some(0));
+        assert_eq!(chosen(node(false, None), accepting(5, 0)), Some(0));
+    }
 }

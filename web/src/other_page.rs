@@ -3,8 +3,8 @@
 //! Behind NAT, the address at which nodes call a unit often leads to no page. This computer shares its network with the
 //! staff, so the page offers only an address to which it has connected itself.
 
-use crate::monitor::Sight;
 use crate::options::Options;
+use crate::sight::Sight;
 use plantao_client::config::Ports;
 use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;

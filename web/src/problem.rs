@@ -9,6 +9,9 @@ use plantao_text::{Lang, codes, reasons};
 pub(crate) const NO_SESSION: u32 = 1803;
 pub(crate) const STALE_VERSION: u32 = 1203;
 const DENIED: u32 = 1001;
+const NEEDS_NETWORK: u32 = 2110;
+const OUTBOX_FULL: u32 = 2111;
+const CUT_OFF_TOO_LONG: u32 = 2112;
 
 #[derive(Template)]
 #[template(path = "problem.html")]
@@ -45,6 +48,14 @@ impl Problem {
         )
     }
 
+    pub(crate) fn needs_network() -> Self {
+        Self::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "Isto precisa de internet, e a unidade está sem.",
+            "Nada foi alterado. Repita quando a internet voltar.",
+        )
+    }
+
     pub(crate) fn unavailable() -> Self {
         Self::new(
             StatusCode::SERVICE_UNAVAILABLE,
@@ -61,6 +72,17 @@ impl From<Error> for Problem {
                 StatusCode::GATEWAY_TIMEOUT,
                 "A confirmação não chegou.",
                 "Pode ter sido gravado: confira antes de repetir.",
+            ),
+            _ if error.code() == Some(NEEDS_NETWORK) => Self::needs_network(),
+            _ if error.code() == Some(OUTBOX_FULL) => Self::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "Sem internet, o computador da unidade não conseguiu guardar mais isto.",
+                "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel, não apague fotos do aparelho e avise a TI.",
+            ),
+            _ if error.code() == Some(CUT_OFF_TOO_LONG) => Self::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "A unidade está sem internet há tempo demais para continuar em modo provisório.",
+                "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel e ligue para a TI.",
             ),
             (Error::Invalid(answer), _) => Self::invalid(&reasons::portuguese(&answer.message)),
             (Error::NotFound(_), _) => Self::not_found(),

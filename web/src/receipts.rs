@@ -26,6 +26,8 @@ pub(crate) struct Receipt {
     /// What was not done, or is left to do.
     pub(crate) caveat: String,
     pub(crate) undo: Option<Undo>,
+    /// The change is saved only in this unit.
+    pub(crate) is_provisional: bool,
 }
 
 pub(crate) enum Undo {
@@ -77,6 +79,13 @@ impl Receipts {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.since.elapsed() < LIFETIME);
         all
+    }
+}
+
+impl Undo {
+    /// Cancelling is daily work. Every other way back is a restore or a block, and needs the network.
+    pub(crate) fn only_cancels(&self) -> bool {
+        matches!(self, Self::Bookings(steps) if steps.iter().all(|step| step.to == 0))
     }
 }
 

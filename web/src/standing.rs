@@ -4,13 +4,15 @@ use plantao_proto::public::v1::GetConditionResponse;
 
 /// An election takes about this long, and writes wait for it by themselves.
 const ELECTION_MS: u64 = 3_000;
-/// A node that is cut off for longer accepts no session.
+/// A node that is cut off for longer accepts no session, unless it takes provisional work.
 const DATA_AGE_MS_MAX: u64 = 12 * 3_600_000;
 
 /// The best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Standing {
     Works,
+    /// The node is cut off, and keeps the changes of its unit until the link returns.
+    Provisional,
     DisksFull,
     CutOff,
     Down,
@@ -19,8 +21,11 @@ pub(crate) enum Standing {
 impl Standing {
     pub(crate) fn of(node: &GetConditionResponse) -> Self {
         let age_ms = if node.confirmed { 0 } else { node.lasting_ms.max(node.data_age_ms) };
+        let outbox = node.outbox.as_ref();
         match age_ms {
             _ if !node.unsealed => Self::Down,
+            _ if outbox.is_some_and(|outbox| outbox.accepting) => Self::Provisional,
+            _ if outbox.is_some_and(|outbox| outbox.signs_in) => Self::CutOff,
             ..ELECTION_MS if node.disks_full => Self::DisksFull,
             ..ELECTION_MS => Self::Works,
             ELECTION_MS..=DATA_AGE_MS_MAX => Self::CutOff,
@@ -32,7 +37,7 @@ impl Standing {
     pub(crate) const fn tone(self) -> &'static str {
         match self {
             Self::Works => "good",
-            Self::DisksFull | Self::CutOff => "warn",
+            Self::Provisional | Self::DisksFull | Self::CutOff => "warn",
             Self::Down => "bad",
         }
     }
@@ -40,6 +45,7 @@ impl Standing {
     pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Works => "Pode trabalhar",
+            Self::Provisional => "Pode trabalhar, provisório",
             Self::DisksFull | Self::CutOff => "Só consulta",
             Self::Down => "Ligue para a TI",
         }
@@ -48,6 +54,9 @@ impl Standing {
     pub(crate) const fn meaning(self) -> &'static str {
         match self {
             Self::Works => "Agenda e prontuários funcionam normalmente.",
+            Self::Provisional => {
+                "Sem internet. O que você fizer fica salvo nesta unidade e segue sozinho quando a internet voltar."
+            }
             Self::DisksFull => "Falta espaço em disco. Consulte a agenda, anote as mudanças em papel e avise a TI.",
             Self::CutOff => {
                 "Sem contato com as outras unidades. Consulte ou imprima a agenda e anote as mudanças em papel."
@@ -60,6 +69,7 @@ impl Standing {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use plantao_proto::public::v1::OutboxCondition;
 
     #[test]
     fn an_election_is_no_outage_and_old_data_is_no_use() {
@@ -71,5 +81,18 @@ mod tests {
             Standing::DisksFull
         );
         assert_eq!(Standing::of(&GetConditionResponse { confirmed: true, ..Default::default() }), Standing::Down);
+    }
+
+    #[test]
+    fn a_node_with_an_outbox_is_of_use_for_as_long_as_people_can_sign_in() {
+        let after_two_days = |(accepting, signs_in)| {
+            let outbox = Some(OutboxCondition { accepting, signs_in, ..Default::default() });
+            let data_age_ms = 48 * 3_600_000;
+            Standing::of(&GetConditionResponse { unsealed: true, data_age_ms, outbox, ..Default::default() })
+        };
+        assert_eq!(
+            [(true, true), (false, true), (false, false)].map(after_two_days),
+            [Standing::Provisional, Standing::CutOff, Standing::Down]
+        );
     }
 }

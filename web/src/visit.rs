@@ -15,9 +15,10 @@ use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::identity::Kind::{self, Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_client::services::{Acting, roles_of};
-use plantao_client::{Cluster, Error};
+use plantao_client::{Cluster, Error, Written};
 use plantao_proto::public::v1::{Person, SessionUnit};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// `live.js` sends it: a page that refreshes itself does not keep a desk unlocked.
 const BACKGROUND: &str = "plantao-background";
@@ -42,6 +43,8 @@ pub(crate) struct Visit {
     /// For `drafts.js`, in hexadecimal.
     pub(crate) draft_key: String,
     token: String,
+    /// One of this request's writes only waits in the node's outbox.
+    wrote_provisionally: AtomicBool,
 }
 
 impl FromRequest<Arc<App>> for Visit {
@@ -100,6 +103,7 @@ impl Visit {
             cluster,
             draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
             token: desk.token,
+            wrote_provisionally: AtomicBool::new(false),
         }))
     }
 
@@ -108,17 +112,68 @@ impl Visit {
     }
 
     /// Runs a change and goes to the address that it returns. After a problem, the caller shows its form again.
+    /// After a provisional change, the address has the field `provisorio`.
     pub(crate) async fn change(&self, change: impl Future<Output = Result<String, Problem>>) -> Answer {
-        if !self.call.sight.can_write() {
+        if !self.can_write() {
             return Err(Problem::unavailable());
         }
         // A form of a unit in which the person does not work must not be saved in another one.
         if self.call.fields.has("unidade") && self.call.fields.get("unidade") != self.unit.slug {
             return Err(Problem::denied());
         }
-        let next = change.await?;
+        let mut next = change.await?;
+        if self.is_change_provisional() {
+            next.push_str("&provisorio=1");
+        }
         self.call.catch_up(&self.token).await;
         Ok(self.redirect(&next).into_response())
+    }
+
+    /// As [`Self::change`], for a change that cannot be provisional.
+    pub(crate) async fn change_in_network(&self, change: impl Future<Output = Result<String, Problem>>) -> Answer {
+        self.check_network()?;
+        self.change(change).await
+    }
+
+    pub(crate) fn check_network(&self) -> Result<(), Problem> {
+        match self.call.sight.standing {
+            Standing::Works => Ok(()),
+            Standing::Provisional => Err(Problem::needs_network()),
+            _ => Err(Problem::unavailable()),
+        }
+    }
+
+    /// Each write that may be provisional passes its answer through here, so that the next page says so.
+    pub(crate) fn note(&self, written: Written) -> Written {
+        self.note_provisional(written.is_provisional);
+        written
+    }
+
+    pub(crate) fn note_provisional(&self, is_provisional: bool) {
+        self.wrote_provisionally.fetch_or(is_provisional, Ordering::Relaxed);
+    }
+
+    /// A form that is sent twice writes nothing the second time, so the standing counts too.
+    pub(crate) fn is_change_provisional(&self) -> bool {
+        self.wrote_provisionally.load(Ordering::Relaxed) || self.standing() == Standing::Provisional
+    }
+
+    pub(crate) fn standing(&self) -> Standing {
+        self.call.sight.standing_in(&self.unit.id)
+    }
+
+    /// Whether the daily work of this unit can be saved, if only provisionally.
+    pub(crate) fn can_write(&self) -> bool {
+        matches!(self.standing(), Standing::Works | Standing::Provisional)
+    }
+
+    pub(crate) fn works_fully(&self) -> bool {
+        self.call.sight.works_fully()
+    }
+
+    /// The pending items that wait for this person, in all of their units.
+    pub(crate) fn pending(&self) -> u32 {
+        self.units.iter().map(|unit| unit.pending).sum()
     }
 
     /// Stays in this unit, unless the address names another.
@@ -169,7 +224,12 @@ impl Visit {
     }
 
     pub(crate) fn can_book(&self) -> bool {
-        self.has_any_role(&[Reception, Clinician, Manager]) && self.call.sight.can_write() && self.unit.retired_ms == 0
+        self.has_any_role(&[Reception, Clinician, Manager]) && self.can_write() && self.unit.retired_ms == 0
+    }
+
+    /// Blocks and the undoing of changes need the network.
+    pub(crate) fn can_rearrange(&self) -> bool {
+        self.can_book() && self.works_fully()
     }
 
     pub(crate) fn can_squeeze_in(&self) -> bool {
@@ -178,6 +238,10 @@ impl Visit {
 
     pub(crate) fn is_clinician(&self) -> bool {
         self.has_role(Clinician)
+    }
+
+    pub(crate) fn works_in_a_unit(&self) -> bool {
+        works_in_a_unit(&self.person)
     }
 
     pub(crate) fn chooses_unit(&self) -> bool {

@@ -58,9 +58,7 @@ impl View {
 
     /// Keeps the receipt, and returns the address at which this view shows it.
     pub(super) fn confirm(self, visit: &Visit, receipt: Receipt) -> Result<String, Problem> {
-        let id = Id::random().map_err(Error::Randomness)?;
-        visit.call.app.receipts.add(id, visit.person.id.clone(), receipt);
-        Ok(format!("{}&feito={id}", self.href()))
+        Ok(format!("{}&feito={}", self.href(), keep_receipt(visit, receipt)?))
     }
 
     pub(super) const fn length(self) -> i8 {
@@ -105,9 +103,18 @@ impl View {
     }
 }
 
-/// The receipt that the field `feito` names, unless it has expired.
+/// Returns the value of the field `feito` that shows it.
+pub(super) fn keep_receipt(visit: &Visit, receipt: Receipt) -> Result<Id, Problem> {
+    let id = Id::random().map_err(Error::Randomness)?;
+    let receipt = Receipt { is_provisional: visit.is_change_provisional(), ..receipt };
+    visit.call.app.receipts.add(id, visit.person.id.clone(), receipt);
+    Ok(id)
+}
+
+/// The receipt that the field `feito` names, unless it has expired. That of a provisional change ends with its delivery.
 pub(super) fn receipt(visit: &Visit) -> Option<Arc<Receipt>> {
-    visit.call.app.receipts.get(visit.call.fields.get("feito").parse().ok()?, &visit.person.id)
+    let receipt = visit.call.app.receipts.get(visit.call.fields.get("feito").parse().ok()?, &visit.person.id);
+    receipt.filter(|receipt| !(receipt.is_provisional && visit.call.sight.is_settled()))
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ use axum::http::StatusCode;
 use futures_util::future::join_all;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,6 +46,7 @@ struct Row {
     details: Vec<String>,
     /// When, and by whom.
     signature: String,
+    is_provisional: bool,
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
@@ -131,7 +133,8 @@ fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&
         history::joined(&[&civil_name, &words::about(who), &cpf, &who.email])
     });
     let href = format!("/paciente?id={}", id_text(&last.patient_id));
-    Row { href, deed: deed.to_owned(), details: Vec::from_iter(details), ..Row::default() }
+    let is_provisional = patient.is_some_and(patients::Found::is_provisional);
+    Row { href, deed: deed.to_owned(), details: Vec::from_iter(details), is_provisional, ..Row::default() }
 }
 
 fn of_booking(change: &v1::UnitChange, found: Option<&History>, visit: &Visit, directory: &Directory) -> Row {
@@ -152,7 +155,7 @@ fn of_booking(change: &v1::UnitChange, found: Option<&History>, visit: &Visit, d
     if !found.now.reason.is_empty() {
         details.push(format!("Motivo: {}", found.now.reason));
     }
-    Row { deed: deed.to_owned(), details, ..Row::default() }
+    Row { deed: deed.to_owned(), details, is_provisional: is_provisional(found.now.version), ..Row::default() }
 }
 
 fn of_blocks(name: &str) -> Row {

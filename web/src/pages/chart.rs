@@ -151,7 +151,7 @@ async fn add_note(visit: &Visit) -> Result<String, Problem> {
         document: record::within_limit(note.document(&patient.to_string(), &time, text))?,
     };
     let (next, written) = (format!("/prontuario?paciente={patient}&salvo=1"), notes::text_of(&request.document));
-    match visit.cluster.add_record(request).await {
+    match visit.cluster.add_record(request).await.map(|written| visit.note(written)) {
         Ok(done) if done.changed => return Ok(next),
         Err(error) if error.code() != Some(RECORD_EXISTS) => return Err(error.into()),
         _ => {}

@@ -8,6 +8,7 @@ use askama::Template;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LOCAL;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::list_files_request::Of;
 use plantao_proto::public::v1::{self, Purpose};
 
@@ -53,8 +54,12 @@ impl<'a> Cards<'a> {
         };
         let term = |(purpose, label): (Purpose, &'static str)| {
             let given = || consents.iter().filter(move |one| one.purposes.contains(&purpose.into()));
-            if given().any(holds) {
+            if given().any(|one| holds(one) && !is_provisional(one.version)) {
                 (label, "Assinado", "good")
+            } else if given().any(holds) {
+                (label, "Assinado, a confirmar", "warn")
+            } else if given().any(|one| one.revoked && is_provisional(one.version)) {
+                (label, "Revogado, a confirmar", "bad")
             } else if given().any(|one| one.revoked) {
                 (label, "Revogado", "bad")
             } else {

@@ -16,7 +16,8 @@ use jiff::civil::{Date, Time};
 use plantao_client::Id;
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{KIND_OF_TERM, NewDocument};
-use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_client::services::{FRESHEST, LOCAL};
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
 use std::collections::BTreeSet;
 
@@ -53,7 +54,7 @@ struct Page<'a> {
 
 impl Page<'_> {
     fn may_add(&self) -> bool {
-        self.visit.is_clinician() && self.visit.call.sight.can_write()
+        self.visit.is_clinician() && self.visit.can_write()
     }
 
     /// Any one of them keeps all photographs open.
@@ -89,6 +90,10 @@ fn names_images(consent: &v1::Consent) -> bool {
 }
 
 impl Row {
+    fn is_provisional(&self) -> bool {
+        is_provisional(self.consent.version)
+    }
+
     fn allows_images(&self) -> bool {
         state(&self.consent) == VALID && names_images(&self.consent)
     }
@@ -124,7 +129,7 @@ async fn list(visit: &Visit, patient_id: Bytes, read: v1::ReadOptions) -> Result
 /// The consent that covers a new photograph, if there is one.
 pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     // The form before this one may have granted it a moment ago, through a node that has failed since.
-    let read = if visit.call.head.method.is_safe() { LOCAL } else { LINEARIZABLE };
+    let read = if visit.call.head.method.is_safe() || !visit.can_write() { LOCAL } else { FRESHEST };
     let covers = |it: &v1::Consent| state(it) == VALID && names_images(it);
     Ok(list(visit, patient_id, read).await?.into_iter().find(covers).and_then(|it| Id::from_wire(&it.id).ok()))
 }
@@ -155,7 +160,7 @@ pub(super) async fn grant(
         valid_until_ms: last_day.map_or(Ok(0), |day| start_of(add_days(day, 1)))?,
         document: format!("Termo assinado em papel em {}.", signed.strftime("%d/%m/%Y")).into(),
     };
-    visit.cluster.grant_consent(request).await?;
+    visit.note(visit.cluster.grant_consent(request).await?);
     Ok(id)
 }
 
@@ -247,7 +252,7 @@ pub(super) async fn revoke(visit: Visit) -> Answer {
             seen_version: fields.parsed("versao")?,
             reason: fields.get("motivo").to_owned(),
         };
-        files::cluster_of_keeper(&visit)?.revoke_consent(request).await?;
+        visit.note(files::cluster_of_keeper(&visit)?.revoke_consent(request).await?);
         Ok(format!("/termos?paciente={}&feito=revogar", fields.parsed::<Id>("paciente")?))
     };
     match visit.change(revoking).await {

@@ -22,6 +22,7 @@ impl Entry {
 }
 
 /// Each by name.
+#[derive(Default)]
 pub(super) struct Directory {
     pub(super) professionals: Vec<Entry>,
     pub(super) rooms: Vec<Entry>,

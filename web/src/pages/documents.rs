@@ -39,7 +39,7 @@ fn may_add(visit: &Visit) -> bool {
 
 impl Page<'_> {
     fn may_add(&self) -> bool {
-        may_add(self.visit) && self.visit.call.sight.can_write()
+        may_add(self.visit) && self.visit.can_write()
     }
 
     /// Key, caption, and whether it is chosen. A unit signs no terms.

@@ -2,8 +2,9 @@
 
 use super::words;
 use crate::call::Answer;
-use crate::fields::{Fields, id_text};
+use crate::fields::id_text;
 use crate::problem::Problem;
+use crate::standing::Standing;
 use crate::visit::Visit;
 use crate::when::now_ms;
 use axum::http::StatusCode;
@@ -57,7 +58,10 @@ impl Shown {
             size: plantao_text::size(Lang::PtBr, stored.bytes),
             may_open: file.closed_code == 0,
             is_revoked: file.closed_code == CONSENT_REVOKED,
-            may_change: is_allowed && may_write_in(visit, &stored.unit_id),
+            may_change: is_allowed
+                && visit.works_fully()
+                && !stored.provisional
+                && may_write_in(visit, &stored.unit_id),
             withdrawal: file.withdrawal.map(|withdrawal| told(visit, &withdrawal)).unwrap_or_default(),
             stored,
         }
@@ -110,7 +114,8 @@ pub(super) fn own_unit(visit: &Visit) -> Result<Id, Problem> {
 
 /// Only the unit that keeps a file or a consent changes it.
 pub(super) fn may_write_in(visit: &Visit, unit: &[u8]) -> bool {
-    visit.call.sight.can_write() && visit.units.iter().any(|own| own.id == unit)
+    let is_writable = matches!(visit.call.sight.standing_in(unit), Standing::Works | Standing::Provisional);
+    is_writable && visit.can_write() && visit.units.iter().any(|own| own.id == unit)
 }
 
 /// The person's calls in the unit that the form's field `dona` names.
@@ -172,8 +177,16 @@ pub(super) fn typed_date(visit: &Visit) -> Result<i64, Problem> {
 }
 
 /// The one line that says what was done; empty if nothing was.
-pub(super) fn confirmation(fields: &Fields) -> String {
+pub(super) fn confirmation(visit: &Visit) -> String {
+    let fields = &visit.call.fields;
     let count = fields.parsed::<u8>("quantos").unwrap_or(1);
+    if visit.call.follows_provisional_change() {
+        return if visit.call.sight.is_settled() {
+            String::new()
+        } else {
+            provisional_line(fields.get("feito"), count)
+        };
+    }
     let line = match (fields.get("feito"), count) {
         ("foto", ..=1) => "Foto guardada em dois locais.",
         ("foto", _) => return format!("{count} fotos guardadas em dois locais."),
@@ -189,9 +202,23 @@ pub(super) fn confirmation(fields: &Fields) -> String {
     line.to_owned()
 }
 
+/// A file that waits is on one disk, so the person must keep the original.
+fn provisional_line(deed: &str, count: u8) -> String {
+    let (saved, advice) = match (deed, count) {
+        ("foto", ..=1) => ("Foto salva".to_owned(), "Não a apague do aparelho ainda."),
+        ("foto", _) => (format!("{count} fotos salvas"), "Não as apague do aparelho ainda."),
+        ("documento", ..=1) => ("Documento salvo".to_owned(), "Guarde o original por enquanto."),
+        ("documento", _) => (format!("{count} documentos salvos"), "Guarde os originais por enquanto."),
+        ("termo", _) => ("Termo salvo".to_owned(), "Aqui ele já vale."),
+        ("revogar", _) => ("Revogação salva".to_owned(), "Nas outras, ela só vale quando a internet voltar."),
+        _ => return String::new(),
+    };
+    format!("{saved} só nesta unidade, a confirmar. {advice}")
+}
+
 /// Withdraws, removes or restores a file, and returns to its list.
 pub(super) async fn change(visit: Visit) -> Answer {
-    visit.change(apply(&visit)).await
+    visit.change_in_network(apply(&visit)).await
 }
 
 async fn apply(visit: &Visit) -> Result<String, Problem> {

@@ -5,6 +5,7 @@ use super::words;
 use crate::visit::Visit;
 use axum::body::Bytes;
 use plantao_client::Error;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow, Unspecified};
 
@@ -24,6 +25,7 @@ pub(super) struct Line {
     pub(super) summary: String,
     pub(super) reason: String,
     pub(super) differs_from_now: bool,
+    pub(super) is_provisional: bool,
 }
 
 impl History {
@@ -64,6 +66,7 @@ impl History {
                 deed: deed(version, self.earlier.get(at)),
                 moment: visit.zone.moment(version.at_ms),
                 differs_from_now: summary != now,
+                is_provisional: is_provisional(version.version),
                 summary,
                 reason: version.reason.clone(),
             }
@@ -77,7 +80,9 @@ pub(super) fn author(version: &v1::AppointmentVersion) -> &str {
 }
 
 fn deed(version: &v1::AppointmentVersion, before: Option<&v1::AppointmentVersion>) -> &'static str {
-    let Some(before) = before else { return if version.version == 1 { "agendou" } else { "alterou" } };
+    let Some(before) = before else {
+        return if version.version == 1 || is_provisional(version.version) { "agendou" } else { "alterou" };
+    };
     match version.state() {
         _ if version.restored_version > 0 => "voltou a uma versão anterior",
         state if state == before.state() => match (version.confirmed, before.confirmed) {

@@ -58,6 +58,9 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     if !visit.has_role(Kind::Manager) {
         return Err(Problem::denied());
     }
+    if visit.call.problem.is_none() {
+        visit.check_network()?;
+    }
     let main = patients::get(&visit, visit.call.fields.id("id")?).await?;
     if visit.call.fields.has("outro") {
         let other = patients::registration(&visit, visit.call.fields.id("outro")?, 0).await?;
@@ -76,7 +79,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
     if !visit.call.fields.has("acao") {
         return show(visit).await;
     }
-    match visit.change(merge(&visit)).await {
+    match visit.change_in_network(merge(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }

@@ -25,6 +25,7 @@ mod patient_header;
 mod patient_list;
 mod patient_visits;
 mod patients;
+mod pending;
 mod people;
 mod photos;
 mod places;
@@ -32,6 +33,7 @@ mod protection;
 mod record;
 mod registration;
 mod sign_in;
+mod silent_units;
 mod status;
 mod trail;
 mod trust;
@@ -60,6 +62,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/certificado", get(trust::show))
         .route("/raiz.cer", get(trust::root_for_iphone))
         .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
+        .route("/pending.css", asset("text/css; charset=utf-8", include_str!("../../assets/pending.css")))
         .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
 }
@@ -78,6 +81,8 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/bloqueio", get(blocks::form).post(blocks::save))
         .route("/desfazer", get(undo_day::plan).post(undo_day::apply))
         .route("/mudancas", get(changes::show))
+        .route("/pendencias", get(pending::list))
+        .route("/pendencia", get(pending::show).post(pending::resolve))
         .route("/pacientes", get(patients::search).post(patients::search))
         .route("/paciente", get(registration::form).post(registration::save))
         .route("/juntar", get(merge::show).post(merge::save))

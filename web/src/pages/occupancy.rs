@@ -8,7 +8,7 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::Error;
-use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_client::services::{FRESHEST, LOCAL};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
 use std::ops::Range;
@@ -41,7 +41,7 @@ pub(super) async fn explain(visit: &Visit, error: Error, during: Range<i64>) -> 
 /// The patient, time and place of a booking that stands in the way.
 pub(super) async fn holder(visit: &Visit, appointment_id: Bytes) -> String {
     let described = async {
-        let request = v1::GetAppointmentRequest { read: Some(LINEARIZABLE), appointment_id, content: false };
+        let request = v1::GetAppointmentRequest { read: Some(FRESHEST), appointment_id, content: false };
         let booking = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
         let (slot, mut directory) = (booking.slot.unwrap_or_default(), Directory::of(visit).await?);
         directory.add_guests(visit, &[&slot]).await?;

@@ -22,7 +22,7 @@ pub(super) async fn form(visit: Visit) -> Answer {
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
-    match visit.change(write(&visit)).await {
+    match visit.change_in_network(write(&visit)).await {
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }

@@ -12,6 +12,7 @@ use futures_util::future::try_join_all;
 use plantao_client::patients::overlaps_another;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, Error};
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::{self, AppointmentState};
 
 /// A booking in a mistyped year must show up too, so that somebody can cancel it.
@@ -96,12 +97,19 @@ impl Visits {
             _ => row.state.to_lowercase(),
         };
         let mut parts = vec![format!("hoje às {}", visit.zone.clock(row.slot.start_ms)), row.service, state];
+        if is_provisional(row.booking.version) {
+            parts.push("a confirmar".to_owned());
+        }
         parts.retain(|part| !part.is_empty());
         parts.join(", ")
     }
 }
 
 impl Row {
+    pub(super) const fn is_provisional(&self) -> bool {
+        is_provisional(self.booking.version)
+    }
+
     async fn of(
         visit: &Visit,
         places: &Places,

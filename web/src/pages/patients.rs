@@ -10,6 +10,7 @@ use axum::body::Bytes;
 use plantao_client::Error;
 use plantao_client::patients::{called, shown};
 use plantao_client::services::LOCAL;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 
@@ -92,6 +93,10 @@ pub(super) fn href(fields: &Fields, id: &str) -> String {
 }
 
 impl Found {
+    pub(super) const fn is_provisional(&self) -> bool {
+        is_provisional(self.stored.version)
+    }
+
     /// What this registration says by itself.
     pub(super) fn own(&self) -> v1::Demographics {
         self.stored.demographics.clone().unwrap_or_default()

@@ -76,7 +76,8 @@ pub(super) async fn change(visit: Visit) -> Answer {
     let answer = match visit.call.fields.get("acao") {
         "convidar" => invite(&visit).await,
         "redefinir" => reset(&visit).await,
-        _ => visit.change(write(&visit)).await,
+        "encerrar" => visit.change(write(&visit)).await,
+        _ => visit.change_in_network(write(&visit)).await,
     };
     match answer {
         Err(problem) => list(visit.with(problem)).await,
@@ -89,10 +90,16 @@ async fn everybody(visit: &Visit) -> Result<Vec<v1::Person>, Error> {
 }
 
 fn manages(visit: &Visit) -> bool {
-    visit.has_any_role(&[Kind::Manager, Kind::Operator]) && visit.call.sight.can_write()
+    visit.has_any_role(&[Kind::Manager, Kind::Operator]) && visit.works_fully()
+}
+
+/// A dismissal must not wait for the internet.
+fn ends_access(visit: &Visit) -> bool {
+    manages(visit) || (visit.has_role(Kind::Manager) && visit.can_write())
 }
 
 async fn invite(visit: &Visit) -> Answer {
+    visit.check_network()?;
     let fields = &visit.call.fields;
     let (login, name) = (fields.get("usuario").to_lowercase(), fields.get("nome").to_owned());
     // The node would bring that person back, and with them the authorship of everything that they wrote.
@@ -117,6 +124,7 @@ async fn invite(visit: &Visit) -> Answer {
 }
 
 async fn reset(visit: &Visit) -> Answer {
+    visit.check_network()?;
     let Invited { person, token } = visit.cluster.reset(visit.call.fields.parsed("id")?).await?;
     visit.page("Pessoas", &Link::new(visit, &person, &token))
 }
@@ -133,7 +141,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     match fields.get("acao") {
         "confirmar" => manage(PersonChange::Confirm).await?,
         "manter" => manage(PersonChange::Keep).await?,
-        "encerrar" => manage(PersonChange::End).await?,
+        "encerrar" => visit.note(manage(PersonChange::End).await?),
         answer @ ("aceitar" | "recusar") => {
             let (duties, decline) = (Some(duties::typed(fields)?), answer == "recusar");
             visit

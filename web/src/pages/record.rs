@@ -15,6 +15,7 @@ use axum::response::IntoResponse as _;
 use futures_util::future::try_join_all;
 use plantao_client::services::LOCAL;
 use plantao_client::time::TIME_MS_MIN;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 
 /// What a node accepts as the document of a record.
@@ -28,6 +29,8 @@ const LATE_MS: i64 = 3_600_000;
 pub(super) struct Entry {
     pub(super) id: String,
     pub(super) head: v1::RecordHead,
+    /// Its place among the versions, from 1.
+    pub(super) number: u32,
     pub(super) summary: Summary,
     pub(super) day: String,
     /// "4 dez, 10:00 · Helena Almeida · Jardins"
@@ -50,15 +53,18 @@ impl Entry {
         };
         let mut byline = format!("{time} · {} · {}", author(&record.first_author_name), places.name(&head.unit_id));
         let is_by_person = author(&record.first_author_name) == record.first_author_name;
-        if is_by_person && head.version == 1 && head.written_ms > head.authored_ms + LATE_MS {
-            byline += &format!(" · transcrito em {}", zone.short_day(head.written_ms));
+        // A version from a unit that was cut off reached the network later than it was written.
+        let written_ms = if head.made_ms == 0 { head.written_ms } else { head.made_ms };
+        if is_by_person && number(&head) == 1 && written_ms > head.authored_ms + LATE_MS {
+            byline += &format!(" · transcrito em {}", zone.short_day(written_ms));
         }
-        let mut change = format!("{} por {}", zone.short_moment(head.written_ms), author(&record.author_name));
+        let mut change = format!("{} por {}", zone.short_moment(written_ms), author(&record.author_name));
         if !record.reason.is_empty() {
             change += &format!(": {}", record.reason);
         }
         Self {
             id: id_text(&head.id),
+            number: number(&head),
             summary: Summary::of(&head.kind, &record.document, head.authored_ms, &zone),
             own_unit: visit.units.iter().find(|unit| unit.id == head.unit_id).cloned(),
             document: record.document,
@@ -67,6 +73,10 @@ impl Entry {
             change,
             head,
         }
+    }
+
+    pub(super) const fn is_provisional(&self) -> bool {
+        is_provisional(self.head.version)
     }
 
     /// The caption of the link to its page.
@@ -83,8 +93,12 @@ impl Entry {
     }
 }
 
+const fn number(head: &v1::RecordHead) -> u32 {
+    if is_provisional(head.version) { head.number } else { head.version }
+}
+
 /// The node names a certificate as UNIT/ROLE/NAME.
-fn author(name: &str) -> String {
+pub(super) fn author(name: &str) -> String {
     match name.split('/').collect::<Vec<_>>()[..] {
         [""] => "sistema da clínica".to_owned(),
         [_, _, program] => format!("programa {program}"),
@@ -129,7 +143,8 @@ pub(super) fn unsaved(visit: &Visit) -> Answer {
 async fn read(visit: &Visit) -> Result<(patients::Found, Entry, Vec<Entry>), Problem> {
     let current = version(visit, 0).await?;
     let head = current.head.clone().unwrap_or_default();
-    let numbers = (1..head.version).rev().filter(|number| *number == 1 || head.version - number <= VERSIONS_SHOWN);
+    let newest = number(&head);
+    let numbers = (1..newest).rev().filter(|number| *number == 1 || newest - number <= VERSIONS_SHOWN);
     let earlier = try_join_all(numbers.map(|number| version(visit, number)).collect::<Vec<_>>()).await?;
     let first_author = earlier.last().unwrap_or(&current).author_name.clone();
     let (patient, places) = (patients::get(visit, head.patient_id).await?, Places::of(visit).await?);
@@ -140,7 +155,7 @@ async fn read(visit: &Visit) -> Result<(patients::Found, Entry, Vec<Entry>), Pro
     Ok((patient, entry(current), earlier.into_iter().map(entry).collect()))
 }
 
-/// Version 0 is the current one.
+/// By its number; 0 is the current one.
 async fn version(visit: &Visit, version: u32) -> Result<v1::GetRecordResponse, Problem> {
     let record_id = visit.call.fields.id("id")?;
     Ok(visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version }).await?)
@@ -171,16 +186,15 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     if fields.has("acao") {
         let (undo, reason) = (fields.get("acao") == "devolver", typed_reason(fields, "porque")?);
         if head.withdrawn == undo || head.version == seen_version {
-            cluster
-                .withdraw_record(v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo })
-                .await?;
+            let request = v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo };
+            visit.note(cluster.withdraw_record(request).await?);
         }
         return Ok(next);
     }
     let (corrected, reason) = (corrected(visit, &head, &document)?, typed_reason(fields, "motivo")?);
     if corrected != document {
         let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document: corrected };
-        cluster.amend_record(request).await?;
+        visit.note(cluster.amend_record(request).await?);
     } else if head.version == seen_version {
         return Err(Problem::invalid("A correção é igual ao que já está no prontuário."));
     }

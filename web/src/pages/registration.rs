@@ -8,12 +8,14 @@ use super::words;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::{Problem, STALE_VERSION};
+use crate::standing::Standing;
 use crate::visit::Visit;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::identity::Kind;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 
@@ -112,7 +114,7 @@ async fn register(visit: &Visit) -> Result<String, Problem> {
     let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
     let unit_id = visit.unit.id.clone();
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
-    visit.cluster.register_patient(request).await?;
+    visit.note(visit.cluster.register_patient(request).await?);
     Ok(next)
 }
 
@@ -143,7 +145,7 @@ async fn amend(visit: &Visit) -> Result<String, Problem> {
     match visit.cluster.amend_patient(request).await {
         // The form was sent twice.
         Err(error) if error.code() == Some(STALE_VERSION) && is_as_stored => {}
-        other => _ = other?,
+        other => _ = visit.note(other?),
     }
     Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
 }
@@ -154,12 +156,17 @@ async fn take_in_other_change(visit: &mut Visit) -> Result<Problem, Problem> {
     let (id, seen_version) = (edited_id(&visit.call.fields)?, visit.call.fields.parsed("versao")?);
     visit.catch_up().await;
     let current = patients::registration(visit, id.clone(), 0).await?;
-    let seen = patients::registration(visit, id, seen_version).await?;
-    let (seen, theirs, ours) = (values(&seen.own()), values(&current.own()), values(&typed(&visit.call.fields)));
+    let seen = match patients::registration(visit, id, seen_version).await {
+        // The node may no longer have a provisional version. The person then hears of every difference.
+        Err(_) if is_provisional(seen_version) => None,
+        seen => Some(values(&seen?.own())),
+    };
+    let (theirs, ours) = (values(&current.own()), values(&typed(&visit.call.fields)));
+    let before = seen.as_ref().unwrap_or(&ours);
     let mut changes = Vec::new();
-    for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != seen[*at]) {
+    for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != before[*at]) {
         changes.push(format!("{label} para “{}”", theirs[at]));
-        if ours[at] == seen[at] {
+        if seen.is_some() && ours[at] == before[at] {
             visit.call.fields.replace(name, &theirs[at]);
         }
     }

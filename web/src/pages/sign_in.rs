@@ -51,7 +51,7 @@ pub(super) async fn lock(call: Call) -> Redirect {
 pub(super) async fn leave(call: Call) -> Answer {
     let token = call.app.desks.close(call.cookie(Cookie::Desk)).map(|desk| desk.token).unwrap_or_default();
     let others: Vec<&str> = tokens(&call).filter(|other| *other != token).collect();
-    if call.sight.can_write() {
+    if call.sight.signs_in() {
         // If this fails, the browser has forgotten the token all the same, and it is useless without the password.
         let _ = call.sight.cluster().sign_out(v1::SignOutRequest { header: None, token }).await;
     }
@@ -69,8 +69,8 @@ async fn open_desk(call: &Call) -> Answer {
                 && matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
     };
     let unlock =
-        own.first().filter(|(_, person)| !(call.sight.can_write() && renews(person))).map_or("", |(token, _)| token);
-    if unlock.is_empty() && !call.sight.can_write() {
+        own.first().filter(|(_, person)| !(call.sight.works_fully() && renews(person))).map_or("", |(token, _)| token);
+    if unlock.is_empty() && !call.sight.signs_in() {
         return Err(Problem::unavailable());
     }
     let request = v1::SignInRequest {

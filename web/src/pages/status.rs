@@ -1,14 +1,15 @@
 //! *Posso atender?*, and the pulse that keeps open pages true.
 
+use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
-use crate::monitor::Sight;
 use crate::problem::Problem;
+use crate::sight::Sight;
 use crate::standing::Standing;
 use crate::visit::Visit;
-use crate::when;
+use crate::{unit_links, when};
 use askama::Template;
 use axum::http::StatusCode;
-use axum::response::IntoResponse as _;
+use axum::response::{IntoResponse as _, Response};
 use plantao_proto::public::v1::BackupDisk;
 use std::time::Duration;
 
@@ -52,26 +53,40 @@ pub(super) async fn root(call: Call) -> Answer {
 }
 
 pub(super) async fn pulse(call: Call) -> Answer {
-    beat(&call, None).await
+    let sight = next_sight(&call, None).await;
+    Ok(json(&beat(&sight.version(None), sight.standing)))
 }
 
 /// A page whose person has left, or changed, must empty itself.
 pub(super) async fn pulse_of_person(call: Call) -> Answer {
     // No node can check the session now, and the open page may be the only agenda left.
     if call.sight.standing == Standing::Down && call.app.desks.get(call.cookie(Cookie::Desk)).is_some() {
-        return beat(&call, None).await;
+        return pulse(call).await;
     }
-    match Visit::of(call).await?.filter(|visit| visit.id() == visit.call.fields.get("pessoa")) {
-        Some(visit) => beat(&visit.call, Some(&visit.unit.id)).await,
-        None => Ok(StatusCode::UNAUTHORIZED.into_response()),
+    let Some(mut visit) = Visit::of(call).await?.filter(|visit| visit.id() == visit.call.fields.get("pessoa")) else {
+        return Ok(StatusCode::UNAUTHORIZED.into_response());
+    };
+    visit.call.sight = next_sight(&visit.call, Some(&visit.unit.id)).await;
+    let mut beat = beat(&visit.version(), visit.standing());
+    if visit.standing() != Standing::Down {
+        let banner = Banner::of(&visit).map(|banner| banner.render()).transpose()?.unwrap_or_default();
+        beat["banner"] = unit_links::in_page(banner, &visit.unit.slug).into();
+        beat["pending"] = visit.pending().into();
     }
+    Ok(json(&beat))
 }
 
-/// Answers as soon as the page's version is outdated.
-async fn beat(call: &Call, unit: Option<&[u8]>) -> Answer {
+/// Returns as soon as the page's version is outdated.
+async fn next_sight(call: &Call, unit: Option<&[u8]>) -> Sight {
     let mut sight = call.app.sight.clone();
     drop(tokio::time::timeout(PULSE, sight.wait_for(|sight| sight.version(unit) != call.fields.get("versao"))).await);
-    let sight = sight.borrow();
-    let beat = serde_json::json!({"version": sight.version(unit), "tone": sight.standing.tone(), "word": sight.standing.word()});
-    Ok(([("content-type", "application/json")], beat.to_string()).into_response())
+    sight.borrow().clone()
+}
+
+fn beat(version: &str, standing: Standing) -> serde_json::Value {
+    serde_json::json!({"version": version, "tone": standing.tone(), "word": standing.word()})
+}
+
+fn json(beat: &serde_json::Value) -> Response {
+    ([("content-type", "application/json")], beat.to_string()).into_response()
 }

@@ -6,6 +6,7 @@ use super::{patients, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
+use crate::standing::Standing;
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
@@ -79,6 +80,9 @@ async fn accesses(visit: &Visit) -> Result<Vec<v1::Access>, Problem> {
         return Err(Problem::invalid("O período termina antes de começar."));
     }
     // Evidence must be complete, so it does not come from a node that is cut off.
+    if visit.call.sight.standing == Standing::Provisional {
+        return Err(Problem::needs_network());
+    }
     let request = v1::ListAccessesRequest {
         read: Some(LINEARIZABLE),
         patient_id: fields.id("paciente")?,
@@ -87,17 +91,26 @@ async fn accesses(visit: &Visit) -> Result<Vec<v1::Access>, Problem> {
     };
     let mut accesses = visit.in_whole_network()?.accesses(request).await?;
     let is_asked = |entry: &v1::AuditEntry| {
-        entry.at_ms < until_ms && (!fields.has("quem") || id_text(&entry.actor_id) == fields.get("quem"))
+        (since_ms..until_ms).contains(&done_ms(entry))
+            && (!fields.has("quem") || id_text(&entry.actor_id) == fields.get("quem"))
     };
     accesses.retain(|access| access.entry.as_ref().is_some_and(is_asked));
     Ok(accesses)
 }
 
+/// When the person did it. The work of a unit that was cut off enters the trail later.
+const fn done_ms(entry: &v1::AuditEntry) -> i64 {
+    if entry.made_ms == 0 { entry.at_ms } else { entry.made_ms }
+}
+
 fn row(visit: &Visit, access: &v1::Access) -> Row {
     let entry = access.entry.clone().unwrap_or_default();
-    let outcome = if entry.refusal == 0 { "feito".to_owned() } else { format!("recusado (PLT-{})", entry.refusal) };
+    let mut outcome = if entry.refusal == 0 { "feito".to_owned() } else { format!("recusado (PLT-{})", entry.refusal) };
+    if entry.made_ms != 0 {
+        outcome += &format!(" · sem internet, enviado em {}", visit.zone.moment(entry.at_ms));
+    }
     [
-        visit.zone.moment(entry.at_ms),
+        visit.zone.moment(done_ms(&entry)),
         who(access, &entry),
         words::told(&entry.role).into(),
         access.unit.clone(),

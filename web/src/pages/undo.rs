@@ -7,8 +7,9 @@ use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
 use crate::visit::Visit;
 use axum::http::StatusCode;
-use plantao_client::services::{LINEARIZABLE, RestorePlan};
+use plantao_client::services::{FRESHEST, RestorePlan};
 use plantao_client::{Error, Id};
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::RestoreObstacle;
 
@@ -17,7 +18,11 @@ const OTHER_PLAN: u32 = 2654;
 
 pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
     let receipt = agenda_view::receipt(visit);
-    let (deed, undo) = match receipt.as_ref().and_then(|receipt| receipt.undo.as_ref()) {
+    let undo = receipt.as_ref().and_then(|receipt| receipt.undo.as_ref());
+    if undo.is_some_and(|undo| !undo.only_cancels()) {
+        visit.check_network()?;
+    }
+    let (deed, undo) = match undo {
         Some(Undo::Bookings(steps)) => return bookings(visit, steps).await,
         Some(Undo::RemoveBlocks(list)) => {
             blocks::remove(visit, list).await?;
@@ -77,7 +82,7 @@ pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Pr
 
 /// Returns the booking as it is afterwards.
 async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Problem> {
-    let found = History::read(visit, step.booking.clone(), LINEARIZABLE).await?;
+    let found = History::read(visit, step.booking.clone(), FRESHEST).await?;
     if found.now.version != step.seen {
         return if is_repetition(visit, &found.now, step) { Ok(found.now) } else { Err(changed_later(&found.now)) };
     }
@@ -86,8 +91,13 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
         let (appointment_id, reason) = (step.booking.clone(), REASON.to_owned());
         let request =
             v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version: step.seen, state, reason };
-        let version = visit.cluster.change_appointment_state(request).await?.version;
+        let version = visit.note(visit.cluster.change_appointment_state(request).await?).version;
         return Ok(v1::AppointmentVersion { version, state, ..found.now });
+    }
+    visit.check_network()?;
+    if is_provisional(step.seen) {
+        let what = "Este agendamento ainda está sendo enviado";
+        return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Tente de novo em instantes."));
     }
     let at_ms = found.earlier.iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?.at_ms;
     let scope = Some(v1::RestoreScope { appointment_id: step.booking.clone(), ..Default::default() });
@@ -110,7 +120,8 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
 
 /// A second click finds the work of the first.
 fn is_repetition(visit: &Visit, now: &v1::AppointmentVersion, step: &Step) -> bool {
-    now.version.checked_sub(1) == Some(step.seen)
+    // Provisional versions count the changes of the whole unit.
+    (now.version.checked_sub(1) == Some(step.seen) || is_provisional(now.version))
         && now.author_id == visit.person.id
         && now.restored_version == step.to
         && now.reason == REASON

@@ -61,8 +61,9 @@ struct Item {
 }
 
 pub(super) async fn plan(mut visit: Visit) -> Answer {
+    visit.check_network()?;
     if !visit.can_book() {
-        return Err(if visit.call.sight.can_write() { Problem::denied() } else { Problem::unavailable() });
+        return Err(Problem::denied());
     }
     visit.call.fields.suggest("dia", visit.zone.today());
     visit.call.fields.suggest_new_id()?;
@@ -82,7 +83,7 @@ pub(super) async fn plan(mut visit: Visit) -> Answer {
 }
 
 pub(super) async fn apply(visit: Visit) -> Answer {
-    match visit.change(write(&visit)).await {
+    match visit.change_in_network(write(&visit)).await {
         Err(problem) => plan(visit.with(problem)).await,
         done => done,
     }

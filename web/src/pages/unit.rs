@@ -71,7 +71,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
             entries: entries(&visit, EntryKind::Room).await?,
         },
     ];
-    let can_write = visit.call.sight.can_write();
+    let can_write = visit.works_fully();
     visit.page("Unidade", &Page { visit: &visit, fields: &visit.call.fields, sections, can_write })
 }
 

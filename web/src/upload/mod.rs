@@ -1,4 +1,4 @@
-//! A form with files, from the browser to two sites.
+//! A form with files, from the browser to two sites, or to the outbox of a node that is cut off.
 //!
 //! ```text
 //! browser ─► session checked ─► room reserved ─► form ─► spool on the disk ─► [a few at a time] ─► node ─► "saved"
@@ -22,6 +22,7 @@ use axum::response::{IntoResponse as _, Response};
 use plantao_client::Id;
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions};
+use plantao_proto::public::v1::ImageCommitted;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -128,15 +129,21 @@ impl Received {
 
     pub(crate) async fn store_as_image(&self, visit: &Visit, image: &NewImage) -> Result<(), Problem> {
         let _turn = turn(visit).await?;
-        visit.cluster.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
+        let stored = visit.cluster.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
+        visit.note_provisional(only_waits(&stored));
         Ok(())
     }
 
     pub(crate) async fn store_as_document(&self, visit: &Visit, document: &NewDocument) -> Result<(), Problem> {
         let _turn = turn(visit).await?;
-        visit.cluster.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
+        let stored = visit.cluster.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
+        visit.note_provisional(only_waits(&stored));
         Ok(())
     }
+}
+
+fn only_waits(stored: &ImageCommitted) -> bool {
+    stored.image.as_ref().is_some_and(|image| image.provisional)
 }
 
 async fn turn(visit: &Visit) -> Result<SemaphorePermit<'_>, Problem> {

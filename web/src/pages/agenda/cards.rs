@@ -8,6 +8,7 @@ use crate::visit::Visit;
 use crate::when;
 use axum::body::Bytes;
 use jiff::civil::Date;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
 use std::collections::BTreeSet;
@@ -35,6 +36,7 @@ pub(super) struct Card {
     pub(super) is_block: bool,
     pub(super) is_cancelled: bool,
     pub(super) is_held: bool,
+    pub(super) is_provisional: bool,
     professional: Bytes,
     is_of_whole_unit: bool,
 }
@@ -98,6 +100,7 @@ impl Card {
             arrival: (item.arrived_ms > 0).then(|| visit.zone.clock(item.arrived_ms)),
             is_cancelled: booking.state() == Cancelled,
             is_held: !matches!(booking.state(), Cancelled | NoShow),
+            is_provisional: is_provisional(booking.version),
             ..Self::at(id, slot.start_ms..slot.end_ms, visit)
         }
     }
@@ -109,7 +112,7 @@ impl Card {
         let is_room = resource.kind() == v1::ResourceKind::Room;
         let (professional, room) = if is_room { (Bytes::new(), resource.id) } else { (resource.id, Bytes::new()) };
         Self {
-            href: if visit.can_book() { href } else { String::new() },
+            href: if visit.can_rearrange() { href } else { String::new() },
             title: if block.reason.is_empty() { "Bloqueio".to_owned() } else { block.reason },
             place,
             professional,

@@ -154,6 +154,11 @@ impl<'a> Agenda<'a> {
         if entry.resource.id == self.visit.person.practitioner_id { "Meus pacientes" } else { &entry.name }
     }
 
+    fn can_undo(&self, receipt: &Receipt) -> bool {
+        let can_restore = self.visit.works_fully() && !receipt.is_provisional;
+        self.visit.can_book() && receipt.undo.as_ref().is_some_and(|undo| can_restore || undo.only_cancels())
+    }
+
     /// The day's undo has a page of its own, because the person must read its plan.
     fn undo_href(&self) -> Option<String> {
         match self.receipt.as_ref()?.undo {
@@ -186,7 +191,12 @@ impl<'a> Agenda<'a> {
 
     fn class(&self, card: &Card, place: &Place) -> String {
         let is_short = place.minutes.end - place.minutes.start < grid::TWO_LINES_MINUTES;
-        let marks = [(true, card.tone), (is_short, "short"), (card.id == self.changed.0, "changed")];
+        let marks = [
+            (true, card.tone),
+            (is_short, "short"),
+            (card.is_provisional, "provisional"),
+            (card.id == self.changed.0, "changed"),
+        ];
         marks.iter().filter(|(holds, _)| *holds).map(|(_, class)| *class).collect::<Vec<_>>().join(" ")
     }
 

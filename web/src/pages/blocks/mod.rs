@@ -92,7 +92,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
 
 pub(super) async fn save(visit: Visit) -> Answer {
     let change = async { if visit.call.fields.has("id") { release(&visit).await } else { block(&visit).await } };
-    match visit.change(change).await {
+    match visit.change_in_network(change).await {
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }

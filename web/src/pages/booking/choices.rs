@@ -7,6 +7,7 @@ use crate::pages::{grid, occupancy};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
+use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
@@ -18,12 +19,20 @@ use std::ops::Range;
 const STEP_MINUTES: i64 = 30;
 
 #[derive(Default)]
-pub(super) struct Choices {
+pub(in crate::pages) struct Choices {
     /// The professionals of other units, each with that unit's name.
-    pub(super) guests: Vec<Entry>,
+    pub(in crate::pages) guests: Vec<Entry>,
     /// "Eduardo Rocha, terça, 22 de dezembro"; empty until a professional is chosen.
-    pub(super) free_of: String,
-    pub(super) free: Vec<String>,
+    pub(in crate::pages) free_of: String,
+    pub(in crate::pages) free: Vec<String>,
+}
+
+/// What the unit's own agenda does not tell about free times.
+pub(in crate::pages) struct Around {
+    /// A booking that is being moved does not stand in its own way. Empty for none.
+    pub(in crate::pages) moved: Bytes,
+    /// A booking that is known to stand in the way, perhaps in another unit.
+    pub(in crate::pages) elsewhere: Option<v1::Slot>,
 }
 
 /// Minutes of the day in which a professional or a room is taken.
@@ -35,10 +44,15 @@ struct Busy {
 
 impl Choices {
     /// Also suggests the fields `profissional` and `sala`. It never picks one of several professionals.
-    pub(super) async fn suggest(visit: &mut Visit, directory: &Directory, day: Date) -> Result<Self, Problem> {
+    pub(in crate::pages) async fn suggest(
+        visit: &mut Visit,
+        directory: &Directory,
+        day: Date,
+        around: &Around,
+    ) -> Result<Self, Problem> {
         let mut choices = Self { guests: guests(visit).await?, ..Self::default() };
         // A year that the node refuses must not cost the person the form.
-        let busy = busy(visit, day).await.unwrap_or_default();
+        let busy = busy(visit, day, around).await.unwrap_or_default();
         let fields = &mut visit.call.fields;
         if let [only] = directory.professionals.as_slice()
             && !fields.has("profissional")
@@ -54,12 +68,29 @@ impl Choices {
             return Ok(choices);
         };
         choices.free_of = format!("{}, {}", entry.name, visit.zone.spoken(day));
-        let taken = busy.into_iter().filter(|one| one.professional == professional || one.room == fields.get("sala"));
-        let gaps = grid::gaps(grid::hours_left(&visit.zone, day), taken.map(|one| one.minutes).collect());
         let length = i64::from(fields.parsed::<u16>("minutos").unwrap_or(30));
-        choices.free = gaps.into_iter().flat_map(|gap| starts(gap, length)).map(when::clock).collect();
+        let open = grid::hours_left(&visit.zone, day);
+        choices.free =
+            free(open, busy, [&professional, fields.get("sala")], length).into_iter().map(when::clock).collect();
         Ok(choices)
     }
+}
+
+/// The minutes of `day` at which a booking can begin that has the professional, the room and the length of `like`.
+pub(in crate::pages) async fn free_starts(
+    visit: &Visit,
+    like: &v1::Slot,
+    day: Date,
+    around: &Around,
+) -> Result<Vec<i64>, Problem> {
+    let (professional, room) = (id_text(&like.practitioner_id), id_text(&like.room_id));
+    let (busy, length) = (busy(visit, day, around).await?, (like.end_ms - like.start_ms) / 60_000);
+    Ok(free(grid::hours_left(&visit.zone, day), busy, [&professional, &room], length))
+}
+
+fn free(open: Range<i64>, busy: Vec<Busy>, [professional, room]: [&str; 2], length: i64) -> Vec<i64> {
+    let taken = busy.into_iter().filter(|one| one.professional == professional || one.room == room);
+    grid::gaps(open, taken.map(|one| one.minutes).collect()).into_iter().flat_map(|gap| starts(gap, length)).collect()
 }
 
 async fn guests(visit: &Visit) -> Result<Vec<Entry>, Problem> {
@@ -79,16 +110,15 @@ async fn guests(visit: &Visit) -> Result<Vec<Entry>, Problem> {
     Ok(guests)
 }
 
-/// A booking that is being moved does not stand in its own way.
-async fn busy(visit: &Visit, day: Date) -> Result<Vec<Busy>, Problem> {
+async fn busy(visit: &Visit, day: Date, around: &Around) -> Result<Vec<Busy>, Problem> {
     let during = visit.zone.days(day, 1)?;
     let minutes = |start_ms, end_ms| visit.zone.minute(day, start_ms)..visit.zone.minute(day, end_ms);
     let mut busy = Vec::new();
-    for booking in occupancy::bookings(visit, during.clone()).await? {
-        if let Some(slot) = booking.slot.filter(|_| id_text(&booking.id) != visit.call.fields.get("id")) {
-            let (professional, room) = (id_text(&slot.practitioner_id), id_text(&slot.room_id));
-            busy.push(Busy { professional, room, minutes: minutes(slot.start_ms, slot.end_ms) });
-        }
+    let bookings = occupancy::bookings(visit, during.clone()).await?;
+    let staying = bookings.into_iter().filter(|booking| booking.id != around.moved).filter_map(|booking| booking.slot);
+    for slot in staying.chain(around.elsewhere.clone()) {
+        let (professional, room) = (id_text(&slot.practitioner_id), id_text(&slot.room_id));
+        busy.push(Busy { professional, room, minutes: minutes(slot.start_ms, slot.end_ms) });
     }
     for block in occupancy::blocks(visit, during).await? {
         let (resource, minutes) = (block.resource.unwrap_or_default(), minutes(block.start_ms, block.end_ms));

@@ -1,26 +1,28 @@
 //! The page of one booking: a form for a new one, or its state, its steps and its history. `write` makes the changes.
 
-mod choices;
-mod write;
+pub(super) mod choices;
+pub(super) mod write;
 
 use super::agenda_view::View;
 use super::directory::Directory;
 use super::history::{self, History, Line};
 use super::odd_day::{self, OddDay};
+use super::silent_units::{self, Warning};
 use super::{patients, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::Problem;
+use crate::problem::{Problem, STALE_VERSION};
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
 use axum::response::IntoResponse as _;
-use choices::Choices;
+use choices::{Around, Choices};
 use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
+use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
 
@@ -37,6 +39,7 @@ struct Page<'a> {
     patient: patients::Found,
     booking: Option<Booking>,
     odd_day: Option<OddDay>,
+    silent: Option<Warning>,
     /// The way here led through the registration of the patient.
     is_new_patient: bool,
     back: String,
@@ -69,7 +72,9 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     suggest_rest(&mut visit)?;
     let day: Date = visit.call.fields.parsed("dia").unwrap_or_else(|_| visit.zone.today());
     let mut directory = Directory::of(&visit).await?;
-    let choices = Choices::suggest(&mut visit, &directory, day).await?;
+    let moved = visit.call.fields.id("id").unwrap_or_default();
+    let choices = Choices::suggest(&mut visit, &directory, day, &Around { moved, elsewhere: None }).await?;
+    let silent = Warning::about_form(&visit).await;
     let patient_id =
         found.as_ref().map_or_else(|| visit.call.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
     let patient = patients::get(&visit, patient_id).await?;
@@ -92,6 +97,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         patient,
         booking,
         odd_day: odd_day::of(&visit, day).filter(|_| is_sent && own_day != Some(day)),
+        silent,
         is_new_patient,
         back: View::of(&visit.call.fields, own_day.unwrap_or(day)).href(),
     };
@@ -99,8 +105,8 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
-    // The buttons about free times only change the form.
-    if visit.call.fields.has("livre") || visit.call.fields.has("consultar") {
+    // The buttons about free times only change the form, and so does a warning.
+    if visit.call.fields.has("livre") || visit.call.fields.has("consultar") || silent_units::must_ask(&visit).await {
         return form(visit).await;
     }
     match visit.change(write::change(&visit)).await {
@@ -124,7 +130,10 @@ async fn other_unit(visit: &Visit, id: &Bytes) -> Option<String> {
 
 fn suggest_booking(found: &History, visit: &mut Visit) {
     let (slot, fields) = (found.slot(), &mut visit.call.fields);
-    if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != found.now.version) {
+    let is_stale = visit.call.problem.as_ref().is_some_and(|problem| problem.code == Some(STALE_VERSION));
+    // Delivery gives a provisional version another number, although nobody has changed the booking.
+    let is_delivered = |seen| is_provisional(seen) && !is_provisional(found.now.version) && !is_stale;
+    if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != found.now.version && !is_delivered(seen)) {
         TYPED.iter().for_each(|name| fields.remove(name));
         let what = format!("{} mudou este agendamento depois que você abriu", history::author(&found.now));
         let fix = "Veja abaixo como ele está agora, e repita a sua mudança se ela ainda fizer sentido.";
@@ -172,6 +181,10 @@ impl Booking {
             ),
             lines: found.lines(visit, names),
         }
+    }
+
+    const fn is_provisional(&self) -> bool {
+        is_provisional(self.now.version)
     }
 
     fn is_booked(&self) -> bool {

@@ -54,7 +54,7 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
         ("Remarcado", visit.cluster.move_appointment(request).await)
     };
     let Written { version, changed, .. } = match written {
-        Ok(written) => written,
+        Ok(written) => visit.note(written),
         Err(error) => return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await),
     };
     let receipt = Receipt {
@@ -83,7 +83,7 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
     let days = session_days(visit)?;
     let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
     let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
-    let (mut booked, mut taken) = (Vec::new(), Vec::new());
+    let (mut booked, mut steps, mut taken) = (Vec::new(), Vec::new(), Vec::new());
     for (nth, day) in (0..=u8::MAX).zip(days) {
         let (id, slot) = (fields.nth_new_id(nth)?, typed_slot(visit, day)?);
         let request = v1::BookRequest {
@@ -96,7 +96,11 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
             document: document.clone(),
         };
         match visit.cluster.book(request).await {
-            Ok(_) => booked.push((id, slot)),
+            Ok(written) => {
+                let Written { version, is_provisional, .. } = visit.note(written);
+                steps.push(Step { booking: id.clone(), seen: if is_provisional { version } else { 1 }, to: 0 });
+                booked.push((id, slot));
+            }
             Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => taken.push((error, slot)),
             Err(error) if booked.is_empty() => return Err(error.into()),
             Err(error) => return Err(interrupted(booked.len(), &error)),
@@ -111,7 +115,7 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
         deed: "Agendado",
         booking: first_id.clone(),
         detail: history::time(visit, first),
-        undo: Some(Undo::Bookings(booked.iter().map(|(id, _)| Step { booking: id.clone(), seen: 1, to: 0 }).collect())),
+        undo: Some(Undo::Bookings(steps)),
         ..Receipt::default()
     };
     if let [_, .., (_, last)] = booked.as_slice() {
@@ -149,7 +153,7 @@ fn interrupted(booked: usize, error: &Error) -> Problem {
     Problem { code: error.code(), ..problem }
 }
 
-fn typed_slot(visit: &Visit, day: Date) -> Result<v1::Slot, Problem> {
+pub(in crate::pages) fn typed_slot(visit: &Visit, day: Date) -> Result<v1::Slot, Problem> {
     let fields = &visit.call.fields;
     let start_ms = visit.zone.instant(day, fields.parsed("hora")?)?;
     Ok(v1::Slot {

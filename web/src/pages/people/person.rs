@@ -2,7 +2,7 @@
 
 use super::column::{self, Columns};
 use super::duties::{self, DutiesForm};
-use super::{Link, everybody, manages, state};
+use super::{Link, ends_access, everybody, manages, state};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::problem::Problem;
@@ -22,11 +22,13 @@ struct Form<'a> {
     /// `None` for those who can only look.
     choices: Option<(DutiesForm, Columns)>,
     is_own: bool,
+    may_end: bool,
 }
 
 #[derive(Template)]
 #[template(path = "person_end.html")]
 struct Question<'a> {
+    visit: &'a Visit,
     person: &'a v1::Person,
     id: String,
 }
@@ -35,8 +37,9 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
     let (fields, person) = (&visit.call.fields, &find(&visit).await?);
     let (id, is_own) = (id_text(&person.id), person.id == visit.person.id);
     let may_change = manages(&visit) && person.state() != PersonState::Ended;
-    if fields.get("ver") == "encerrar" && may_change && !is_own {
-        return visit.page("Pessoas", &Question { person, id });
+    let may_end = ends_access(&visit) && person.state() != PersonState::Ended && !is_own;
+    if fields.get("ver") == "encerrar" && may_end {
+        return visit.page("Pessoas", &Question { visit: &visit, person, id });
     }
     let mut choices = None;
     if may_change {
@@ -48,7 +51,7 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
         choices = Some((DutiesForm::new(&visit, &ticked), Columns::new(&visit, column).await?));
     }
     let name = if visit.call.problem.is_some() && fields.has("nome") { fields.get("nome") } else { &person.name };
-    visit.page("Pessoas", &Form { visit: &visit, person, id, name, choices, is_own })
+    visit.page("Pessoas", &Form { visit: &visit, person, id, name, choices, is_own, may_end })
 }
 
 pub(in crate::pages) async fn save(visit: Visit) -> Answer {
@@ -65,9 +68,7 @@ async fn find(visit: &Visit) -> Result<v1::Person, Problem> {
 }
 
 async fn amend(visit: &Visit) -> Answer {
-    if !visit.call.sight.can_write() {
-        return Err(Problem::unavailable());
-    }
+    visit.check_network()?;
     let (fields, before) = (&visit.call.fields, find(visit).await?);
     let mut request = v1::AmendPersonRequest::default();
     match fields.get("acao") {

@@ -1,6 +1,6 @@
 //! Folds the accesses to a patient's data into one line for each person and day.
 
-use super::{deed, who};
+use super::{deed, done_ms, who};
 use crate::fields::id_text;
 use crate::pages::words;
 use crate::when::{self, Zone};
@@ -45,7 +45,7 @@ pub(super) fn by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<Day> {
     let mut days: BTreeMap<Date, BTreeMap<&[u8], Line>> = BTreeMap::new();
     for access in accesses {
         let Some(entry) = &access.entry else { continue };
-        let lines = days.entry(zone.day(entry.at_ms)).or_default();
+        let lines = days.entry(zone.day(done_ms(entry))).or_default();
         lines.entry(&entry.actor_id).or_insert_with(|| Line::new(access, entry)).add(access, entry);
     }
     let day = |(date, lines): (Date, BTreeMap<&[u8], Line>)| {
@@ -68,6 +68,8 @@ impl Weight {
             _ if entry.action == "emergency" => Self::Emergency,
             _ if entry.object_kind == "agenda" => Self::Agenda,
             Module::Patients | Module::Agenda | Module::People => Self::Registration,
+            // Only professionals open the pending items of a chart.
+            Module::Pending if entry.role != "clinician" => Self::Registration,
             // Every other area that names a patient holds clinical content, and so will the next one.
             _ => Self::Chart,
         }
@@ -101,8 +103,8 @@ impl Line {
             is_program: entry.program_id.is_empty(),
             roles: BTreeSet::new(),
             units: BTreeSet::new(),
-            first_ms: entry.at_ms,
-            last_ms: entry.at_ms,
+            first_ms: done_ms(entry),
+            last_ms: done_ms(entry),
             counts: BTreeMap::new(),
             time: String::new(),
         }
@@ -112,7 +114,7 @@ impl Line {
         let weight = Weight::of(entry);
         self.weight = self.weight.min(weight);
         // Reads enter the trail in batches, so its order is not quite that of time.
-        (self.first_ms, self.last_ms) = (self.first_ms.min(entry.at_ms), self.last_ms.max(entry.at_ms));
+        (self.first_ms, self.last_ms) = (self.first_ms.min(done_ms(entry)), self.last_ms.max(done_ms(entry)));
         *self.counts.entry((weight, deed(entry))).or_default() += 1;
         self.roles.insert(entry.role.clone());
         self.units.insert(access.unit.clone());

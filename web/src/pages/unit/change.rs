@@ -25,7 +25,7 @@ const END_OF_TIME_MS: i64 = 253_402_300_799_000;
 const BOOKINGS_SHOWN_MAX: usize = 5;
 
 pub(in crate::pages) async fn change(visit: Visit) -> Answer {
-    match visit.change(write(&visit)).await {
+    match visit.change_in_network(write(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }

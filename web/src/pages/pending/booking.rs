@@ -1,0 +1,219 @@
+//! The card of a booking that could not be applied, with the free times to offer instead.
+
+use super::card::{APPLY, Card, Case, Discard, Side};
+use crate::fields::id_text;
+use crate::pages::booking::choices::{Around, free_starts};
+use crate::pages::directory::Directory;
+use crate::pages::{history, words};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when;
+use jiff::civil::{Date, Time, Weekday};
+use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
+use plantao_proto::public::v1::{self, ResourceKind};
+
+/// So many times are suggested on the wanted day, and one more on the next working day.
+const SAME_DAY_MAX: usize = 2;
+
+pub(super) struct Rebooking {
+    /// The hidden fields of the suggested times.
+    pub(super) fields: [(&'static str, String); 3],
+    /// Each with its start in milliseconds and its caption.
+    pub(super) times: Vec<(i64, String)>,
+    pub(super) offers_encaixe: bool,
+}
+
+pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
+    let Case { visit, content, .. } = *case;
+    let wanted = content.wanted.clone().unwrap_or_default();
+    let slot = wanted.slot.clone().unwrap_or_default();
+    let mut names = Directory::of(visit).await?;
+    let current_slot = content.current.as_ref().and_then(|current| current.slot.as_ref());
+    names.add_guests(visit, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
+
+    // A booking that the unit cancelled needs no time, whoever has that time now.
+    let needs_time = !matches!(wanted.state(), Cancelled | NoShow);
+    let holder = content.holder.as_ref().filter(|_| needs_time);
+    let mut sides = vec![own_side(case, &wanted, &names)];
+    sides.extend(holder.map(|holder| holder_side(case, holder)));
+    sides.extend(content.current.as_ref().map(|current| current_side(case, current, &names)));
+    let mut card = Card {
+        title: title(case, holder, &slot, &names),
+        subtitle: format!("{}, {}", visit.zone.spoken(visit.zone.day(slot.start_ms)), visit.zone.clock(slot.start_ms)),
+        sides,
+        discard: Some(discard(content)),
+        ..Card::default()
+    };
+    let first_name = case.patient_name().split(' ').next().unwrap_or_default();
+    if holder.is_none() {
+        (card.advice, card.apply) = match content.current {
+            Some(_) if !case.needs_approval() => {
+                (format!("Confira com {first_name} o que vale:"), Some((APPLY, "Vale o que foi feito aqui")))
+            }
+            Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
+            None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
+        };
+    } else if wanted.state() == Booked && content.phones.is_empty() {
+        card.advice =
+            format!("{first_name} não tem telefone no cadastro. Avise de outro jeito e ofereça outro horário:");
+    } else if wanted.state() == Booked {
+        card.advice = format!("Ligue para {first_name} e ofereça outro horário:");
+    } else {
+        card.advice =
+            format!("{first_name} já veio à unidade. Um encaixe mantém o atendimento neste horário. Ou ofereça outro:");
+    }
+    if holder.is_some() && !visit.can_squeeze_in() {
+        card.hint =
+            "Para manter o horário como encaixe, peça a um profissional de saúde ou à gerência que abra Pendências.";
+    }
+    if needs_time {
+        let fields = [
+            ("profissional", id_text(&slot.practitioner_id)),
+            ("sala", id_text(&slot.room_id)),
+            ("minutos", minutes(&slot).to_string()),
+        ];
+        let times = if holder.is_some() { suggested_times(visit, &slot, &around(content)).await? } else { Vec::new() };
+        card.rebooking = Some(Rebooking { fields, times, offers_encaixe: holder.is_some() && visit.can_squeeze_in() });
+    }
+    Ok(card)
+}
+
+pub(super) fn around(content: &v1::PendingContent) -> Around {
+    Around {
+        moved: content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default(),
+        elsewhere: content.holder.as_ref().and_then(|holder| holder.slot.clone()),
+    }
+}
+
+/// Fills in the form for another time with all of the wanted slot but its hour.
+pub(super) fn suggest_fields(visit: &mut Visit, content: &v1::PendingContent) {
+    let slot = content.wanted.as_ref().and_then(|wanted| wanted.slot.clone()).unwrap_or_default();
+    let fields = &mut visit.call.fields;
+    if fields.has("livre") {
+        let time = fields.get("livre").to_owned();
+        fields.replace("hora", time);
+    }
+    fields.suggest("dia", visit.zone.day(slot.start_ms).max(visit.zone.today()));
+    fields.suggest("minutos", minutes(&slot));
+    fields.suggest("profissional", id_text(&slot.practitioner_id));
+    fields.suggest("sala", id_text(&slot.room_id));
+}
+
+fn title(case: &Case<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slot, names: &Directory) -> String {
+    let patient = case.patient_name();
+    let Some(holder) = holder else {
+        return match case.content.current {
+            _ if case.needs_approval() => format!("Uma mudança no agendamento de {patient} precisa de aprovação"),
+            Some(_) => format!("O agendamento de {patient} mudou em dois lugares"),
+            None => format!("O agendamento de {patient} não entrou na agenda"),
+        };
+    };
+    match holder.resource.clone().unwrap_or_default().kind() {
+        _ if holder.slot.is_none() => format!("O horário de {patient} foi bloqueado"),
+        ResourceKind::Patient => format!("{patient} tem dois agendamentos no mesmo horário"),
+        ResourceKind::Room => format!("Dois pacientes ao mesmo tempo em {}", names.name(&slot.room_id)),
+        _ => format!("Dois pacientes no mesmo horário de {}", names.name(&slot.practitioner_id)),
+    }
+}
+
+fn own_side(case: &Case<'_>, wanted: &v1::Appointment, names: &Directory) -> Side {
+    let state = if wanted.state() == Booked { "" } else { words::state(wanted.state()).0 };
+    let details = match case.content.current {
+        Some(_) => vec![described(case.visit, wanted, names), case.signature("alterado")],
+        None => vec![history::joined(&[&wanted.service, state, &case.signature("marcado")])],
+    };
+    Side { details, ..case.own_side() }
+}
+
+fn holder_side(case: &Case<'_>, holder: &v1::SlotHolder) -> Side {
+    let Some(slot) = &holder.slot else {
+        return Side { is_confirmed: true, name: "Horário bloqueado".to_owned(), ..Side::default() };
+    };
+    let name = match holder.patient_name.as_str() {
+        "" => history::joined(&["Outro atendimento", &holder.unit_name]),
+        patient => patient.to_owned(),
+    };
+    let booked = if holder.booked_ms == 0 { String::new() } else { format!("marcado {}", case.at(holder.booked_ms)) };
+    let details = vec![history::joined(&[&case.visit.zone.span(slot.start_ms, slot.end_ms), &booked])];
+    Side { is_confirmed: true, name, details, ..Side::default() }
+}
+
+fn current_side(case: &Case<'_>, current: &v1::Appointment, names: &Directory) -> Side {
+    Side {
+        is_confirmed: true,
+        name: "Como está na agenda".to_owned(),
+        href: format!("/agendamento?id={}", id_text(&current.id)),
+        details: vec![
+            described(case.visit, current, names),
+            format!("última mudança {}", case.at(case.content.current_changed_ms)),
+        ],
+        ..Side::default()
+    }
+}
+
+fn described(visit: &Visit, booking: &v1::Appointment, names: &Directory) -> String {
+    let place = history::place(visit, names, &booking.slot.clone().unwrap_or_default());
+    let state =
+        if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state(booking.state()).0 };
+    history::joined(&[&place, &booking.service, state])
+}
+
+const fn discard(content: &v1::PendingContent) -> Discard {
+    match content.current {
+        Some(_) => Discard {
+            caption: "Manter como está na agenda",
+            consequence: "A mudança feita aqui é descartada, e isso não pode ser desfeito. Avise o paciente do que ficou valendo.",
+        },
+        None => Discard {
+            caption: "Descartar",
+            consequence: "O paciente fica sem este horário, e isso não pode ser desfeito. Avise-o antes, para que ele não venha à toa.",
+        },
+    }
+}
+
+/// The free times nearest to the wanted one.
+async fn suggested_times(visit: &Visit, slot: &v1::Slot, around: &Around) -> Result<Vec<(i64, String)>, Problem> {
+    let wanted_day = visit.zone.day(slot.start_ms);
+    let (wanted, first) = (visit.zone.minute(wanted_day, slot.start_ms), wanted_day.max(visit.zone.today()));
+    let mut times = Vec::new();
+    for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
+        let mut starts = free_starts(visit, slot, day, around).await?;
+        // A block has no slot, and one of another unit is not in this unit's agenda.
+        starts.retain(|start| (day, *start) != (wanted_day, wanted));
+        for start in nearest(starts, wanted, count) {
+            let time: Time = when::clock(start).parse().map_err(|_| Problem::field("hora"))?;
+            let start_ms = visit.zone.instant(day, time)?;
+            times.push((start_ms, visit.zone.short_moment(start_ms)));
+        }
+    }
+    Ok(times)
+}
+
+/// In the order of time.
+fn nearest(mut starts: Vec<i64>, wanted: i64, count: usize) -> Vec<i64> {
+    starts.sort_by_key(|start| start.abs_diff(wanted));
+    starts.truncate(count);
+    starts.sort_unstable();
+    starts
+}
+
+fn next_working_day(day: Date) -> Date {
+    let days = match day.weekday() {
+        Weekday::Friday => 3,
+        Weekday::Saturday => 2,
+        _ => 1,
+    };
+    when::add_days(day, days)
+}
+
+const fn minutes(slot: &v1::Slot) -> i64 {
+    (slot.end_ms - slot.start_ms) / 60_000
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_suggested_times_are_the_nearest_on_either_side() {
+        assert_eq!(super::nearest(vec![480, 840, 960, 990, 1080], 900, 2), [840, 960]);
+    }
+}

@@ -1,0 +1,198 @@
+//! *Pendências*: what a unit did while it was cut off and the network could not apply. A person decides about each item.
+//!
+//! `/pendencias` lists the cards. `/pendencia` has one card with the form for another time, an encaixe or discarding it.
+
+mod booking;
+mod card;
+mod topics;
+
+use super::agenda_view;
+use super::booking::choices::Choices;
+use super::booking::write::typed_slot;
+use super::directory::Directory;
+use super::odd_day::{self, OddDay};
+use super::silent_units::{self, Warning};
+use super::{history, occupancy, words};
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use crate::receipts::Receipt;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::{Method, StatusCode};
+use card::Card;
+use data_encoding::HEXLOWER;
+use plantao_client::identity::Kind::{Clinician, Dpo, Manager, Operator, Reception};
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::PendingTopic::{Chart, File};
+use std::sync::Arc;
+
+const TITLE: &str = "Pendências";
+const CLOSED_OR_GROWN: u32 = 1822;
+
+#[derive(Template)]
+#[template(path = "pending_list.html")]
+struct List<'a> {
+    visit: &'a Visit,
+    receipt: Option<Arc<Receipt>>,
+    cards: Vec<Card>,
+    /// Items that this person cannot decide.
+    for_others: usize,
+    /// Some of those are about a chart that is closed to this professional.
+    has_closed_charts: bool,
+    /// The person's other units that have items.
+    elsewhere: Vec<&'a v1::SessionUnit>,
+    /// The token of the next page; empty on the last one.
+    later: String,
+}
+
+#[derive(Template)]
+#[template(path = "pending_item.html")]
+struct Item<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    card: Card,
+    /// The value of the field `ver` if the card offers that form, and empty otherwise.
+    form: &'a str,
+    directory: Directory,
+    choices: Choices,
+    odd_day: Option<OddDay>,
+    silent: Option<Warning>,
+}
+
+pub(super) async fn list(visit: Visit) -> Answer {
+    let token = HEXLOWER.decode(visit.call.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
+    let found = read(&visit, Bytes::new(), token.into()).await?;
+    let (own, others): (Vec<_>, Vec<_>) = found.items.iter().partition(|item| item.content.is_some());
+    let mut cards = Vec::new();
+    for item in own {
+        cards.push(Card::of(&visit, item).await?);
+    }
+    let is_elsewhere =
+        |unit: &&v1::SessionUnit| unit.pending > 0 && unit.id != visit.unit.id && visit.works_in_a_unit();
+    let page = List {
+        visit: &visit,
+        receipt: agenda_view::receipt(&visit),
+        cards,
+        for_others: others.len(),
+        has_closed_charts: visit.is_clinician() && others.iter().any(|item| matches!(item.topic(), Chart | File)),
+        elsewhere: visit.units.iter().filter(is_elsewhere).collect(),
+        later: HEXLOWER.encode(&found.next_page_token),
+    };
+    visit.page(TITLE, &page)
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    let found = read(&visit, visit.call.fields.id("id")?, Bytes::new()).await?;
+    let Some(item) = found.items.first() else {
+        // After an unknown outcome, the person must still hear that it is unknown.
+        visit.call.problem.get_or_insert_with(closed);
+        return list(visit).await;
+    };
+    let content = item.content.as_ref().ok_or_else(Problem::denied)?;
+    let card = Card::of(&visit, item).await?;
+    let form = card.form(visit.call.fields.get("ver")).filter(|_| visit.works_fully()).unwrap_or_default();
+    let (mut directory, mut choices) = (Directory::default(), Choices::default());
+    let (mut odd_day, mut silent) = (None, None);
+    if form == card::OTHER_TIME {
+        booking::suggest_fields(&mut visit, content);
+        let day = visit.call.fields.parsed("dia").unwrap_or_else(|_| visit.zone.today());
+        directory = Directory::of(&visit).await?;
+        choices = Choices::suggest(&mut visit, &directory, day, &booking::around(content)).await?;
+        odd_day = odd_day::of(&visit, day).filter(|_| visit.call.head.method == Method::POST);
+        silent = Warning::about_form(&visit).await;
+    }
+    let page = Item { visit: &visit, fields: &visit.call.fields, card, form, directory, choices, odd_day, silent };
+    visit.page(TITLE, &page)
+}
+
+pub(super) async fn resolve(mut visit: Visit) -> Answer {
+    let fields = &mut visit.call.fields;
+    // A suggested time fills in the form for another time.
+    if let Ok(start_ms) = fields.parsed::<i64>("inicio") {
+        fields.replace("ver", card::OTHER_TIME);
+        fields.replace("dia", visit.zone.day(start_ms));
+        fields.replace("hora", visit.zone.clock(start_ms));
+    }
+    let only_looks = fields.has("livre") || fields.has("consultar");
+    if only_looks || (fields.get("ver") == card::OTHER_TIME && silent_units::must_ask(&visit).await) {
+        return show(visit).await;
+    }
+    match visit.change_in_network(write(&visit)).await {
+        Err(problem) => {
+            visit.catch_up().await;
+            show(visit.with(problem)).await
+        }
+        done => done,
+    }
+}
+
+/// One audited read. A node of an earlier version has no items.
+async fn read(visit: &Visit, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
+    if !visit.has_any_role(&[Reception, Clinician, Manager, Dpo, Operator]) {
+        return Err(Problem::denied());
+    }
+    let unit_id = if visit.works_in_a_unit() { visit.unit.id.clone() } else { Bytes::new() };
+    let page = Some(v1::Page { size: 0, token });
+    let request = v1::ListPendingRequest { read: Some(LOCAL), unit_id, pending_id, content: true, page };
+    match visit.cluster.list_pending(request).await {
+        Err(error) if error.is_unknown_method() || matches!(error, plantao_client::Error::NotFound(_)) => {
+            Ok(v1::ListPendingResponse::default())
+        }
+        other => Ok(other?),
+    }
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let (pending_id, seen_count) = (fields.id("id")?, fields.parsed("versao")?);
+    let mut request = v1::ResolvePendingRequest { pending_id, seen_count, ..Default::default() };
+    let mut detail = "o que foi decidido já vale em todas as unidades".to_owned();
+    match fields.get("ver") {
+        card::OTHER_TIME => {
+            let day = fields.parsed("dia")?;
+            odd_day::check(visit, day)?;
+            let slot = request.slot.insert(typed_slot(visit, day)?);
+            detail = format!("o novo horário é {}", history::time(visit, slot));
+        }
+        card::ENCAIXE if !fields.has("encaixe") => return Err(Problem::invalid("Falta o motivo do encaixe.")),
+        card::ENCAIXE => {
+            fields.get("encaixe").clone_into(&mut request.encaixe_reason);
+            "o paciente entrou como encaixe".clone_into(&mut detail);
+        }
+        card::DISCARD => {
+            request.discard = true;
+            "tudo fica como já estava confirmado".clone_into(&mut detail);
+        }
+        card::APPLY | card::MERGE => {}
+        _ => return Err(Problem::not_found()),
+    }
+    // Two registrations are often of two units, and a call in one unit's name has no right in the other.
+    let cluster = if fields.get("ver") == card::MERGE { visit.in_whole_network()? } else { visit.cluster.clone() };
+    let during = request.slot.as_ref().map_or(0..0, |slot| slot.start_ms..slot.end_ms);
+    match cluster.resolve_pending(request).await {
+        Ok(_) => {}
+        Err(error) if error.code() == Some(CLOSED_OR_GROWN) => return Err(closed()),
+        Err(error) => return Err(occupancy::explain(visit, error, during).await),
+    }
+    let receipt = Receipt { deed: "Pendência resolvida", detail, ..Receipt::default() };
+    Ok(format!("/pendencias?feito={}", agenda_view::keep_receipt(visit, receipt)?))
+}
+
+fn closed() -> Problem {
+    Problem::new(
+        StatusCode::CONFLICT,
+        "Esta pendência já foi resolvida, ou mudou depois que você abriu.",
+        "Nada foi alterado agora. Veja abaixo o que ainda falta.",
+    )
+}
+
+impl Item<'_> {
+    /// No field of this form takes the cursor: the person reads the card first.
+    #[expect(clippy::unused_self, reason = "the fields of a slot call it, also on the page of a booking")]
+    const fn attributes<'a>(&self, _name: &str, attributes: &'a str) -> &'a str {
+        attributes
+    }
+}

@@ -1,0 +1,251 @@
+//! The cards of the pending items that are no bookings.
+//!
+//! What the network has is read in the person's name. If they may not read it, the card shows only the unit's side.
+
+use super::card::{APPLY, Card, Case, Discard, MERGE, Side};
+use crate::fields::id_text;
+use crate::pages::fhir::Summary;
+use crate::pages::{history, patients, record, words};
+use crate::problem::STALE_VERSION;
+use axum::body::Bytes;
+use plantao_client::patients::called;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{self, MediaType, PendingAction};
+use plantao_text::Lang;
+
+pub(super) async fn patient(case: &Case<'_>) -> Card {
+    let (content, name) = (case.content, case.patient_name());
+    let wanted = content.steps.iter().rev().find_map(|step| step.demographics.clone()).unwrap_or_default();
+    let mut own = side_of(&wanted);
+    own.details.push(case.signature("salvo"));
+    let mut sides = vec![own];
+    sides.extend(registered(case, &content.patient_id).await);
+    sides.extend(registered(case, &content.existing_patient_id).await);
+    let (title, advice) = match case.item.code {
+        STALE_VERSION => {
+            (format!("O cadastro de {name} mudou em dois lugares"), "Confira com o paciente o que vale:".into())
+        }
+        _ => (format!("Uma alteração no cadastro de {name} não entrou"), case.reason()),
+    };
+    let discard = Discard {
+        caption: "Manter o cadastro como está",
+        consequence: "Os dados salvos aqui são descartados, e isso não pode ser desfeito. Anote antes o que quiser aproveitar.",
+    };
+    Card {
+        title,
+        sides,
+        advice,
+        apply: Some((APPLY, "Valem os dados daqui")),
+        discard: Some(discard),
+        ..Card::default()
+    }
+}
+
+pub(super) async fn same_cpf(case: &Case<'_>) -> Card {
+    let mut own = registered(case, &case.content.patient_id).await.unwrap_or_else(|| case.own_side());
+    own.details.push(case.signature("cadastrado"));
+    let mut sides = vec![Side { is_confirmed: false, label: Some("Feito sem internet"), ..own }];
+    let existing = registered(case, &case.content.existing_patient_id).await;
+    sides.extend(existing.map(|side| Side { label: Some("Já existia"), ..side }));
+    let discard = Discard {
+        caption: "São duas pessoas",
+        consequence: "Os dois cadastros continuam separados. Depois, corrija o CPF do cadastro que está errado.",
+    };
+    Card {
+        title: "Dois cadastros com o mesmo CPF".to_owned(),
+        subtitle: "Os dois existem, com os seus horários e prontuários.".to_owned(),
+        sides,
+        advice: "É a mesma pessoa?".to_owned(),
+        apply: Some((MERGE, "Juntar os cadastros")),
+        discard: Some(discard),
+        hint: if case.item.may_apply {
+            ""
+        } else {
+            "Se é a mesma pessoa, peça à gerência que abra Pendências e junte os cadastros."
+        },
+        ..Card::default()
+    }
+}
+
+pub(super) async fn chart(case: &Case<'_>) -> Card {
+    let (content, name) = (case.content, case.patient_name());
+    let first = content.steps.first().cloned().unwrap_or_default();
+    let is_consent = matches!(first.action(), PendingAction::GrantConsent | PendingAction::RevokeConsent);
+    let request = v1::GetRecordRequest { read: Some(LOCAL), record_id: first.object_id, version: 0 };
+    let current = if is_consent { None } else { case.visit.cluster.get_record(request).await.ok() };
+    let authored_ms = current.as_ref().and_then(|found| found.head.as_ref()).map_or(0, |head| head.authored_ms);
+    let own = Side {
+        href: format!("/prontuario?paciente={}", id_text(&content.patient_id)),
+        texts: content.steps.iter().map(|step| written(case, step, authored_ms)).collect(),
+        details: vec![case.signature("salvo")],
+        ..case.own_side()
+    };
+    let mut sides = vec![own];
+    sides.extend(current.and_then(|found| record_side(case, found)));
+    let (title, advice, apply) = match case.item.code {
+        _ if is_consent => {
+            (format!("Uma alteração em um termo de {name} não entrou"), case.reason(), "Aplicar ao termo")
+        }
+        STALE_VERSION => (
+            format!("Um registro de {name} mudou em dois lugares"),
+            "Qual texto vale? Se valer o daqui, o outro fica guardado como versão anterior.".to_owned(),
+            "Vale o que foi feito aqui",
+        ),
+        _ => (format!("Um registro de {name} não entrou no prontuário"), case.reason(), "Pôr no prontuário"),
+    };
+    let discard = Discard {
+        caption: "Descartar",
+        consequence: "O que foi escrito aqui não entra no prontuário, e isso não pode ser desfeito. Copie antes o que quiser aproveitar.",
+    };
+    Card { title, sides, advice, apply: Some((APPLY, apply)), discard: Some(discard), ..Card::default() }
+}
+
+pub(super) async fn file(case: &Case<'_>) -> Card {
+    let Case { visit, item, content } = *case;
+    let file = content.steps.iter().find_map(|step| step.file.clone()).unwrap_or_default();
+    let size = plantao_text::size(Lang::PtBr, file.bytes);
+    let mut own = Side {
+        texts: Vec::from_iter(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty())),
+        details: vec![history::joined(&[&file.name, words::told(&file.kind), &size]), case.signature("salvo")],
+        ..case.own_side()
+    };
+    let request = v1::GetImageRequest { read: Some(LOCAL), image_id: file.id.clone() };
+    if item.node_id != visit.call.sight.node_id {
+        own.details.push("O arquivo só abre no endereço da unidade em que foi salvo.".to_owned());
+    } else if visit.cluster.get_image(request).await.is_ok() {
+        let id = id_text(&file.id);
+        own.download = format!("/arquivo?id={id}");
+        if file.thumbnail {
+            own.picture = format!("/imagem?id={id}&miniatura=1");
+        }
+    }
+    let what = if file.media_type() == MediaType::Document { "Um documento" } else { "Uma foto" };
+    let whose =
+        if content.patient_id.is_empty() { "da unidade".to_owned() } else { format!("de {}", case.patient_name()) };
+    let discard = Discard { caption: "Descartar", consequence: "O arquivo é apagado, e isso não pode ser desfeito." };
+    let hint = match (item.may_apply, item.may_discard) {
+        (true, false) => {
+            "O arquivo só entra depois que o paciente assinar um novo termo. Só o encarregado de dados pode descartá-lo."
+        }
+        (false, true) => "Se o paciente assinar um novo termo, um profissional de saúde pode guardar o arquivo.",
+        _ => "",
+    };
+    Card {
+        title: format!("{what} {whose} ainda está em um só computador"),
+        sides: vec![own],
+        advice: case.reason(),
+        apply: Some((APPLY, "Guardar o arquivo")),
+        discard: Some(discard),
+        hint,
+        ..Card::default()
+    }
+}
+
+pub(super) async fn access(case: &Case<'_>) -> Card {
+    let id = case.content.steps.first().map(|step| step.object_id.clone()).unwrap_or_default();
+    let everybody =
+        case.visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await.unwrap_or_default();
+    let name = everybody.people.into_iter().find(|one| one.id == id).map_or("uma pessoa".to_owned(), |one| one.name);
+    let discard =
+        Discard { caption: "Manter o acesso", consequence: "A pessoa continua podendo entrar, também nesta unidade." };
+    Card {
+        title: format!("O acesso de {name} ainda não foi encerrado"),
+        subtitle: case.signature("encerrado"),
+        advice: case.reason(),
+        apply: Some((APPLY, "Encerrar o acesso")),
+        discard: Some(discard),
+        ..Card::default()
+    }
+}
+
+pub(super) fn review(case: &Case<'_>) -> Card {
+    let entered = match case.item.count {
+        1 => "Uma alteração entrou".to_owned(),
+        count => format!("{count} alterações entraram"),
+    };
+    let changes = format!("/mudancas?dia={}", case.visit.zone.day(case.item.made_ms));
+    Card {
+        title: format!("{} trabalhou sem internet e já não tem esse acesso", case.author()),
+        subtitle: period(case),
+        advice: format!("{entered} em nome dessa pessoa. Confira se está tudo certo."),
+        link: case.visit.offers("/pacientes").then_some((changes, "Ver o que foi feito")),
+        apply: Some((APPLY, "Marcar como revisado")),
+        ..Card::default()
+    }
+}
+
+pub(super) fn lost(case: &Case<'_>) -> Card {
+    Card {
+        title: "Parte do trabalho feito sem internet pode ter se perdido".to_owned(),
+        subtitle: period(case),
+        advice:
+            "O computador da unidade foi trocado, ou um arquivo dele se danificou. Pergunte à TI se o disco foi salvo, \
+                 e confira com a equipe a agenda e os prontuários desse período."
+                .to_owned(),
+        apply: Some((APPLY, "Marcar como conferido")),
+        ..Card::default()
+    }
+}
+
+/// A topic of a later version.
+pub(super) fn unknown(case: &Case<'_>) -> Card {
+    let advice = "Peça à TI que atualize esta página.".to_owned();
+    Card { title: "Uma pendência de um tipo novo".to_owned(), subtitle: period(case), advice, ..Card::default() }
+}
+
+fn period(case: &Case<'_>) -> String {
+    let [first, last] = [case.item.made_ms, case.item.last_made_ms].map(|ms| case.visit.zone.short_moment(ms));
+    if first == last { first } else { format!("de {first} a {last}") }
+}
+
+fn side_of(who: &v1::Demographics) -> Side {
+    let labelled = |label: &str, value: String| if value.is_empty() { value } else { format!("{label} {value}") };
+    let civil_name = if who.name == called(who) { String::new() } else { who.name.clone() };
+    let about = history::joined(&[
+        &labelled("Nome civil:", civil_name),
+        &labelled("Nascimento:", words::birth_date(who)),
+        &labelled("CPF", words::cpf(&who.cpf)),
+        &who.email,
+    ]);
+    Side { name: called(who).to_owned(), phones: who.phones.clone(), texts: vec![about], ..Side::default() }
+}
+
+/// `None` for an empty id too.
+async fn registered(case: &Case<'_>, id: &Bytes) -> Option<Side> {
+    if id.is_empty() {
+        return None;
+    }
+    let found = patients::registration(case.visit, id.clone(), 0).await.ok()?;
+    Some(Side { is_confirmed: true, href: format!("/paciente?id={}", found.id), ..side_of(&found.own()) })
+}
+
+fn record_side(case: &Case<'_>, found: v1::GetRecordResponse) -> Option<Side> {
+    let head = found.head?;
+    let state = if head.withdrawn { "Retirado do prontuário" } else { "" };
+    let signature = format!("salvo {}, por {}", case.at(head.written_ms), record::author(&found.author_name));
+    Some(Side {
+        is_confirmed: true,
+        name: "Como está no prontuário".to_owned(),
+        href: format!("/registro?id={}", id_text(&head.id)),
+        texts: vec![text_of(&Summary::of(&head.kind, &found.document, head.authored_ms, &case.visit.zone))],
+        details: vec![history::joined(&[state, &signature, &found.reason])],
+        ..Side::default()
+    })
+}
+
+/// What one request wrote, or did. The text leaves out the record's own time, `authored_ms`, as the other side does.
+fn written(case: &Case<'_>, step: &v1::PendingStep, authored_ms: i64) -> String {
+    let text = match step.action() {
+        PendingAction::WithdrawRecord => "Retirada do prontuário, ou devolução a ele.".to_owned(),
+        PendingAction::RevokeConsent => "Revogação do termo.".to_owned(),
+        _ => text_of(&Summary::of(&step.kind, &step.document, authored_ms, &case.visit.zone)),
+    };
+    if step.reason.is_empty() { text } else { format!("{text}\nMotivo: {}", step.reason) }
+}
+
+fn text_of(summary: &Summary) -> String {
+    let facts = summary.facts.iter().map(|fact| fact.lead() + &fact.value);
+    let files = summary.files.iter().map(|file| format!("{} ({})", file.title, file.about()));
+    let lines = [summary.title.clone(), summary.states.join(", ")].into_iter().chain(facts).chain(files);
+    lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,50 @@
+//! A unit that is cut off may have given a time away, so a form warns before it books there. It never refuses.
+//!
+//! The field `ciente` names the professional about whom the form has warned. A sender that leaves the field out is a script,
+//! which could not answer a question.
+
+use crate::visit::Visit;
+use askama::Template;
+use plantao_proto::public::v1;
+
+#[derive(Template)]
+#[template(path = "silent_units.html")]
+pub(super) struct Warning {
+    /// "Unidade Jardins está sem contato desde 4 dez, 10:00."
+    lines: Vec<String>,
+}
+
+impl Warning {
+    pub(super) async fn about(visit: &Visit, slot: v1::Slot) -> Option<Self> {
+        // To a unit that is cut off, all others are silent, and its pages say so already.
+        if !visit.works_fully() {
+            return None;
+        }
+        // An older node does not know the question. No failure of it may stand in the way of a booking.
+        let silent = visit.cluster.find_silent_units(v1::FindSilentUnitsRequest { slot: Some(slot) }).await.ok()?;
+        let line = |unit: &v1::SilentUnit| match unit.since_ms {
+            0 => format!("{} está sem contato.", unit.name),
+            since_ms => format!("{} está sem contato desde {}.", unit.name, visit.zone.short_moment(since_ms)),
+        };
+        let lines: Vec<String> = silent.units.iter().map(line).collect();
+        (!lines.is_empty()).then_some(Self { lines })
+    }
+
+    /// About the professional that the form has now.
+    pub(super) async fn about_form(visit: &Visit) -> Option<Self> {
+        let fields = &visit.call.fields;
+        // The answer does not depend on the time, which a new form does not have yet.
+        let start_ms = visit.zone.typed(fields, "dia", "hora").unwrap_or_else(|_| crate::when::now_ms());
+        let (practitioner_id, room_id) = (fields.id("profissional").ok()?, fields.id("sala").ok()?);
+        let unit_id = visit.unit.id.clone();
+        Self::about(visit, v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms: start_ms + 60_000 }).await
+    }
+}
+
+/// Whether the form must come back with a warning that the person has not seen yet.
+pub(super) async fn must_ask(visit: &Visit) -> bool {
+    let fields = &visit.call.fields;
+    fields.has("ciente")
+        && fields.get("ciente") != fields.get("profissional")
+        && Warning::about_form(visit).await.is_some()
+}

@@ -1,0 +1,104 @@
+//! What pages know of the network. The monitor keeps it up to date.
+
+use crate::standing::Standing;
+use crate::when;
+use plantao_client::Cluster;
+use plantao_client::config::Ports;
+use plantao_proto::public::v1::{BackupDisk, OutboxCondition};
+use std::collections::BTreeMap;
+
+#[derive(Clone)]
+pub(crate) struct Sight {
+    pub(crate) standing: Standing,
+    pub(crate) since_ms: i64,
+    /// Up to when the node's data is complete.
+    pub(crate) data_ms: i64,
+    pub(crate) name: String,
+    pub(crate) contact: String,
+    pub(crate) other_page: Option<String>,
+    pub(crate) other_units: Vec<Ports>,
+    /// At the computer of this unit, whichever node answers the pages.
+    pub(crate) disk: BackupDisk,
+    /// Of the node that answers the pages. `None` if it never takes provisional work.
+    pub(crate) outbox: Option<OutboxCondition>,
+    pub(crate) node_id: u64,
+    /// The own node comes first.
+    pub(crate) nodes: Cluster,
+    /// The place in `nodes` of the one that answers the pages.
+    pub(crate) best: usize,
+    /// Counts changes for each unit; the empty id counts those that concern all.
+    pub(crate) changes: BTreeMap<Vec<u8>, u64>,
+}
+
+impl Sight {
+    /// Its calls accept provisional work. They do not fail over from a node with such work, because no other node knows it.
+    pub(crate) fn cluster(&self) -> Cluster {
+        let nodes = self.nodes.spread(self.best).accepting_provisional();
+        if self.best != 0 || (self.standing != Standing::Provisional && self.waiting() == 0) {
+            return nodes;
+        }
+        let own = nodes.addresses().first().and_then(|address| nodes.only(address));
+        own.unwrap_or(nodes)
+    }
+
+    /// Whether the changes that need the network can be made too.
+    pub(crate) fn works_fully(&self) -> bool {
+        self.standing == Standing::Works
+    }
+
+    /// Whether people without a session can get one.
+    pub(crate) fn signs_in(&self) -> bool {
+        self.works_fully() || self.outbox.as_ref().is_some_and(|outbox| outbox.signs_in)
+    }
+
+    /// How many changes exist only on the node.
+    pub(crate) fn waiting(&self) -> u32 {
+        self.outbox.as_ref().map_or(0, waiting_in)
+    }
+
+    /// Whether the network has decided about all that was saved provisionally.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.works_fully() && self.waiting() == 0
+    }
+
+    pub(crate) fn outbox_of(&self, unit: &[u8]) -> Option<&OutboxCondition> {
+        self.outbox.as_ref().filter(|outbox| outbox.unit_id == unit)
+    }
+
+    /// A node takes provisional work only of its own unit.
+    pub(crate) fn standing_in(&self, unit: &[u8]) -> Standing {
+        match self.standing {
+            Standing::Provisional if self.outbox_of(unit).is_none() => Standing::CutOff,
+            standing => standing,
+        }
+    }
+
+    /// The sentence below the standing's word.
+    pub(crate) fn meaning(&self) -> &'static str {
+        match self.outbox.as_ref().filter(|_| self.standing == Standing::CutOff && self.best == 0) {
+            Some(outbox) if outbox.cut_off_since_ms == 0 => {
+                "Sem contato com as outras unidades. Se continuar assim, você poderá trabalhar em modo provisório em instantes."
+            }
+            Some(outbox) if outbox.signs_in => {
+                "Sem contato com as outras unidades, e este computador não consegue guardar mais alterações. \
+                 Anote as mudanças em papel e avise a TI."
+            }
+            _ => self.standing.meaning(),
+        }
+    }
+
+    /// Differs whenever an open page of this unit is outdated.
+    pub(crate) fn version(&self, unit: Option<&[u8]>) -> String {
+        let changes: u64 = unit.into_iter().flat_map(|unit| [unit, &[]]).filter_map(|id| self.changes.get(id)).sum();
+        // "For 3 min" ages too, but an agenda that works shows no such words.
+        let works = matches!(self.standing, Standing::Works | Standing::Provisional);
+        let minutes = if unit.is_some() && works { 0 } else { (when::now_ms() - self.since_ms) / 60_000 };
+        let disk = if unit.is_some() { 0 } else { i32::from(self.disk) };
+        let forecast = self.outbox.as_ref().filter(|_| self.waiting() > 0).map_or(0, |outbox| outbox.revision);
+        format!("{}-{changes}-{minutes}-{disk}-{}-{forecast}", self.since_ms, self.waiting())
+    }
+}
+
+pub(crate) const fn waiting_in(outbox: &OutboxCondition) -> u32 {
+    outbox.requests.saturating_add(outbox.files)
+}
