@@ -260,7 +260,7 @@ await desk.goBack();
 await click(desk, "Mais");
 await inspect(desk, "agenda-mais");
 
-// A form that is sent without a majority comes back with what was typed.
+// This network has provisional work turned off. A form that is sent without a majority comes back with what was typed.
 for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
 await until(async () => (await read("/agenda")).includes("Só consulta"));
 const unsent = await julia.post("/agendamento", booking(helena, { hora: "18:15", servico: "Drenagem" }), 503);

@@ -172,7 +172,7 @@ await until(async () => (await shared.locator("[name=nome]").count()) === 1 && (
 assert.equal((await shared.evaluate("Object.keys(sessionStorage).join()")).includes("evolucao"), false, "a saved note leaves no draft");
 server.kill("SIGKILL");
 
-// Without a majority a note is refused and stays. It is saved when the majority is back.
+// With provisional work turned off and no majority, a note is refused and stays. It is saved when the majority is back.
 const room = await signIn("centro", "eduardo", { viewport: { width: 1366, height: 768 } });
 await room.goto(origin("centro") + chart);
 await fill(room, { texto: "Escrita sem conexão." });

@@ -1,9 +1,9 @@
-// Chromium, which trusts only the units' own roots and reaches only this computer, and what a person does in it.
+// Chromium, which trusts only the units' own roots and reaches only this computer or its namespaces, and what a person does in it.
 
 import assert from "node:assert/strict";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
-import { PASSWORD, origin, run, until } from "./clinic.js";
+import { PASSWORD, origin, run, until, world } from "./clinic.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -15,7 +15,7 @@ for (const unit of ["centro", "jardins"]) run(`certutil -d sql:.pki/nssdb -A -t 
 export const browser = await require("playwright-core").chromium.launch({
   executablePath: run("command -v chromium").trim(),
   env: { ...process.env, HOME: process.cwd(), LANGUAGE: "pt_BR" },
-  args: ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"],
+  args: ["--no-proxy-server", `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${world.namespace ? "10.0.0.*" : "127.*"}`],
 });
 
 /** Each page has cookies of its own. @param {string} address @param {import("playwright-core").BrowserContextOptions} options */
@@ -43,6 +43,14 @@ export async function fill(page, fields) {
 export async function submit(page, button, fields = {}) {
   await fill(page, fields);
   await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: button, exact: true }).click()]);
+}
+
+/** Books while a node is dead, so that the form may warn at any moment. @param {Page} page @param {Record<string, string>} fields */
+export async function bookAnyway(page, fields) {
+  await fill(page, fields);
+  const button = page.getByRole("button", { name: /^Agendar/ });
+  await Promise.all([page.waitForEvent("load"), button.click()]);
+  if (await find(page, "Agendar mesmo assim").isVisible()) await submit(page, "Agendar mesmo assim");
 }
 
 /** @param {string} unit @param {string} usuario @param {import("playwright-core").BrowserContextOptions} options */

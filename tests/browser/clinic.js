@@ -65,7 +65,8 @@ export class Client {
   key = "";
   /** @type {string[]} */
   recovery = [];
-  localAddress = `127.0.1.${++computers}`;
+  /** In a network namespace, this computer has one address. */
+  localAddress = world.namespace ? undefined : `127.0.1.${++computers}`;
 
   /** @param {string} unit */
   constructor(unit, base = origin(unit), root = "web/raiz.crt") {

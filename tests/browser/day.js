@@ -1,7 +1,7 @@
 // A day at the desk, in Chromium, which trusts only the units' own roots. PLANTAO_SCREENSHOTS names a directory for pictures.
 
 import assert from "node:assert/strict";
-import { browser, click, find, open, require, sees, submit } from "./chromium.js";
+import { bookAnyway, browser, click, find, open, require, sees, submit } from "./chromium.js";
 import { Client, DAY, HOSTILE, PASSWORD, chart, clock, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
 
 const pictures = process.env.PLANTAO_SCREENSHOTS;
@@ -145,27 +145,29 @@ for (const [address, expected] of Object.entries({ [agenda("centro")]: 100, [`${
 run("plantao switchover --to centro --reason teste --yes");
 await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}&profissional=${all[0].profissional}`);
 process.kill(world.nodes.centro, "SIGKILL");
-await submit(manager, "Agendar", { hora: "15:00" });
+await bookAnyway(manager, { hora: "15:00" });
 await sees(desk, "15:00–15:30");
 
-// The last other node falls silent.
+// The last other node falls silent. Jardins soon works provisionally, and a desk of Centro still only reads there.
 process.kill(world.nodes.cofre, "SIGSTOP");
 within("SÓ CONSULTA", await sees(wall, "SÓ CONSULTA"), 5_000);
 await sees(desk, /Só consulta. Dados de \d\d:\d\d/);
+await sees(wall, "PODE TRABALHAR, PROVISÓRIO");
+await sees(desk, "só salva o trabalho da unidade em que ele fica");
 await desk.click("header summary");
 await submit(desk, "Trocar de pessoa");
 await submit(desk, "Continuar", { senha: PASSWORD });
 await desk.goto(agenda("jardins"));
 assert(!(await find(desk, /^Agendar$/).isVisible()));
 await inspect(desk, "agenda-so-consulta");
-await inspect(wall, "so-consulta");
+await inspect(wall, "provisorio");
 await desk.emulateMedia({ media: "print" });
 const paper = await desk.innerText("body");
 assert(["(11) 97777-1234", "(11) 95555-4444", HOSTILE].every((text) => paper.includes(text)) && !paper.includes("\u202e"), paper);
 await desk.pdf({ format: "A4", path: pictures && `${pictures}/dia.pdf` });
 
 process.kill(world.nodes.cofre, "SIGCONT");
-within("PODE TRABALHAR", await sees(wall, "PODE TRABALHAR"), 5_000);
+within("PODE TRABALHAR", await sees(wall, /^PODE TRABALHAR$/), 5_000);
 run("plantao person end julia --yes");
 await desk.waitForURL(/entrar/);
 process.kill(world.nodes.jardins, "SIGKILL");

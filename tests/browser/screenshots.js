@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { browser, click, fill, find, open, sees, submit } from "./chromium.js";
-import { Client, PASSWORD, code, managersLink, origin, run, seats, software, world } from "./clinic.js";
+import { Client, PASSWORD, code, managersLink, origin, run, seats, software, until, world } from "./clinic.js";
 
 /** @typedef {import("./chromium.js").Page} Page */
 /** @typedef {{width: number, height: number}} Size */
@@ -247,23 +247,38 @@ run("plantao drill run deletion");
 await click(manager, "Proteção");
 await picture(manager, "protecao", SIZES.list, [/pedem? atenção/, "Cópias (regra 3-2-1)", "Backup fora da rede", "Os dados voltaram"]);
 
-// The unit loses the others. The demo would restart a node that is killed, but not one that is frozen.
+// The unit loses its internet, and reception books all the same.
+const [{ sala }] = seats("jardins", ["Helena Almeida"]);
+const afar = await open(`${origin("jardins")}/entrar`);
+await submit(afar, "Entrar", { usuario: "renata", senha: PASSWORD, codigo: recoveryCodes[2] });
 await desk.goto(agenda);
-for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
+run(world.cut);
 await picture(wall, "so-consulta", SIZES.wall, ["SÓ CONSULTA", "Sem contato com as outras unidades"]);
-await sees(desk, "Só consulta. Dados de");
-await chooseInMenu(desk, "Trocar de pessoa");
-await sees(desk, "só entra quem já entrou neste navegador nas últimas 24 horas");
-await submit(desk, "Continuar", { senha: DEMO_PASSWORD });
-await desk.goto(agenda);
-await picture(desk, "agenda-so-consulta", SIZES.agendaTop, [/Só consulta. Dados de \d\d:\d\d/, "Imprimir", "Helena Dias"]);
-assert(!(await find(desk, /^(Agendar|Bloquear)$/).isVisible()), "a unit that is cut off offers no booking");
+await sees(wall, "PODE TRABALHAR, PROVISÓRIO");
+await julia.book(await register(julia, "Caio Almeida", 40), columns[3], "10:30", { dia, servico: "Limpeza de pele" });
+await julia.book(patients["Sérgio Valente"], columns[2], "13:00", { dia, servico: "Retorno" });
+await picture(wall, "provisorio", { ...SIZES.wall, height: 600 }, ["PODE TRABALHAR, PROVISÓRIO", "Alterações salvas só nesta unidade: 3"]);
+await sees(desk, "Caio Almeida");
+await desk.setViewportSize(SIZES.agenda);
+await desk.evaluate("document.querySelector('.grid').scrollTop = 0");
+await picture(desk, "agenda-provisoria", SIZES.agenda, ["Sem internet desde", "3 alterações estão salvas só nesta unidade", "a confirmar"]);
 await desk.emulateMedia({ media: "print" });
 await desk.evaluate("document.body.style.padding = '1cm'");
 await picture(desk, "agenda-impressa", SIZES.paper, ["destrua após o uso", "(11) 95555-0101"]);
+await desk.emulateMedia({ media: "screen" });
 
-// Its own node stops, and then its page.
-process.kill(world.nodes.centro, "SIGSTOP");
+// The other unit is warned, and takes the same professional and time. The internet returns.
+const same = new URLSearchParams({ paciente: patients["Helena Dias"], dia, hora: "10:30", ...columns[3], sala, unidade: "jardins" });
+await until(async () => (await afar.goto(`${origin("jardins")}/agendamento?${same}`)) && find(afar, "está sem contato").isVisible());
+await picture(afar, "unidade-sem-contato", SIZES.form, ["Unidade Centro está sem contato", "Agendar mesmo assim"]);
+await submit(afar, "Agendar mesmo assim");
+run(world.mend);
+await sees(desk, "Pendências · 1");
+await desk.goto(`${centro}/pendencias`);
+await picture(desk, "pendencias", SIZES.list, ["2 de 3 alterações foram confirmadas", "Dois pacientes no mesmo horário", "Outro horário…", "Descartar…"]);
+
+// All nodes stop, and then the page. The demo would restart a node that is killed, but not one that is frozen.
+for (const node of ["centro", "jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
 await picture(wall, "ligue-para-a-ti", SIZES.wall, ["LIGUE PARA A TI", CONTACT, "Outra unidade"]);
 process.kill(world.pages.centro, "SIGSTOP");
 await picture(wall, "sem-informacao", SIZES.wall, ["Este endereço parou de responder", "Tente outra unidade"]);

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { audit, browser, click, fill, find, sees, signIn, submit } from "./chromium.js";
+import { audit, bookAnyway, browser, click, fill, find, sees, signIn, submit } from "./chromium.js";
 import { Client, managersLink, origin, run, until, world } from "./clinic.js";
 
 const PDF = Buffer.from("%PDF-1.4\n1 0 obj <<>> endobj\ntrailer <<>>\n%%EOF\n");
@@ -112,7 +112,7 @@ async function play(size, name, hora, leader) {
   await sees(room, "Documento guardado em dois locais");
   await tab(room, "Prontuário");
   await link(room, "Agendar retorno");
-  await submit(room, "Agendar", { dia: day(21), hora, servico: "Retorno" });
+  await bookAnyway(room, { dia: day(21), hora, servico: "Retorno" });
   await sees(room, `Agendado: ${name}`);
 
   // Reception cancels the return visit by mistake.

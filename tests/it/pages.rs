@@ -4,18 +4,43 @@ use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};
 use crate::machine::skip;
 
-#[expect(clippy::print_stdout, reason = "a scene prints its figures")]
-fn play(scene: &str, needs: &str) {
-    if Site::new().spawn(OFFICE, &format!("hash {needs}")).end().0 != 0 {
-        return skip(&format!("it needs {needs}; `.ci/run browser test` installs them"));
+pub(crate) const BROWSER: &str = "node chromium certutil playwright-core";
+
+/// Says so if the test is skipped.
+pub(crate) fn has_tools(needs: &str) -> bool {
+    let has_all = Site::new().spawn(OFFICE, &format!("hash {needs}")).end().0 == 0;
+    if !has_all {
+        skip(&format!("it needs {needs}; `.ci/run browser test` installs them"));
     }
-    let mut site = Site::installed();
-    let world = serde_json::json!({
+    has_all
+}
+
+fn play(scene: &str, needs: &str) {
+    if has_tools(needs) {
+        play_on(Site::installed(), scene, serde_json::json!({}));
+    }
+}
+
+/// For a scene that ends with a unit which only reads.
+fn play_without_provisional_work(scene: &str) {
+    if has_tools(BROWSER) {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_OUTBOX_ACCEPT_FOR", "0s".into())];
+        site.follow(include_str!("../../docs/operations/instalar.md"));
+        play_on(site, scene, serde_json::json!({}));
+    }
+}
+
+/// `more` adds to the scene's `world.json`.
+#[expect(clippy::print_stdout, reason = "a scene prints its figures")]
+pub(crate) fn play_on(mut site: Site, scene: &str, more: serde_json::Value) {
+    let mut world = serde_json::json!({
         "software": program(&site, "software", "--role integration").replace(" --timeout 5", ""),
         "hosts": {"centro": site.address("centro"), "jardins": site.address("jardins")},
         "nodes": site.nodes,
         "pages": {"centro": site.pages[0], "jardins": site.pages[1]},
     });
+    world.as_object_mut().unwrap().extend(serde_json::from_value::<serde_json::Map<_, _>>(more).unwrap());
     std::fs::write(site.path(OFFICE).join("world.json"), world.to_string()).unwrap();
     let script = crate::tidy::root().join("tests/browser").join(scene);
     let mut playing = site.spawn(OFFICE, &format!("timeout 600 node '{}'", script.display()));
@@ -25,7 +50,7 @@ fn play(scene: &str, needs: &str) {
 
 #[test]
 fn a_browser_works_through_a_failover_and_prints_when_it_is_cut_off() {
-    play("day.js", "node chromium certutil playwright-core");
+    play("day.js", BROWSER);
 }
 
 #[test]
@@ -35,17 +60,17 @@ fn a_browser_adds_photographs_consents_and_documents_and_twenty_phones_fit_in_me
 
 #[test]
 fn a_whole_day_needs_no_terminal_while_the_leader_is_killed_twice() {
-    play("workday.js", "node chromium certutil playwright-core");
+    play("workday.js", BROWSER);
 }
 
 #[test]
 fn a_chart_hides_nothing_and_loses_no_typed_text() {
-    play("chart.js", "node chromium certutil playwright-core");
+    play_without_provisional_work("chart.js");
 }
 
 #[test]
 fn each_change_of_the_agenda_is_confirmed_and_can_be_undone() {
-    play("agenda.js", "node chromium certutil playwright-core");
+    play_without_provisional_work("agenda.js");
 }
 
 #[test]
@@ -72,7 +97,7 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
 
 #[test]
 fn a_manager_keeps_units_rooms_and_people_up_to_date() {
-    play("upkeep.js", "node chromium certutil playwright-core");
+    play("upkeep.js", BROWSER);
 }
 
 #[test]

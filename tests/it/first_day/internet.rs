@@ -15,6 +15,9 @@ pub(crate) const PRIVATE: &str = "192.168.0.10";
 /// What stands before the number of a machine that has only IPv6.
 pub(crate) const IPV6: &str = "2001:db8::";
 
+/// The same for a machine in the clinic's VPN, as the manual numbers them.
+pub(crate) const VPN: &str = "10.0.0.";
+
 pub(crate) struct Internet {
     prefix: String,
     namespaces: Vec<String>,
@@ -51,6 +54,24 @@ impl Internet {
     /// A machine with the address 2001:db8::`host`, and no other.
     pub(crate) fn only_ipv6(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
+    }
+
+    /// A machine with the address 10.0.0.`host`, which pages count as inside the clinic.
+    pub(crate) fn private(&mut self, machine: &str, host: u8) {
+        self.connect(machine, host, format!("{VPN}{host}"), "/24 dev wan");
+    }
+
+    /// For a scene: the command that drops all IPv4 packets between `machine` and `others`, and the one that ends this.
+    pub(crate) fn commands_that_cut(&self, machine: &str, others: &[&str]) -> [String; 2] {
+        let addresses = others.iter().map(|other| self.address(other)).collect::<Vec<_>>().join(", ");
+        let table = format!(
+            "table inet cut {{
+                 chain arriving {{ type filter hook prerouting priority 0; ip saddr {{ {addresses} }} drop; }}
+                 chain leaving {{ type filter hook postrouting priority 0; ip daddr {{ {addresses} }} drop; }}
+             }}"
+        );
+        [table.as_str(), "delete table inet cut"]
+            .map(|rules| format!("ip netns exec {} nft '{rules}'", self.namespace(machine)))
     }
 
     /// Nothing from `sender` arrives at `receiver` any more.

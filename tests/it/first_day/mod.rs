@@ -1,6 +1,7 @@
 //! A network that was installed as the manual says, and what happens to it afterwards.
 
 mod bad_days;
+mod cut_off;
 mod half_cut;
 mod internet;
 mod nat;
@@ -54,6 +55,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
         site.run("notebook", "plantao context setup 10.0.0.3 --dir /media/autoridade --timeout 2 --name notebook");
     assert!(access.contains("vale 30 dias"), "{access}");
     site.follow(include_str!("../../../docs/operations/maioria-perdida.md"));
+    site.until(OFFICE, "plantao pending --unit centro", 0, "possível perda");
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
     site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");

@@ -1,6 +1,6 @@
 //! Machines that are directories with a loopback address or a network namespace each, and a reader that follows a page of the manual on them.
 
-use super::internet::{IPV6, Internet};
+use super::internet::{IPV6, Internet, VPN};
 use crate::world::{PROGRAM, TOOL};
 use plantao_tests::wait::PATIENCE;
 use rustix::process::{Pid, Signal, kill_process};
@@ -107,6 +107,12 @@ impl Site {
     pub(super) fn on(internet: Internet) -> Self {
         let mut site = Self::new();
         (site.internet, site.subnet) = (Some(internet), IPV6.to_owned());
+        site
+    }
+
+    pub(super) fn on_private(internet: Internet) -> Self {
+        let mut site = Self::on(internet);
+        VPN.clone_into(&mut site.subnet);
         site
     }
 

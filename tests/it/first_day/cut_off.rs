@@ -1,0 +1,21 @@
+//! The internet of one unit fails while people work on its page. The scene is `tests/browser/cut_off.js`.
+
+use super::OFFICE;
+use super::internet::Internet;
+use super::site::Site;
+use crate::machine::skip;
+use crate::pages::{BROWSER, has_tools, play_on};
+
+#[test]
+fn a_unit_without_internet_keeps_working_in_a_browser_and_people_resolve_its_conflicts() {
+    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
+    if !has_tools(BROWSER) {
+        return;
+    }
+    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, machine)| internet.private(machine, host));
+    let [cut, mend] = internet.commands_that_cut("jardins", &["centro", "cofre"]);
+    let more = serde_json::json!({"cut": cut, "mend": mend, "namespace": internet.namespace("jardins")});
+    let mut site = Site::on_private(internet);
+    site.follow(include_str!("../../../docs/operations/instalar.md"));
+    play_on(site, "cut_off.js", more);
+}
