@@ -69,6 +69,8 @@ cat >world.json <<END
   "wall": "$(address centro http)",
   "nodes": {"centro": $(node_pid centro), "jardins": $(node_pid jardins), "cofre": $(node_pid cofre)},
   "pages": {"centro": $(pgrep -P "$demo" -f /nodes/centro/web)},
+  "cut": "touch '$work/network/sem-internet/centro'",
+  "mend": "rm '$work/network/sem-internet/centro'",
   "pictures": "$work/pictures"
 }
 END
