@@ -17,6 +17,7 @@ use crate::storage::wal::Salvage;
 use crate::storage::watermark::Watermark;
 use anyhow::Context;
 use plantao_domain::{ClusterId, LogId, Overlay, apply, codec};
+use plantao_node_store::outbox::Name;
 use std::sync::Arc;
 
 pub(super) struct NodeDirectory {
@@ -54,6 +55,16 @@ impl NodeDirectory {
         };
         let state = rebuild::open(&options, &snapshots).context("the state cannot be opened")?.store;
         Ok(Self { cluster: identity.cluster, state, data, seal, _lock: lock, _owner: keep_owner })
+    }
+
+    /// Provisional work and refused files, which exist only in this directory.
+    pub(super) fn waiting_requests(&self) -> anyhow::Result<usize> {
+        let files = match std::fs::read_dir(self.data.outbox()) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
+            files => files.context("the outbox cannot be read")?,
+        };
+        let names = files.flatten().filter_map(|file| Name::parse(file.file_name().to_str()?));
+        Ok(names.filter(|name| matches!(name, Name::Request { .. })).count())
     }
 
     /// The rows on disk may be older than the log: what is certainly committed is applied on top, in memory.

@@ -180,27 +180,30 @@ fn concept(system: &str, code: &str) -> Value {
     json!({ "coding": [{ "system": system, "code": code }] })
 }
 
-/// From the row alone: the signed document knows nothing of a revocation.
-pub(super) fn consent(id: &str, row: &ConsentRow) -> Value {
-    let code = |purpose: &Purpose| match purpose {
+pub(super) const fn purpose_code(purpose: &Purpose) -> &'static str {
+    match purpose {
         Purpose::Treatment => "treatment",
         Purpose::ClinicalImages => "clinical-images",
         Purpose::Sharing => "sharing",
         Purpose::Research => "research",
         Purpose::Marketing => "marketing",
-    };
+    }
+}
+
+/// From the row alone: the signed document knows nothing of a revocation.
+pub(super) fn consent(id: &str, row: &ConsentRow) -> Value {
     let mut period = json!({ "start": time(row.valid_from) });
     if let Some(end) = row.revoked_at.into_iter().chain(row.valid_until).min() {
         // A consent may be revoked before it begins, and no period ends before its start.
         period["end"] = time(end.max(row.valid_from)).into();
     }
     let purposes: Vec<Value> =
-        row.purposes.iter().map(|purpose| json!({ "system": PURPOSE_SYSTEM, "code": code(purpose) })).collect();
+        row.purposes.iter().map(|purpose| json!({ "system": PURPOSE_SYSTEM, "code": purpose_code(purpose) })).collect();
     let scope = [Purpose::Treatment, Purpose::Research].iter().find(|purpose| row.purposes.contains(purpose));
     let fields = json!({
         "status": if row.revoked_at.is_some() { "inactive" } else { "active" },
         "patient": reference("Patient", row.patient),
-        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", code)),
+        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
         "category": [concept("http://loinc.org", "59284-0")],
         // The outermost provision has no type in R4: this rule says that it permits.
         "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),

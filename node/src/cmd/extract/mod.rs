@@ -95,6 +95,13 @@ impl Extract {
                 tail.uncertain
             )?;
         }
+        let waiting = node.waiting_requests()?;
+        if waiting > 0 {
+            writeln!(
+                out,
+                "{waiting} requests in this node's outbox are left out: deliver them with plantao outbox import"
+            )?;
+        }
         // No damage: a node of a large network holds a share of the images.
         absent.iter().try_for_each(|image| writeln!(out, "not on this node: {image}"))?;
         self.report_loss(tail.gap.into_iter().collect())
@@ -124,6 +131,13 @@ impl Extract {
         writeln!(out, "{documents} documents written to {}\n{counts}", self.out.display())?;
         if found.erased_patients > 0 {
             writeln!(out, "{} patients have no key and are left out", found.erased_patients)?;
+        }
+        if found.pending_items > 0 {
+            writeln!(
+                out,
+                "{} open pending items are in pending.ndjson, and in no chart or agenda",
+                found.pending_items
+            )?;
         }
         Ok(found.incomplete_images.iter().map(|image| format!("image {image}")).collect())
     }

@@ -1,6 +1,7 @@
 //! Every item of a state, opened and written out: the directory first, because the others refer to it.
 
 mod files;
+mod pending;
 
 use super::fhir;
 use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE, local_time};
@@ -34,6 +35,7 @@ pub(super) enum Versions {
 pub(super) struct Found {
     pub(super) counts: Counts,
     pub(super) erased_patients: u64,
+    pub(super) pending_items: u64,
     pub(super) incomplete_images: Vec<ImageId>,
 }
 
@@ -85,6 +87,7 @@ impl<'a> Walk<'a> {
         self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
         self.found.counts.images = self.each(prefix::IMAGE, Self::file)? - self.found.incomplete_images.len() as u64;
+        self.found.pending_items = self.each(prefix::PENDING, Self::pending)?;
         self.out.finish()?;
         Ok(self.found)
     }

@@ -1,0 +1,118 @@
+//! Writes out the open pending items. The network refused their requests, so a note among them is in no chart.
+
+use super::super::fhir;
+use super::{Walk, state_in_portuguese};
+use crate::requests::outbox::{Action, Entry};
+use crate::requests::{DemographicsContent, Draft};
+use crate::storage::fs::create_dir_durably;
+use anyhow::Result;
+use data_encoding::HEXLOWER;
+use plantao_domain::Command;
+use plantao_domain::agenda::Amendment;
+use plantao_domain::command::Slot;
+use plantao_domain::rows::{PendingRow, prefix};
+use serde_json::{Value, json};
+
+const FOLDER: &str = "pending";
+
+impl Walk<'_> {
+    pub(super) fn pending(&mut self, _: [u8; 16], row: &PendingRow) -> Result<()> {
+        let requests = self.plain.pending_steps(row)?;
+        let line = json!({
+            "id": row.id.to_string(),
+            "unit": self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id,
+            "topic": row.topic.name(),
+            "code": row.code,
+            "patient": row.patient.map(|patient| patient.to_string()),
+            "made_at": fhir::time(row.made_at),
+            "last_made_at": fhir::time(row.last_made_at),
+            "node": row.node.0,
+            "requests": requests.iter().map(|entry| self.request(entry)).collect::<Result<Vec<_>>>()?,
+        });
+        Ok(self.out.line("pending.ndjson", line)?)
+    }
+
+    fn request(&self, entry: &Entry) -> Result<Value> {
+        let mut line = entry.draft().map_or_else(|| json!({}), |draft| self.fields(draft));
+        line["action"] = entry.action().map(Action::name).into();
+        line["made_at"] = fhir::time(entry.origin.made_at).into();
+        line["by"] = entry.actor.id.to_string().into();
+        if let Some(file) = entry.file() {
+            line["file"] = json!({
+                "id": file.image.image.to_string(),
+                "name": file.content.name,
+                "remarks": file.content.remarks,
+                "bytes": file.image.bytes,
+                "sha256": HEXLOWER.encode(&file.found.sha256),
+            });
+        }
+        if let Some(document) = entry.draft().map(document).filter(|document| !document.is_empty()) {
+            let path = format!("{FOLDER}/{}", entry.origin.request);
+            create_dir_durably(&self.out.path(FOLDER))?;
+            std::fs::write(self.out.path(&path), document)?;
+            line["path"] = path.into();
+        }
+        Ok(line)
+    }
+
+    /// What a request says apart from its document.
+    fn fields(&self, draft: &Draft) -> Value {
+        match draft {
+            Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => person(content),
+            Draft::Book { id, slot, encaixe_reason, .. } | Draft::Move { id, slot, encaixe_reason, .. } => {
+                json!({ "booking": id.to_string(), "slot": self.slot(slot), "encaixe_reason": encaixe_reason })
+            }
+            Draft::State { id, state, reason, .. } => {
+                json!({ "booking": id.to_string(), "state": state_in_portuguese(*state), "reason": reason })
+            }
+            Draft::Service { id, service, .. } => json!({ "booking": id.to_string(), "service": service }),
+            Draft::Plain(Command::AmendAppointment(amend)) => {
+                let is_confirmed = amend.amendment == Amendment::Confirmed(true);
+                json!({ "booking": amend.appointment.to_string(), "confirmed": is_confirmed })
+            }
+            Draft::Record { id, kind, .. } => json!({ "record": id.to_string(), "kind": kind }),
+            Draft::AmendRecord { id, reason, .. } => json!({ "record": id.to_string(), "reason": reason }),
+            Draft::WithdrawRecord { id, reason, undo, .. } => {
+                json!({ "record": id.to_string(), "reason": reason, "undo": undo })
+            }
+            Draft::Consent { id, purposes, .. } => {
+                let purposes: Vec<_> = purposes.iter().map(fhir::purpose_code).collect();
+                json!({ "consent": id.to_string(), "purposes": purposes })
+            }
+            Draft::RevokeConsent { id, reason, .. } => json!({ "consent": id.to_string(), "reason": reason }),
+            Draft::BreakGlass(_, reason) => json!({ "reason": reason }),
+            Draft::Plain(Command::ManagePerson(manage)) => json!({ "person": manage.0.to_string() }),
+            // No other request becomes a pending item.
+            _ => json!({}),
+        }
+    }
+
+    fn slot(&self, slot: &Slot) -> Value {
+        let name = |kind, id| self.named(kind, id).ok().map(|named| named.name);
+        json!({
+            "start": fhir::time(slot.interval.start),
+            "end": fhir::time(slot.interval.end),
+            "practitioner": name(prefix::PRACTITIONER, slot.practitioner.as_bytes()),
+            "room": name(prefix::ROOM, slot.room.as_bytes()),
+        })
+    }
+}
+
+fn person(content: &DemographicsContent) -> Value {
+    let DemographicsContent { name, social_name, cpf, birth_date, phones, email, document: _ } = content;
+    json!({
+        "name": name, "social_name": social_name, "cpf": cpf, "birth_date": birth_date, "phones": phones, "email": email,
+    })
+}
+
+/// The sender's own bytes.
+fn document(draft: &Draft) -> &[u8] {
+    match draft {
+        Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => &content.document,
+        Draft::Book { document, .. }
+        | Draft::Record { document, .. }
+        | Draft::AmendRecord { document, .. }
+        | Draft::Consent { document, .. } => document,
+        _ => &[],
+    }
+}
