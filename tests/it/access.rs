@@ -44,7 +44,7 @@ struct Things {
 
 /// One deed of each kind that the table tells apart on the public plane. Each is made to fail harmlessly after the right was
 /// looked at, or to do something that is in nobody's way.
-const DEEDS: [(Module, Action); 12] = [
+const DEEDS: [(Module, Action); 13] = [
     (Module::Directory, Action::Create),
     (Module::Patients, Action::Read),
     (Module::Patients, Action::Create),
@@ -57,6 +57,7 @@ const DEEDS: [(Module, Action); 12] = [
     (Module::Consents, Action::Read),
     (Module::Consents, Action::Create),
     (Module::Audit, Action::Read),
+    (Module::Pending, Action::Confirm),
 ];
 
 fn some_demographics() -> wire::Demographics {
@@ -129,6 +130,9 @@ async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> 
         (Module::Audit, _) => {
             let request = wire::ListEntriesRequest { unit_id, ..wire::ListEntriesRequest::default() };
             who.list_entries(request).await.map(drop)
+        }
+        (Module::Pending, _) => {
+            who.list_pending(wire::ListPendingRequest { unit_id, ..Default::default() }).await.map(drop)
         }
         other => unreachable!("no deed for {other:?}"),
     }

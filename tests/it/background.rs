@@ -14,6 +14,7 @@ const ENDING: &[(&str, &str)] = &[
     ("node/services/src/health/service.rs", "a caller's stream"),
     ("node/services/src/join/invitations.rs", "one call to an invited machine, which ends with its connection"),
     ("node/data/src/images/", "one upload, or one reader"),
+    ("node/data/src/requests/outbox/", "one request, which reaches the queue also if its caller hangs up"),
     ("node/base/src/work.rs", "a queue, whose owner hears of its end"),
 ];
 

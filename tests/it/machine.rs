@@ -75,7 +75,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 /// Waits until the lead is where the test wants it.
-async fn lead_to(network: &Network, node: &str) {
+pub(crate) async fn lead_to(network: &Network, node: &str) {
     until("the lead", || async {
         if network.leader().await == node {
             return Ok(());

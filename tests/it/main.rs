@@ -16,6 +16,7 @@ mod clocks;
 mod configuration;
 mod contracts;
 mod copies;
+mod cut_off;
 mod damaged_log;
 mod deploy;
 mod disk_space;
@@ -193,6 +194,7 @@ async fn nodes_with_many_rows_start() {
     starting::a_program_that_knows_a_starting_node_alone_goes_on_working(&mut world).await;
     starting::a_node_that_dies_while_it_verifies_starts_again(&mut world).await;
     starting::rows_that_are_found_damaged_late_are_rebuilt(&mut world).await;
+    starting::a_node_that_starts_without_a_link_has_all_that_it_had(&mut world).await;
     starting::when_all_start_at_once_the_first_that_is_verified_leads(&mut world).await;
 }
 

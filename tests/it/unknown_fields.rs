@@ -88,6 +88,16 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
             with(&wire::VerifyTrailRequest::default(), LATER),
             "field 1007 of VerifyTrailRequest",
         ),
+        (
+            "/plantao.public.v1.OutboxService/ResolvePending",
+            with(&wire::ResolvePendingRequest::default(), &inside(5, LATER)),
+            "field 1007 of Slot",
+        ),
+        (
+            "/plantao.public.v1.OutboxService/KeepFile",
+            with(&wire::KeepFileRequest::default(), &inside(1, LATER)),
+            "field 1007 of BeginUploadRequest",
+        ),
     ] {
         refused(&channel, path, body, words).await;
     }
@@ -153,6 +163,13 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
         "/plantao.admin.v1.ClusterService/CreateJoinToken",
         with(&admin::CreateJoinTokenRequest::default(), LATER),
         "field 1007 of CreateJoinTokenRequest",
+    )
+    .await;
+    refused(
+        &operator,
+        "/plantao.admin.v1.OutboxService/ImportOutbox",
+        with(&admin::ImportOutboxRequest::default(), LATER),
+        "field 1007 of ImportOutboxRequest",
     )
     .await;
 

@@ -10,6 +10,7 @@ mod archive;
 mod disk;
 mod input;
 mod mutation;
+mod outbox;
 mod people;
 mod pictures;
 mod replicated;
@@ -59,6 +60,7 @@ targets! {
     archive: archive_text 256;
     disk: identity_file 1024, mark_file 2048, double_file 2048, watermark 8192, checkpoint 4096, meta_row 512, log_value 1024, log_file 64,
         log_payload 2048, journal_of_reads 256, chunk_directory 1024;
+    outbox: outbox_request 2048;
     sealed: sealed_frame 512, chunk_frame 512, slot 246, recovery_phrase 128;
     trust: certificate 2048, credentials 4096, revocations 4096, identity_name 256;
     wire: peer_call 2048, tunnel_message 1024, request_form 2048, typed_request 2048, page_token 64;

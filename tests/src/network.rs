@@ -1,14 +1,16 @@
 //! Real nodes: a [`LocalNetwork`] whose connections between nodes pass relays, with clients of every identity, and with
 //! panics where a test cannot go on.
 
-use crate::links::{Links, Relay, address};
+use crate::links::address;
 use crate::wait::{PATIENCE, until};
 use plantao_client::config::Context;
 use plantao_client::connect::ConnectOptions;
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::{AdminNode, Cluster};
-use plantao_node::local_network::{Endpoints, Error, LocalNetwork, NetworkOptions, Node, NodeDigest, NodeSpec, Timers};
+use plantao_node::local_network::{
+    Endpoints, Error, Links, LocalNetwork, NetworkOptions, Node, NodeDigest, NodeSpec, Route, Timers,
+};
 use plantao_proto::admin::v1::GetStatusResponse;
 use std::fs::{self, OpenOptions};
 use std::io::Write;
@@ -110,7 +112,9 @@ impl Network {
             metrics: address(nth, 7403),
             called_at: address(nth, 7412),
         };
-        Relay::start(&self.links, &node.name, endpoints.called_at, endpoints.peer);
+        let route =
+            Route { caller: None, callee: node.name.clone(), listen: endpoints.called_at, target: endpoints.peer };
+        self.links.relay(route).unwrap_or_else(|error| panic!("relay on {}: {error}", endpoints.called_at));
         self.local.prepare(node, endpoints).unwrap()
     }
 

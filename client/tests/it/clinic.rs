@@ -69,7 +69,12 @@ fn kept(compares: bool, is_same: bool) -> Outcome {
         (true, true) => v1::KeptContent::Same,
         (true, false) => v1::KeptContent::Different,
     };
-    Outcome::Confirmed(v1::Confirmed { version: 1, changed: false, kept_content: kept_content.into() })
+    Outcome::Confirmed(v1::Confirmed {
+        unit_is_silent: false,
+        version: 1,
+        changed: false,
+        kept_content: kept_content.into(),
+    })
 }
 
 fn rejected(code: u32) -> Outcome {

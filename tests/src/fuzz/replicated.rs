@@ -146,6 +146,10 @@ pub(super) mod row {
             prefix::OUTAGE => check!(rows::Outage),
             prefix::SAME_PERSON => check!(Vec<plantao_domain::PatientId>),
             prefix::UNIT_ZONE => check!(String),
+            prefix::REQUEST_RESULT => check!(rows::ResultRow),
+            prefix::PENDING => check!(rows::PendingRow),
+            prefix::PENDING_STEP => check!(rows::StepRow),
+            prefix::SERVED_UNIT => check!(UnitId),
             _ => check!(command::ReadNote),
         }
     }

@@ -17,6 +17,8 @@ use std::time::{Duration, Instant};
 const PIECE_BYTES_MAX: usize = 64 << 10;
 /// Pieces that travel on a delayed link at once. A sender that is faster waits.
 const PIECES_UNDER_WAY_MAX: usize = 256;
+/// A cut link refuses a call only after this time. Nodes call again at once, and finding each caller costs milliseconds of CPU time.
+const REFUSAL_PAUSE: Duration = Duration::from_millis(200);
 
 /// Which nodes there are, which links are cut or slow, and what runs over them.
 #[derive(Debug, Default)]
@@ -105,7 +107,11 @@ impl Links {
         caller.set_nodelay(true)?;
         callee.set_nodelay(true)?;
         let ends = [caller.try_clone()?, callee.try_clone()?];
-        let Some((number, delay)) = self.state().admit(link, ends) else { return Ok(()) };
+        let Some((number, delay)) = self.state().admit(link, ends) else {
+            hang_up(&callee);
+            thread::sleep(REFUSAL_PAUSE);
+            return Ok(());
+        };
         thread::scope(|scope| {
             scope.spawn(|| pour(&callee, caller, delay));
             pour(caller, &callee, delay);

@@ -1,0 +1,205 @@
+//! Both sides change the same thing. The first in the log wins, and a person decides about the other.
+
+use super::{
+    CLINICIAN, ISLAND, MANAGER, apply, appointment, assert_nothing_pending, assert_results, changing, cut,
+    demographics, desk, discard, inside, moving, new_booking, new_patient, note, outside, pending, provisional,
+    reconnect, record, registration, slot,
+};
+use crate::world::{World, booking, code, id};
+use plantao_client::{Error, Id};
+use plantao_node::local_network::checks::overlaps;
+use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
+use plantao_tests::network::text;
+use serde_json::Value;
+use std::fs;
+
+const RECEPTION: &str = "jardins/reception/julia";
+
+pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world: &World) {
+    let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.through("centro"));
+    cut(world).await;
+    let (reception, mut collided, mut free) = (inside(world, RECEPTION), Vec::new(), Vec::new());
+    for nth in 0..100 {
+        let booked = booking(patient, slot(world, 10, nth));
+        let request = provisional(reception.book(booked.clone()).await).request_id;
+        if nth % 10 == 3 {
+            collided.push((request, booked, new_booking(world, rival, slot(world, 10, nth)).await));
+        } else {
+            free.push(request);
+        }
+    }
+    reconnect(world).await;
+
+    let requests: Vec<Id> = collided.iter().map(|(request, ..)| *request).collect();
+    assert_results(world, &free, ResultState::Confirmed).await;
+    assert_results(world, &requests, ResultState::Pending).await;
+    assert!(overlaps(&centro).await.unwrap().holds());
+    let items = pending(world, RECEPTION).await;
+    assert_eq!(items.len(), 10);
+    for (item, (_, booked, confirmed)) in items.iter().zip(&collided) {
+        let content = item.content.clone().unwrap();
+        assert_eq!((item.topic(), item.code, item.count), (PendingTopic::Booking, 1204, 1));
+        assert_eq!((content.patient_name.as_str(), content.phones.len()), ("Olívia Sarmento", 1));
+        assert_eq!(content.wanted.unwrap().slot, booked.slot);
+        assert_eq!(content.holder.unwrap().slot, confirmed.slot);
+        assert_eq!(appointment(&centro, confirmed).await.unwrap().version, 1);
+    }
+
+    // The slot is still taken, and reception may not make an encaixe.
+    let (reception, clinician) = (outside(world, RECEPTION), outside(world, CLINICIAN));
+    let encaixe = wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply(&items[0]) };
+    assert_eq!(code(reception.resolve_pending(apply(&items[0])).await), 1204);
+    assert_eq!(code(reception.resolve_pending(encaixe.clone()).await), 1001);
+    clinician.resolve_pending(encaixe).await.unwrap();
+    assert!(appointment(&centro, &collided[0].1).await.unwrap().encaixe);
+
+    let later = Some(slot(world, 12, 0));
+    reception.resolve_pending(wire::ResolvePendingRequest { slot: later.clone(), ..apply(&items[1]) }).await.unwrap();
+    assert_eq!(appointment(&centro, &collided[1].1).await.unwrap().slot, later);
+
+    centro.change_appointment_state(changing(&collided[2].2, 1, AppointmentState::Cancelled)).await.unwrap();
+    reception.resolve_pending(apply(&items[2])).await.unwrap();
+    assert_eq!(appointment(&centro, &collided[2].1).await.unwrap().slot, collided[2].1.slot);
+
+    for item in &items[3..] {
+        reception.resolve_pending(discard(item)).await.unwrap();
+    }
+    assert_eq!(code(reception.resolve_pending(apply(&items[3])).await), 1822);
+    assert!(matches!(appointment(&centro, &collided[3].1).await, Err(Error::NotFound(_))));
+    assert_results(world, &requests[..3], ResultState::Resolved).await;
+    assert_results(world, &requests[3..], ResultState::Discarded).await;
+    assert_nothing_pending(world).await;
+}
+
+/// Both moves make a version 2, and the cancellation must not take one for the other.
+pub(super) async fn a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(world: &World) {
+    let booked = new_booking(world, new_patient(world).await, slot(world, 20, 0)).await;
+    let (desk, centro) = (desk(world), world.through("centro"));
+    cut(world).await;
+    centro.move_appointment(moving(&booked, 1, slot(world, 20, 1))).await.unwrap();
+    let moved = provisional(desk.move_appointment(moving(&booked, 1, slot(world, 20, 2))).await);
+    provisional(desk.change_appointment_state(changing(&booked, moved.version, AppointmentState::Cancelled)).await);
+    reconnect(world).await;
+
+    let now = appointment(&desk, &booked).await.unwrap();
+    assert_eq!((now.version, now.state(), now.slot), (2, AppointmentState::Booked, Some(slot(world, 20, 1))));
+    let [item] = &pending(world, RECEPTION).await[..] else { panic!("not one item") };
+    let steps: Vec<_> = item.content.as_ref().unwrap().steps.iter().map(wire::PendingStep::action).collect();
+    assert_eq!(steps, [PendingAction::Move, PendingAction::ChangeState]);
+
+    let reception = outside(world, RECEPTION);
+    let half_seen = wire::ResolvePendingRequest { seen_count: 1, ..apply(item) };
+    assert_eq!(code(reception.resolve_pending(half_seen).await), 1822);
+    reception.resolve_pending(apply(item)).await.unwrap();
+    assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
+    assert_nothing_pending(world).await;
+}
+
+/// Each side draws a key of its own for the same id, and only the network's key stays.
+pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(world: &World) {
+    let (desk, centro) = (desk(world), world.through("centro"));
+    let with_cpf = |patient, number| {
+        let mut request = registration(world, patient, "Noêmia Prates");
+        request.demographics.as_mut().unwrap().cpf = plantao_client::synthetic::cpf(number);
+        request
+    };
+    let (same_id, twins) = (id(), [(id(), id(), 314_159_265), (id(), id(), 271_828_182)]);
+    cut(world).await;
+    centro.register_patient(registration(world, same_id, "Lauro Bittencourt")).await.unwrap();
+    provisional(desk.register_patient(registration(world, same_id, "Lauro Bittencourt")).await);
+    for (here, there, number) in twins {
+        centro.register_patient(with_cpf(there, number)).await.unwrap();
+        provisional(desk.register_patient(with_cpf(here, number)).await);
+    }
+    let notes: Vec<_> =
+        (0..20).map(|nth| note(world, [same_id, twins[0].0][nth % 2], &format!("nota {nth}"))).collect();
+    for note in &notes {
+        provisional(desk.add_record(note.clone()).await);
+    }
+    reconnect(world).await;
+
+    for note in &notes {
+        let found = record(&centro, note).await.unwrap();
+        let head = found.head.unwrap();
+        assert_eq!(found.document, note.document);
+        assert!(0 < head.made_ms && head.made_ms <= head.written_ms, "{head:?}");
+    }
+    let (items, manager) = (pending(world, MANAGER).await, outside(world, MANAGER));
+    assert_eq!(items.iter().map(wire::Pending::topic).collect::<Vec<_>>(), [PendingTopic::SameCpf; 2]);
+    assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, twins[0].1.to_wire());
+    manager.resolve_pending(apply(&items[0])).await.unwrap();
+    manager.resolve_pending(discard(&items[1])).await.unwrap();
+    assert_eq!(patient(world, twins[0].0).await.merged_into_id, twins[0].1.to_wire());
+    assert!(patient(world, twins[1].0).await.merged_into_id.is_empty());
+    assert_nothing_pending(world).await;
+}
+
+pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &mut World) {
+    let (patients, centro) = ([new_patient(world).await, new_patient(world).await], world.through("centro"));
+    let notes = patients.map(|patient| note(world, patient, "primeira versão"));
+    for note in &notes {
+        centro.add_record(note.clone()).await.unwrap();
+    }
+    cut(world).await;
+    for (node, side) in [(&centro, "centro"), (&desk(world), ISLAND)] {
+        for note in &notes {
+            let patient_id = note.patient_id.clone();
+            let demographics = demographics(&format!("Nome de {side}"));
+            let request = wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics };
+            node.amend_patient(request).await.unwrap();
+            let request = wire::AmendRecordRequest {
+                header: None,
+                record_id: note.record_id.clone(),
+                seen_version: 1,
+                reason: "correção".to_owned(),
+                document: format!("texto de {side}").into(),
+            };
+            node.amend_record(request).await.unwrap();
+        }
+    }
+    reconnect(world).await;
+
+    let topics = |items: &[wire::Pending]| items.iter().map(wire::Pending::topic).collect::<Vec<_>>();
+    assert_eq!(topics(&pending(world, RECEPTION).await), [PendingTopic::Patient; 2]);
+    let (items, clinician) = (pending(world, CLINICIAN).await, outside(world, CLINICIAN));
+    assert_eq!(topics(&items), [PendingTopic::Patient, PendingTopic::Chart].repeat(2));
+    assert_eq!(items[1].content.as_ref().unwrap().steps[0].document, "texto de jardins");
+    assert_eq!(code(outside(world, RECEPTION).resolve_pending(discard(&items[1])).await), 1001);
+    reception_reads_no_note(world).await;
+    an_extract_has_the_refused_note(world).await;
+    for request in [apply(&items[0]), apply(&items[1]), discard(&items[2]), discard(&items[3])] {
+        clinician.resolve_pending(request).await.unwrap();
+    }
+    for (nth, side) in [ISLAND, "centro"].into_iter().enumerate() {
+        assert_eq!(patient(world, patients[nth]).await.demographics.unwrap().name, format!("Nome de {side}"));
+        assert_eq!(record(&centro, &notes[nth]).await.unwrap().document, format!("texto de {side}"));
+    }
+    assert_nothing_pending(world).await;
+}
+
+async fn reception_reads_no_note(world: &World) {
+    let request = wire::ListPendingRequest { content: true, ..Default::default() };
+    let seen = outside(world, RECEPTION).list_pending(request).await.unwrap().items;
+    assert!(!format!("{seen:?}").contains("texto de"), "reception reads a note: {seen:?}");
+}
+
+async fn an_extract_has_the_refused_note(world: &mut World) {
+    world.network.digests_agree().await;
+    world.network.stop("cofre").await;
+    let (network, out) = (&world.network, world.network.directory().join("extract"));
+    let paper = network.recovery();
+    let arguments = ["--recovery-file", paper.to_str().unwrap(), "--out", out.to_str().unwrap()];
+    let said = text(&network.run("extract", network.node("cofre"), &arguments));
+    assert!(said.contains("4 open pending items"), "{said}");
+    let lines = fs::read_to_string(out.join("pending.ndjson")).unwrap();
+    let items: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let request = |topic| &items.iter().find(|item| item["topic"] == topic).unwrap()["requests"][0];
+    assert_eq!(request("patient")["name"], "Nome de jardins");
+    assert_eq!(fs::read(out.join(request("chart")["path"].as_str().unwrap())).unwrap(), b"texto de jardins");
+    world.network.run_node("cofre").await;
+}
+
+async fn patient(world: &World, patient: Id) -> wire::Patient {
+    let request = wire::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
+    world.through("centro").get_patient(request).await.unwrap().patient.unwrap()
+}

@@ -1,0 +1,194 @@
+//! The island's node is killed, and its outbox is lost, damaged or taken to another unit.
+
+use super::files::keep;
+use super::{
+    ISLAND, MANAGER, accepting, apply, appointment, assert_nothing_pending, assert_results, cut, delay, desk, moving,
+    new_booking, new_patient, note, outbox_directory, outside, pending, provisional, reconnect, record, report,
+    restart, size, slot,
+};
+use crate::gallery::{MIB, consent, dicom, read_request, reads_back};
+use crate::world::World;
+use plantao_client::{AdminNode, Id};
+use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult, MirrorState};
+use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
+use plantao_tests::wait::until;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// The requests are moves of one booking, each on the version before it. One that is lost or repeated breaks the chain.
+pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut World) {
+    const MOVES_PER_KILL: usize = 12;
+    let kills = size(3, 50);
+    let booked = new_booking(world, new_patient(world).await, slot(world, 1, 0)).await;
+    cut(world).await;
+    let (desk, mut version, mut requests) = (desk(world), 1, Vec::new());
+    for round in 0..kills {
+        let (answers, mut answered) = tokio::sync::watch::channel(0);
+        let slots: Vec<_> = (1..=MOVES_PER_KILL).map(|nth| slot(world, 1, round * MOVES_PER_KILL + nth)).collect();
+        // The client repeats the request that the kill interrupts, under the same id.
+        let work = async {
+            for slot in slots {
+                let written = provisional(desk.move_appointment(moving(&booked, version, slot)).await);
+                version = written.version;
+                requests.push(written.request_id);
+                answers.send_modify(|count| *count += 1);
+            }
+        };
+        let kill = async {
+            answered.wait_for(|count| *count > round % (MOVES_PER_KILL - 2)).await.unwrap();
+            tokio::time::sleep(Duration::from_micros(137 * round as u64 % 2_000)).await;
+            restart(world, &[]).await;
+        };
+        tokio::join!(work, kill);
+    }
+    accepting(world).await;
+    assert_results(world, &requests, ResultState::Waiting).await;
+    let copy = copy_outbox(world, "before-delivery");
+
+    // The delay leaves time to kill the node between a proposal and its answer.
+    delay(world, Duration::from_millis(50));
+    world.network.links().mend();
+    let mut interrupted = 0;
+    while interrupted < kills {
+        let before = waiting(world).await;
+        if before == 0 {
+            break;
+        }
+        until("the next delivery", || async { if waiting(world).await < before { Ok(()) } else { Err(before) } }).await;
+        restart(world, &[]).await;
+        interrupted += 1;
+    }
+    delay(world, Duration::ZERO);
+    reconnect(world).await;
+    report(&format!("{} requests, {kills} kills while accepting, {interrupted} while delivering", requests.len()));
+    assert_results(world, &requests, ResultState::Confirmed).await;
+    let centro = world.through("centro");
+    let delivered = appointment(&centro, &booked).await.unwrap();
+    assert_eq!(delivered.version as usize, 1 + requests.len());
+    assert_eq!(delivered.slot, Some(slot(world, 1, requests.len())));
+
+    for node in [ISLAND, "centro"] {
+        let found = import(&world.network.admin(node), &copy).await;
+        assert_eq!(found, vec![ImportResult::AlreadyDelivered; requests.len()], "{node}");
+    }
+    assert_eq!(appointment(&centro, &booked).await.unwrap(), delivered);
+    assert_nothing_pending(world).await;
+}
+
+pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &mut World) {
+    let patient = new_patient(world).await;
+    let agreed = consent(world, patient).await;
+    cut(world).await;
+    let booked = crate::world::booking(patient, slot(world, 30, 0));
+    let first = provisional(desk(world).book(booked.clone()).await);
+    provisional(desk(world).move_appointment(moving(&booked, first.version, slot(world, 30, 1))).await);
+    let (image, bytes) = keep(world, &desk(world), (patient, agreed), dicom(3, MIB + 5)).await;
+    world.network.kill(ISLAND).await;
+
+    let (copy, centro) = (copy_outbox(world, "rescued"), world.through("centro"));
+    assert_eq!(import(&world.network.admin("centro"), &copy).await, [ImportResult::Taken; 3]);
+    until("the photograph", || crate::gallery::get(&centro, read_request(image))).await;
+    reads_back(world, image, &bytes, &["centro"]).await;
+
+    // The computer is repaired after all, and offers the same requests.
+    world.network.run_node(ISLAND).await;
+    reconnect(world).await;
+    let now = appointment(&centro, &booked).await.unwrap();
+    assert_eq!((now.version, now.slot), (2, Some(slot(world, 30, 1))));
+    assert_nothing_pending(world).await;
+}
+
+pub(super) async fn the_mirror_replaces_a_lost_outbox(world: &mut World) {
+    let mirror = world.network.directory().join("mirror");
+    fs::create_dir(&mirror).unwrap();
+    let setting = format!("outbox.mirror={}", mirror.display());
+    restart(world, &[&setting]).await;
+    let patient = new_patient(world).await;
+    let agreed = consent(world, patient).await;
+    cut(world).await;
+    let (notes, requests) = write_notes(world, patient).await;
+    let (image, bytes) = keep(world, &desk(world), (patient, agreed), dicom(4, MIB + 5)).await;
+    assert_eq!(world.network.admin(ISLAND).outbox().await.unwrap().mirror(), MirrorState::Whole);
+
+    world.network.kill(ISLAND).await;
+    fs::remove_dir_all(outbox_directory(world)).unwrap();
+    world.network.run_node(ISLAND).await;
+    accepting(world).await;
+    assert_results(world, &requests, ResultState::Waiting).await;
+    reconnect(world).await;
+    for note in &notes {
+        assert_eq!(record(&world.through("centro"), note).await.unwrap().document, note.document);
+    }
+    reads_back(world, image, &bytes, &["centro"]).await;
+    assert_nothing_pending(world).await;
+    restart(world, &[]).await;
+}
+
+pub(super) async fn a_damaged_request_is_reported_and_the_others_are_delivered(world: &mut World) {
+    let patient = new_patient(world).await;
+    cut(world).await;
+    let (notes, requests) = write_notes(world, patient).await;
+    world.network.kill(ISLAND).await;
+    let files = request_files(&outbox_directory(world));
+    let damaged = &files[files.len() - 2];
+    let mut bytes = fs::read(damaged).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(damaged, &bytes).unwrap();
+    let request = ImportOutboxRequest { request: bytes.into(), ..Default::default() };
+    assert_eq!(world.network.admin("centro").import_outbox(request).await.unwrap().result(), ImportResult::Unreadable);
+    world.network.run_node(ISLAND).await;
+    reconnect(world).await;
+
+    assert_results(world, &[requests[0], requests[2]], ResultState::Confirmed).await;
+    assert!(record(&world.through("centro"), &notes[1]).await.is_err());
+    let item = until("the report of the loss", || async { pending(world, MANAGER).await.pop().ok_or(()) }).await;
+    assert_eq!((item.topic(), item.node_id), (PendingTopic::Lost, world.network.node(ISLAND).id()));
+    outside(world, MANAGER).resolve_pending(apply(&item)).await.unwrap();
+    assert_nothing_pending(world).await;
+}
+
+async fn write_notes(world: &World, patient: Id) -> ([wire::AddRecordRequest; 3], Vec<Id>) {
+    let (notes, mut requests) = (["um", "dois", "três"].map(|text| note(world, patient, text)), Vec::new());
+    for note in &notes {
+        requests.push(provisional(desk(world).add_record(note.clone()).await).request_id);
+    }
+    (notes, requests)
+}
+
+async fn waiting(world: &World) -> u32 {
+    let node = world.network.admin(ISLAND);
+    until("the outbox", || node.outbox()).await.requests
+}
+
+fn copy_outbox(world: &World, name: &str) -> PathBuf {
+    let copy = world.network.directory().join(name);
+    fs::create_dir(&copy).unwrap();
+    for file in fs::read_dir(outbox_directory(world)).unwrap().map(Result::unwrap) {
+        // The node may just be replacing the file with its running time.
+        let _ = fs::copy(file.path(), copy.join(file.file_name()));
+    }
+    copy
+}
+
+/// In the order of their delivery.
+fn request_files(directory: &Path) -> Vec<PathBuf> {
+    let files = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let mut files: Vec<_> = files.filter(|path| path.extension().is_some_and(|ending| ending == "request")).collect();
+    files.sort();
+    files
+}
+
+async fn import(node: &AdminNode, directory: &Path) -> Vec<ImportResult> {
+    let mut found = Vec::new();
+    for file in request_files(directory) {
+        let mut request = ImportOutboxRequest { request: fs::read(file).unwrap().into(), ..Default::default() };
+        let mut answer = node.import_outbox(request.clone()).await.unwrap();
+        while answer.result() == ImportResult::NeedsPart {
+            request.part = fs::read(directory.join(&answer.part_name)).unwrap().into();
+            answer = node.import_outbox(request.clone()).await.unwrap();
+        }
+        found.push(answer.result());
+    }
+    found
+}

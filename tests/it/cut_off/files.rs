@@ -1,0 +1,129 @@
+//! Photographs wait beside the outbox, and are acknowledged only by two sites.
+
+use super::{
+    CLINICIAN, ISLAND, apply, assert_nothing_pending, assert_results, cut, desk, discard, inside, new_patient, note,
+    outbox_directory, outside, pending, provisional, reconnect, record, registration, trail,
+};
+use crate::gallery::{MIB, consent, dicom, get, image, put, read_request, reads_back, shown};
+use crate::world::{World, id};
+use bytes::Bytes;
+use plantao_client::images::{NewImage, provisional_request_id, sha256_of};
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self as wire, MediaType, PendingTopic, ResultState};
+use plantao_tests::scan::Scanner;
+use plantao_tests::wait::until;
+use std::fs;
+
+const SECRET: &str = "Quitéria Albuquerque tem melasma";
+
+pub(super) async fn photographs_wait_sealed_and_then_reach_two_sites(world: &World) {
+    let (desk, patient, agreed) = (desk(world), id(), id());
+    cut(world).await;
+    provisional(desk.register_patient(registration(world, patient, SECRET)).await);
+    let request = wire::GrantConsentRequest {
+        consent_id: agreed.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: world.jardins.unit.to_wire(),
+        purposes: vec![wire::Purpose::ClinicalImages.into()],
+        document: SECRET.into(),
+        ..Default::default()
+    };
+    provisional(desk.grant_consent(request).await);
+    let noted = note(world, patient, SECRET);
+    provisional(desk.add_record(noted.clone()).await);
+    assert_eq!(record(&desk, &noted).await.unwrap().document, SECRET);
+    let mut photographs = Vec::new();
+    for seed in 0..20 {
+        let size = if seed == 0 { 2 * MIB + 77 } else { 40_000 };
+        let (image, bytes) = keep(world, &desk, (patient, agreed), dicom(seed, size)).await;
+        assert!(get(&desk, read_request(image)).await.unwrap().1 == bytes);
+        photographs.push((image, bytes));
+    }
+    let request = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
+    let listed = desk.list_images(request).await.unwrap().images;
+    assert_eq!(listed.iter().filter(|image| image.provisional && image.sites < 2).count(), 20, "{listed:?}");
+    assert_no_plaintext(world);
+
+    reconnect(world).await;
+    let requests: Vec<Id> = photographs.iter().map(|(image, _)| provisional_request_id(*image)).collect();
+    assert_results(world, &requests, ResultState::Confirmed).await;
+    until("every read of the island to reach the trail", || async {
+        let entries = trail(world, patient).await;
+        let was_read = |object: &Bytes| entries.iter().any(|it| it.action == "read" && it.object_id == object);
+        let objects = photographs.iter().map(|(image, _)| image.to_wire()).chain([noted.record_id.clone()]);
+        let missing = objects.filter(|object| !was_read(object)).count();
+        if missing == 0 { Ok(()) } else { Err(missing) }
+    })
+    .await;
+    for (image, bytes) in &photographs {
+        let stored = shown(&world.through("centro"), *image).await;
+        assert!(!stored.provisional && stored.sites >= 2, "{stored:?}");
+        assert_eq!(stored.sha256, sha256_of(bytes).to_vec());
+        reads_back(world, *image, bytes, &["centro", ISLAND]).await;
+    }
+    assert_no_plaintext(world);
+    no_bytes_are_left(world).await;
+    assert_nothing_pending(world).await;
+}
+
+pub(super) async fn a_photograph_whose_consent_was_revoked_waits_for_a_person(world: &World) {
+    let (patient, centro) = (new_patient(world).await, world.through("centro"));
+    let agreed = consent(world, patient).await;
+    cut(world).await;
+    let reason = "a pedido".to_owned();
+    let request = wire::RevokeConsentRequest { header: None, consent_id: agreed.to_wire(), seen_version: 1, reason };
+    centro.revoke_consent(request).await.unwrap();
+    let clinician = inside(world, CLINICIAN);
+    let (kept, bytes) = keep(world, &clinician, (patient, agreed), dicom(1, 9_000)).await;
+    let (dropped, _) = keep(world, &clinician, (patient, agreed), dicom(2, 9_000)).await;
+    reconnect(world).await;
+
+    let request = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
+    assert_eq!(centro.list_images(request).await.unwrap().images, []);
+    assert_eq!(world.network.admin(ISLAND).outbox().await.unwrap().held_files, 2);
+    let mut items = pending(world, CLINICIAN).await;
+    items.sort_by_key(|item| item.id != provisional_request_id(kept).to_wire());
+    assert_eq!(
+        items.iter().map(|item| (item.topic(), item.may_discard)).collect::<Vec<_>>(),
+        [(PendingTopic::File, false); 2]
+    );
+    assert!(clinician.resolve_pending(apply(&items[0])).await.is_err(), "no consent covers it");
+    assert!(clinician.resolve_pending(discard(&items[1])).await.is_err(), "only the officer discards it");
+
+    outside(world, "rede/dpo/encarregada").resolve_pending(discard(&items[1])).await.unwrap();
+    consent(world, patient).await;
+    clinician.resolve_pending(apply(&items[0])).await.unwrap();
+    no_bytes_are_left(world).await;
+    reads_back(world, kept, &bytes, &["centro"]).await;
+    assert!(get(&centro, read_request(dropped)).await.is_err());
+    assert_nothing_pending(world).await;
+}
+
+/// Puts a photograph that tells of its patient into the island's outbox.
+pub(super) async fn keep(world: &World, node: &Cluster, (patient, agreed): (Id, Id), bytes: Bytes) -> (Id, Bytes) {
+    let bytes = Bytes::from([&bytes[..], SECRET.as_bytes()].concat());
+    let new = NewImage {
+        unit_id: world.jardins.unit,
+        name: SECRET.to_owned(),
+        remarks: SECRET.to_owned(),
+        ..image(world, patient, agreed, MediaType::Dicom)
+    };
+    let kept = put(node, &new, &bytes).await.unwrap().image.unwrap();
+    assert!(kept.provisional, "{kept:?}");
+    (new.image_id, bytes)
+}
+
+fn assert_no_plaintext(world: &World) {
+    let mut scanner = Scanner::default();
+    scanner.add(SECRET);
+    assert_eq!(scanner.find_in_files(world.network.directory()).0, []);
+}
+
+async fn no_bytes_are_left(world: &World) {
+    until("the outbox to give up the bytes", || async {
+        let files = fs::read_dir(outbox_directory(world)).unwrap().map(|entry| entry.unwrap().path());
+        let parts: Vec<_> = files.filter(|path| path.extension().is_some_and(|ending| ending == "part")).collect();
+        if parts.is_empty() { Ok(()) } else { Err(parts) }
+    })
+    .await;
+}

@@ -1,0 +1,74 @@
+//! Where provisional work ends, and what it costs until then.
+
+use super::{
+    ISLAND, accepting, assert_nothing_pending, assert_results, cut, cut_links, desk, impatient, new_patient, reconnect,
+    report, restart, size, slot,
+};
+use crate::world::{World, booking};
+use plantao_client::{Cluster, Error, Id};
+use plantao_proto::admin::v1::OutboxState;
+use plantao_proto::public::v1::{self as wire, ResultState};
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+/// Bookings from which one figure is taken.
+const SAMPLE: usize = 100;
+
+pub(super) async fn a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_next_request(world: &mut World) {
+    let most = size(4 * SAMPLE, 20_000);
+    let (half, setting) = (most / 2, format!("outbox.requests_max={most}"));
+    restart(world, &[&setting]).await;
+    let (patient, desk) = (new_patient(world).await, desk(world));
+    let (_, ordinary) = book(world, &world.through(ISLAND), patient, most + 1..most + 1 + SAMPLE).await;
+    report(&format!("an ordinary booking: {ordinary}"));
+
+    cut(world).await;
+    let (mut requests, empty) = book(world, &desk, patient, 0..SAMPLE).await;
+    report(&format!("a provisional booking, the outbox empty: {empty}"));
+    requests.extend(book(world, &desk, patient, SAMPLE..half).await.0);
+    let began = Instant::now();
+    restart(world, &[&setting]).await;
+    let started = began.elapsed();
+    accepting(world).await;
+    requests.extend(book(world, &desk, patient, half..half + 1).await.0);
+    report(&format!("a start with {half} waiting: ready after {started:.1?}, booked after {:.1?}", began.elapsed()));
+    let (more, loaded) = book(world, &desk, patient, half + 1..half + 1 + SAMPLE).await;
+    report(&format!("a provisional booking, {half} waiting: {loaded}"));
+    requests.extend(more);
+    requests.extend(book(world, &desk, patient, half + 1 + SAMPLE..most).await.0);
+
+    let refused = desk.book(booking(patient, slot(world, 1, most))).await.unwrap_err();
+    assert!(refused.code() == Some(2111) && refused.unknown_request().is_none(), "{refused}");
+    let outbox = world.network.admin(ISLAND).outbox().await.unwrap();
+    assert_eq!((outbox.state(), outbox.requests as usize), (OutboxState::Full, most));
+    let memory = world.network.node(ISLAND).resident_bytes().unwrap() >> 20;
+    report(&format!("{most} requests took {memory} MiB with the node, and {:.1?} to deliver", reconnect(world).await));
+    assert_results(world, &requests, ResultState::Confirmed).await;
+    assert_nothing_pending(world).await;
+}
+
+/// Books one slot after the other. Gives the requests, and their latency in words.
+async fn book(world: &World, desk: &Cluster, patient: Id, slots: Range<usize>) -> (Vec<Id>, String) {
+    let (mut requests, mut times) = (Vec::new(), Vec::<Duration>::new());
+    for nth in slots {
+        let began = Instant::now();
+        requests.push(desk.book(booking(patient, slot(world, 1, nth))).await.unwrap().request_id);
+        times.push(began.elapsed());
+    }
+    times.sort();
+    (requests, format!("median {:.1?}, slowest {:.1?}", times[times.len() / 2], times[times.len() - 1]))
+}
+
+pub(super) async fn an_opted_in_call_gets_the_answer_of_any_other(world: &World) {
+    let (patient, desk) = (new_patient(world).await, desk(world));
+    cut_links(world).await;
+    // The last try begins well after `outbox.after`.
+    for nth in 0..4 {
+        let refused = impatient(&desk).book(booking(patient, slot(world, 1, nth))).await.unwrap_err();
+        assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused}");
+        assert!(!matches!(refused.code(), Some(2110..=2112)), "{refused}");
+    }
+    let outbox = world.network.admin(ISLAND).outbox().await.unwrap();
+    assert_eq!((outbox.state(), outbox.requests), (OutboxState::LevelTooLow, 0));
+    assert_eq!(desk.get_condition(wire::GetConditionRequest::default()).await.unwrap().outbox, None);
+}

@@ -1,0 +1,296 @@
+//! A unit without internet keeps working. Each test is one network of real processes, in which `jardins` is cut off and
+//! connected again many times. Every promise leaves the links whole, the outbox empty and no pending item open.
+//!
+//! `.ci/run cut-off` sets `PLANTAO_FULL_SIZE`, which makes the trials as large as a long day without internet.
+
+mod conflicts;
+mod delivery;
+mod disks;
+mod files;
+mod limits;
+mod noticing;
+mod ops;
+mod people;
+
+use crate::world::{DAY, MINUTE, NOON, World, booking, id};
+use futures_util::TryStreamExt as _;
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::{Cluster, Error, Id, Written};
+use plantao_proto::public::v1::{self as wire, ResultState};
+use plantao_tests::wait::{PATIENCE, until, until_within};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+/// The node that is cut off, and its unit.
+const ISLAND: &str = "jardins";
+const OTHERS: [&str; 2] = ["centro", "cofre"];
+/// The default of 10 s is tested once. With less than this, a busy machine cuts nodes off by itself.
+const SOON: &str = "outbox.after=2s";
+const CLINICIAN: &str = "jardins/clinician/helena";
+const MANAGER: &str = "rede/manager/renata";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_notices_that_a_unit_is_cut_off() {
+    let world = World::start(&[]).await;
+    noticing::a_follower_and_a_leader_work_and_the_others_are_warned_within_15_seconds(&world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn conflicts_go_to_people() {
+    let mut world = World::start(&[SOON]).await;
+    conflicts::of_100_bookings_the_10_that_collide_wait_for_a_person(&world).await;
+    conflicts::a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(&world).await;
+    conflicts::notes_survive_a_patient_who_was_registered_on_both_sides(&world).await;
+    conflicts::corrections_on_both_sides_are_applied_or_discarded(&mut world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn provisional_work_is_delivered_exactly_once() {
+    let world = World::start(&[SOON]).await;
+    noticing::callers_who_do_not_opt_in_see_no_provisional_work(&world).await;
+    delivery::a_provisional_version_is_valid_after_its_delivery(&world).await;
+    delivery::a_write_whose_answer_was_lost_is_not_repeated(&world).await;
+    files::photographs_wait_sealed_and_then_reach_two_sites(&world).await;
+    delivery::mixed_requests_cross_a_slow_link(&world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_outbox_survives_accidents() {
+    let mut world = World::start(&[SOON]).await;
+    disks::kills_lose_nothing_and_an_import_repeats_nothing(&mut world).await;
+    disks::a_rescued_outbox_is_delivered_through_another_unit(&mut world).await;
+    disks::the_mirror_replaces_a_lost_outbox(&mut world).await;
+    disks::a_damaged_request_is_reported_and_the_others_are_delivered(&mut world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn people_work_in_a_unit_that_is_cut_off() {
+    let mut world = World::start(&[SOON]).await;
+    people::work_of_those_who_lost_their_access_is_reviewed(&world).await;
+    files::a_photograph_whose_consent_was_revoked_waits_for_a_person(&world).await;
+    people::ten_failures_lock_across_restarts(&mut world).await;
+    people::people_sign_in_after_60_hours_and_not_after_73(&mut world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_outbox_has_limits() {
+    let mut world = World::start(&[SOON]).await;
+    limits::a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_next_request(&mut world).await;
+    people::a_clock_that_is_set_back_does_not_extend_the_time(&mut world).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_at_level_4_takes_no_provisional_work() {
+    let world = World::start(&[SOON, "upgrade.level_max=4"]).await;
+    limits::an_opted_in_call_gets_the_answer_of_any_other(&world).await;
+}
+
+/// The size of a trial in every run, and in the gate for a release.
+fn size(quick: usize, full: usize) -> usize {
+    if std::env::var_os("PLANTAO_FULL_SIZE").is_some() { full } else { quick }
+}
+
+#[expect(clippy::print_stdout, reason = "docs/performance.md takes its figures from here")]
+fn report(figure: &str) {
+    println!("{figure}");
+}
+
+/// Cuts the links of the island, which has every earlier write by then.
+async fn cut_links(world: &World) {
+    let request = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
+    world.through(ISLAND).list_units(request).await.unwrap();
+    OTHERS.iter().for_each(|other| world.network.links().cut(ISLAND, other));
+}
+
+/// Cuts the island off, and waits until it takes provisional work.
+async fn cut(world: &World) {
+    cut_links(world).await;
+    accepting(world).await;
+}
+
+async fn accepting(world: &World) {
+    wait_for_outbox(world, "provisional work to be taken", PATIENCE, |outbox| outbox.accepting).await;
+}
+
+/// Mends the links, and gives the time until everything was delivered.
+async fn reconnect(world: &World) -> Duration {
+    let began = Instant::now();
+    world.network.links().mend();
+    let is_delivered =
+        |outbox: &wire::OutboxCondition| outbox.cut_off_since_ms == 0 && outbox.requests + outbox.files == 0;
+    let patience = PATIENCE * u32::try_from(size(1, 10)).unwrap();
+    wait_for_outbox(world, "the delivery", patience, is_delivered).await;
+    let took = began.elapsed();
+    world.network.digests_agree().await;
+    took
+}
+
+async fn wait_for_outbox(
+    world: &World,
+    what: &str,
+    patience: Duration,
+    condition: impl Fn(&wire::OutboxCondition) -> bool,
+) {
+    let node = desk(world);
+    until_within(patience, what, || async {
+        match node.get_condition(wire::GetConditionRequest::default()).await.map(|answer| answer.outbox) {
+            Ok(Some(outbox)) if condition(&outbox) => Ok(()),
+            other => Err(other),
+        }
+    })
+    .await;
+}
+
+/// Gives the island's links a round trip time.
+fn delay(world: &World, round_trip: Duration) {
+    OTHERS.iter().for_each(|other| world.network.links().delay(ISLAND, other, round_trip));
+}
+
+/// Kills the island's node and starts it with these further settings.
+async fn restart(world: &mut World, settings: &[&str]) {
+    world.network.kill(ISLAND).await;
+    world.network.set(&[&[SOON], settings].concat());
+    world.network.run_node(ISLAND).await;
+}
+
+/// The clinic's software on the island, opted in.
+fn desk(world: &World) -> Cluster {
+    world.through(ISLAND).accepting_provisional()
+}
+
+/// The certificate `unit/role/name` on the island, opted in.
+fn inside(world: &World, who: &str) -> Cluster {
+    world.network.client(who, &[ISLAND]).accepting_provisional()
+}
+
+/// The same on the side that has the majority.
+fn outside(world: &World, who: &str) -> Cluster {
+    world.network.client(who, &["centro"])
+}
+
+fn outbox_directory(world: &World) -> PathBuf {
+    world.network.node(ISLAND).data_dir().join("outbox")
+}
+
+#[track_caller]
+fn provisional(answer: Result<Written, Error>) -> Written {
+    let written = answer.unwrap();
+    assert!(written.is_provisional && plantao_proto::provisional::is_provisional(written.version), "{written:?}");
+    written
+}
+
+async fn results(world: &World, requests: &[Id]) -> Vec<wire::RequestResult> {
+    let mut all = Vec::new();
+    for some in requests.chunks(500) {
+        let request = wire::GetResultsRequest { read: None, request_ids: some.iter().map(|id| id.to_wire()).collect() };
+        all.extend(desk(world).get_results(request).await.unwrap().results);
+    }
+    all
+}
+
+async fn assert_results(world: &World, requests: &[Id], expected: ResultState) {
+    let found = results(world, requests).await;
+    assert_eq!(found.len(), requests.len());
+    for (nth, result) in found.iter().enumerate() {
+        assert_eq!(result.state(), expected, "request {nth}: {result:?}");
+    }
+}
+
+/// The open items of the island's unit that `who` may decide, with their content.
+async fn pending(world: &World, who: &str) -> Vec<wire::Pending> {
+    let request =
+        wire::ListPendingRequest { unit_id: world.jardins.unit.to_wire(), content: true, ..Default::default() };
+    let mut items: Vec<wire::Pending> = outside(world, who).pending(request).try_collect().await.unwrap();
+    items.retain(|item| item.may_apply || item.may_discard);
+    items
+}
+
+async fn assert_nothing_pending(world: &World) {
+    until("no item to be open", || async {
+        let open = world.network.admin("centro").outbox().await.unwrap().pending;
+        if open.is_empty() { Ok(()) } else { Err(open) }
+    })
+    .await;
+}
+
+fn apply(item: &wire::Pending) -> wire::ResolvePendingRequest {
+    wire::ResolvePendingRequest { pending_id: item.id.clone(), seen_count: item.count, ..Default::default() }
+}
+
+fn discard(item: &wire::Pending) -> wire::ResolvePendingRequest {
+    wire::ResolvePendingRequest { discard: true, ..apply(item) }
+}
+
+/// The `nth` quarter of an hour from noon of a day on, with the island's first professional.
+fn slot(world: &World, day: i64, nth: usize) -> wire::Slot {
+    world.jardins.slot(0, NOON + day * DAY + i64::try_from(nth).unwrap() * 15 * MINUTE, 15)
+}
+
+fn demographics(name: &str) -> Option<wire::Demographics> {
+    Some(wire::Demographics { name: name.to_owned(), phones: vec!["11 95100-0007".to_owned()], ..Default::default() })
+}
+
+fn registration(world: &World, patient: Id, name: &str) -> wire::RegisterPatientRequest {
+    wire::RegisterPatientRequest {
+        header: None,
+        patient_id: patient.to_wire(),
+        unit_id: world.jardins.unit.to_wire(),
+        demographics: demographics(name),
+    }
+}
+
+/// A patient of the island's unit whom the whole network knows.
+async fn new_patient(world: &World) -> Id {
+    let patient = id();
+    world.through("centro").register_patient(registration(world, patient, "Olívia Sarmento")).await.unwrap();
+    patient
+}
+
+/// A booking that the whole network knows.
+async fn new_booking(world: &World, patient: Id, slot: wire::Slot) -> wire::BookRequest {
+    let request = booking(patient, slot);
+    world.through("centro").book(request.clone()).await.unwrap();
+    request
+}
+
+fn note(world: &World, patient: Id, text: &str) -> wire::AddRecordRequest {
+    let (unit_id, document) = (world.jardins.unit.to_wire(), text.to_owned().into());
+    wire::AddRecordRequest { unit_id, document, ..world.record(id(), patient) }
+}
+
+fn moving(booked: &wire::BookRequest, seen_version: u32, slot: wire::Slot) -> wire::MoveAppointmentRequest {
+    let appointment_id = booked.appointment_id.clone();
+    wire::MoveAppointmentRequest { appointment_id, seen_version, slot: Some(slot), ..Default::default() }
+}
+
+fn changing(
+    booked: &wire::BookRequest,
+    seen_version: u32,
+    state: wire::AppointmentState,
+) -> wire::ChangeAppointmentStateRequest {
+    let (appointment_id, state) = (booked.appointment_id.clone(), state.into());
+    wire::ChangeAppointmentStateRequest { appointment_id, seen_version, state, ..Default::default() }
+}
+
+async fn appointment(node: &Cluster, booked: &wire::BookRequest) -> Result<wire::Appointment, Error> {
+    let request = wire::GetAppointmentRequest { appointment_id: booked.appointment_id.clone(), ..Default::default() };
+    Ok(node.get_appointment(request).await?.appointment.unwrap())
+}
+
+async fn record(node: &Cluster, added: &wire::AddRecordRequest) -> Result<wire::GetRecordResponse, Error> {
+    node.get_record(wire::GetRecordRequest { record_id: added.record_id.clone(), ..Default::default() }).await
+}
+
+/// The entries of the trail about one patient.
+async fn trail(world: &World, patient: Id) -> Vec<wire::AuditEntry> {
+    let request = wire::ListAccessesRequest { patient_id: patient.to_wire(), ..Default::default() };
+    let accesses = outside(world, "rede/dpo/encarregada").accesses(request).await.unwrap();
+    accesses.into_iter().filter_map(|access| access.entry).collect()
+}
+
+/// The same node for a caller who gives up after a second.
+fn impatient(node: &Cluster) -> Cluster {
+    let second = Duration::from_secs(1);
+    let policy = node.policy().clone();
+    node.with_policy(plantao_client::retry::RetryPolicy { write_lifetime: second, read_deadline: second, ..policy })
+}

@@ -1,0 +1,87 @@
+//! Who notices that a unit is cut off, how soon, and who notices nothing.
+
+use super::{
+    ISLAND, appointment, assert_nothing_pending, assert_results, cut, desk, impatient, inside, new_patient,
+    provisional, reconnect, report, slot,
+};
+use crate::machine::lead_to;
+use crate::world::{NOON, World, booking, code, id};
+use plantao_client::Error;
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_proto::public::v1::{self as wire, ResultState};
+use plantao_tests::wait::until;
+use std::time::{Duration, Instant};
+
+const NOTICED_WITHIN: Duration = Duration::from_secs(15);
+
+pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_within_15_seconds(world: &World) {
+    let (patient, other) = (new_patient(world).await, world.through("centro").accepting_provisional());
+    let silent_units = async |slot: wire::Slot| {
+        other.find_silent_units(wire::FindSilentUnitsRequest { slot: Some(slot) }).await.unwrap().units
+    };
+    for (day, leader) in [(1, "centro"), (2, ISLAND)] {
+        lead_to(&world.network, leader).await;
+        until("no unit to be silent", || async {
+            let units = silent_units(slot(world, day, 0)).await;
+            if units.is_empty() { Ok(()) } else { Err(units) }
+        })
+        .await;
+        let began = Instant::now();
+        cut(world).await;
+        let booked = booking(patient, slot(world, day, 0));
+        let written = provisional(desk(world).book(booked.clone()).await);
+        let seen = appointment(&inside(world, "jardins/reception/julia"), &booked).await.unwrap();
+        assert_eq!(seen.version, written.version, "a second desk sees it with its first read");
+        let worked = began.elapsed();
+
+        let silent = until("the warning", || async { silent_units(slot(world, day, 1)).await.pop().ok_or(()) }).await;
+        assert_eq!(silent.unit_id, world.jardins.unit.to_wire());
+        let warned = began.elapsed();
+        report(&format!("{leader} led: booked after {worked:.1?}, the other unit was warned after {warned:.1?}"));
+        assert!(warned < NOTICED_WITHIN, "{warned:?}");
+        assert_eq!(silent_units(world.centro.slot(0, NOON, 15)).await, []);
+        let confirmed = other.book(booking(patient, slot(world, day, 1))).await.unwrap();
+        assert!(confirmed.unit_is_silent && !confirmed.is_provisional, "{confirmed:?}");
+
+        assert_results(world, &[written.request_id], ResultState::Waiting).await;
+        reconnect(world).await;
+        assert_results(world, &[written.request_id], ResultState::Confirmed).await;
+        assert_eq!(appointment(&other, &booked).await.unwrap().version, 1);
+    }
+    assert_nothing_pending(world).await;
+}
+
+pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &World) {
+    let patient = new_patient(world).await;
+    cut(world).await;
+    let (desk, plain) = (desk(world), impatient(&world.through(ISLAND)));
+    let booked = booking(patient, slot(world, 1, 0));
+    provisional(desk.book(booked.clone()).await);
+
+    let read =
+        |read| wire::GetAppointmentRequest { read, appointment_id: booked.appointment_id.clone(), content: false };
+    assert!(desk.get_appointment(read(Some(LOCAL))).await.unwrap().as_of.unwrap().provisional);
+    assert!(matches!(plain.get_appointment(read(Some(LOCAL))).await, Err(Error::NotFound(_))));
+    assert!(matches!(plain.get_appointment(read(None)).await, Err(Error::Unavailable(_))));
+    assert!(impatient(&desk).get_appointment(read(Some(LINEARIZABLE))).await.is_err());
+    let refused = plain.book(booking(patient, slot(world, 1, 1))).await.unwrap_err();
+    assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused}");
+    assert!(!matches!(refused.code(), Some(2110..=2112)), "{refused}");
+
+    // The forecast applies the real rules, and takes only what can be provisional.
+    let taken = desk.book(booking(world.patients[0], slot(world, 1, 0))).await;
+    assert!(matches!(&taken, Err(Error::Refused(it)) if it.code == 1204 && it.is_provisional), "{taken:?}");
+    assert_eq!(code(desk.book(booking(patient, world.centro.slot(0, NOON, 15))).await), 2110);
+    let room = wire::Room {
+        id: id().to_wire(),
+        unit_id: world.jardins.unit.to_wire(),
+        name: "Anexo".to_owned(),
+        ..Default::default()
+    };
+    assert_eq!(code(desk.register_room(wire::RegisterRoomRequest { header: None, room: Some(room) }).await), 2110);
+    assert_eq!(world.network.admin(ISLAND).outbox().await.unwrap().requests, 1);
+
+    reconnect(world).await;
+    assert!(!desk.book(booking(patient, slot(world, 1, 2))).await.unwrap().is_provisional);
+    assert_nothing_pending(world).await;
+}

@@ -1,0 +1,217 @@
+//! Who may sign in on the island, for how long, and what becomes of the work of those who lost their access meanwhile.
+
+use super::files::keep;
+use super::{
+    CLINICIAN, ISLAND, MANAGER, accepting, apply, appointment, assert_nothing_pending, changing, cut, cut_links, desk,
+    discard, inside, new_booking, new_patient, note, outside, pending, provisional, reconnect, record, registration,
+    restart, slot, wait_for_outbox,
+};
+use crate::gallery::{consent, dicom, get, number, read_request};
+use crate::machine::{FAKETIME, skip};
+use crate::raw;
+use crate::world::{MINUTE, World, code, id};
+use bytes::Bytes;
+use plantao_client::services::{Acting, secret};
+use plantao_client::{Cluster, Error};
+use plantao_proto::provisional::{KEY, OPT_IN};
+use plantao_proto::public::v1::session_service_client::SessionServiceClient;
+use plantao_proto::public::v1::{self as wire, AppointmentState, PendingTopic, PersonState};
+use plantao_tests::wait::{PATIENCE, until};
+use std::path::Path;
+use tonic::{Request, Status};
+
+const PAGE: &str = "rede/web/pagina";
+const PASSWORD: &str = "cavalo azul na ponte";
+
+pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &World) {
+    const FORMER_CLINICIAN: &str = "jardins/clinician/antigo";
+    const FORMER_MANAGER: &str = "rede/manager/antiga";
+    let (julia, marcos, patient) = (hire(world, "julia").await, hire(world, "marcos").await, new_patient(world).await);
+    let booked = new_booking(world, patient, slot(world, 1, 0)).await;
+    let agreed = consent(world, patient).await;
+    let (clinician, former_manager) = (inside(world, FORMER_CLINICIAN), inside(world, FORMER_MANAGER));
+    let (centro, manager) = (world.through("centro"), outside(world, MANAGER));
+    cut(world).await;
+    manager.manage_person(ending(&julia)).await.unwrap();
+    revoke(world, FORMER_CLINICIAN).await;
+    revoke(world, FORMER_MANAGER).await;
+
+    let reception = session(world, &sign_in(world, "julia", PASSWORD).await.unwrap());
+    provisional(reception.change_appointment_state(changing(&booked, 1, AppointmentState::Cancelled)).await);
+    provisional(reception.register_patient(registration(world, id(), "Telma Rios")).await);
+    let noted = note(world, patient, "escrita depois da revogação");
+    provisional(clinician.add_record(noted.clone()).await);
+    let (image, _) = keep(world, &clinician, (patient, agreed), dicom(1, 9_000)).await;
+    provisional(former_manager.manage_person(ending(&marcos)).await);
+    assert_eq!(code(sign_in(world, "marcos", PASSWORD).await), 1801, "the end of an access holds here at once");
+    reconnect(world).await;
+
+    assert!(reception.list_patients(wire::ListPatientsRequest::default()).await.is_err());
+    assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Booked);
+    assert_eq!(state(world, &marcos).await, PersonState::Active);
+    assert!(get(&centro, read_request(image)).await.is_err());
+    assert_eq!(record(&centro, &noted).await.unwrap().document, noted.document);
+    assert_eq!(pending(world, "jardins/reception/outra").await, []);
+
+    let items = pending(world, MANAGER).await;
+    let of = |topic| items.iter().filter(move |item| item.topic() == topic);
+    assert_eq!(of(PendingTopic::Review).map(|item| item.count).sum::<u32>(), 2, "{items:?}");
+    for topic in [PendingTopic::Booking, PendingTopic::Access] {
+        assert_eq!(of(topic).map(|item| item.code).collect::<Vec<_>>(), [1820], "{items:?}");
+    }
+    for item in items.iter().filter(|item| item.topic() != PendingTopic::File) {
+        manager.resolve_pending(apply(item)).await.unwrap();
+    }
+    assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
+    assert_eq!(state(world, &marcos).await, PersonState::Ended);
+    let [file] = &pending(world, CLINICIAN).await[..] else { panic!("not one item") };
+    assert_eq!((file.topic(), file.code), (PendingTopic::File, 1820));
+    inside(world, CLINICIAN).resolve_pending(discard(file)).await.unwrap();
+    assert_nothing_pending(world).await;
+}
+
+pub(super) async fn ten_failures_lock_across_restarts(world: &mut World) {
+    let guessed = hire(world, "paulo").await;
+    hire(world, "sonia").await;
+    cut(world).await;
+    let from_outside = wire::SignInRequest { outside: true, ..credentials("sonia", PASSWORD) };
+    assert_eq!(code(inside(world, PAGE).sign_in(from_outside).await), 2110);
+    let token = sign_in(world, "sonia", PASSWORD).await.unwrap();
+    for _ in 0..2 {
+        for _ in 0..5 {
+            assert_eq!(code(sign_in(world, "paulo", "uma senha errada").await), 1801);
+        }
+        restart(world, &[]).await;
+        accepting(world).await;
+    }
+    assert_eq!(code(sign_in(world, "paulo", PASSWORD).await), 1801);
+    session(world, &token).list_patients(wire::ListPatientsRequest::default()).await.unwrap();
+
+    reconnect(world).await;
+    until("the lock to reach the network", || async {
+        let now = state(world, &guessed).await;
+        if now == PersonState::Locked { Ok(()) } else { Err(now) }
+    })
+    .await;
+    let elsewhere = outside(world, PAGE).acting_for(&Acting::Session { token: &token, unit: ISLAND }).unwrap();
+    elsewhere.list_patients(wire::ListPatientsRequest::default()).await.unwrap();
+    assert_nothing_pending(world).await;
+}
+
+/// It leaves the island cut off.
+pub(super) async fn people_sign_in_after_60_hours_and_not_after_73(world: &mut World) {
+    if !has_faketime() {
+        return;
+    }
+    hire(world, "vera").await;
+    cut(world).await;
+    restart_with_clock(world, "+60h", &[]).await;
+    accepting(world).await;
+    let reception = session(world, &sign_in_later(world, "vera", 60).await.unwrap());
+    let request = wire::RegisterPatientRequest { header: header_later(60), ..registration(world, id(), "Telma Rios") };
+    provisional(reception.register_patient(request).await);
+
+    restart_with_clock(world, "+73h", &[]).await;
+    assert_eq!(number(&sign_in_later(world, "vera", 73).await.unwrap_err()), Some("2112"));
+    assert!(reception.list_patients(wire::ListPatientsRequest::default()).await.is_err());
+}
+
+/// It leaves the island cut off.
+pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mut World) {
+    const SHORT: [&str; 1] = ["outbox.accept_for=8s"];
+    if !has_faketime() {
+        return;
+    }
+    hire(world, "vera").await;
+    restart(world, &SHORT).await;
+    cut_links(world).await;
+    accepting(world).await;
+    sign_in(world, "vera", PASSWORD).await.unwrap();
+    wait_for_outbox(world, "the time to end", PATIENCE, |outbox| !outbox.signs_in).await;
+    assert_eq!(code(sign_in(world, "vera", PASSWORD).await), 2112);
+
+    // The node saves its running time every few seconds.
+    until("the end to be on the disk", || async {
+        let alone_ms = desk(world).get_condition(wire::GetConditionRequest::default()).await.unwrap().lasting_ms;
+        if alone_ms > 14_000 { Ok(()) } else { Err(alone_ms) }
+    })
+    .await;
+    restart_with_clock(world, "-60", &SHORT).await;
+    assert_eq!(code(sign_in(world, "vera", PASSWORD).await), 2112);
+    assert_eq!(code(desk(world).register_patient(registration(world, id(), "Telma Rios")).await), 2112);
+}
+
+fn has_faketime() -> bool {
+    let is_there = Path::new(FAKETIME).exists();
+    if !is_there {
+        skip(&format!("{FAKETIME} is not on this machine (Debian's package faketime)"));
+    }
+    is_there
+}
+
+async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) {
+    let (preload, clock) = (format!("LD_PRELOAD={FAKETIME}"), format!("FAKETIME={offset}"));
+    world.network.start_through(ISLAND, &["env", &preload, &clock, "FAKETIME_DONT_FAKE_MONOTONIC=1"]);
+    restart(world, settings).await;
+}
+
+/// A receptionist of the island; gives the person's id.
+async fn hire(world: &World, login: &str) -> Bytes {
+    let request = wire::InvitePersonRequest {
+        login: login.to_owned(),
+        name: format!("{login} da recepção"),
+        role: "reception".to_owned(),
+        unit_ids: vec![world.jardins.unit.to_wire()],
+        ..Default::default()
+    };
+    let invited = outside(world, MANAGER).invite(request).await.unwrap();
+    let request = wire::EnrolRequest { token: invited.token, password: PASSWORD.to_owned(), ..Default::default() };
+    outside(world, PAGE).enrol(request).await.unwrap();
+    invited.person.id
+}
+
+fn credentials(login: &str, password: &str) -> wire::SignInRequest {
+    wire::SignInRequest { login: login.to_owned(), password: password.to_owned(), ..Default::default() }
+}
+
+async fn sign_in(world: &World, login: &str, password: &str) -> Result<String, Error> {
+    inside(world, PAGE).sign_in(credentials(login, password)).await
+}
+
+/// From a page whose clock is as many hours ahead as its node's.
+async fn sign_in_later(world: &World, login: &str, hours: i64) -> Result<String, Status> {
+    let (certificate, key) = world.network.credentials(PAGE);
+    let channel = raw::with_files(&world.network, &certificate, &key, &world.network.node(ISLAND).public());
+    let (header, secret) = (header_later(hours), secret().unwrap());
+    let mut request = Request::new(wire::SignInRequest { header, secret, ..credentials(login, PASSWORD) });
+    request.metadata_mut().insert(KEY, OPT_IN.parse().unwrap());
+    Ok(SessionServiceClient::new(channel).sign_in(request).await?.into_inner().token)
+}
+
+fn header_later(hours: i64) -> Option<wire::RequestHeader> {
+    let not_after_ms = jiff::Timestamp::now().as_millisecond() + (60 * hours + 1) * MINUTE;
+    Some(wire::RequestHeader { request_id: id().to_wire(), not_after_ms })
+}
+
+fn session(world: &World, token: &str) -> Cluster {
+    inside(world, PAGE).acting_for(&Acting::Session { token, unit: ISLAND }).unwrap()
+}
+
+fn ending(person: &Bytes) -> wire::ManagePersonRequest {
+    wire::ManagePersonRequest {
+        person_id: person.clone(),
+        change: wire::PersonChange::End.into(),
+        ..Default::default()
+    }
+}
+
+async fn state(world: &World, person: &Bytes) -> PersonState {
+    let people = outside(world, MANAGER).list_people(wire::ListPeopleRequest::default()).await.unwrap().people;
+    people.iter().find(|one| one.id == person).unwrap().state()
+}
+
+async fn revoke(world: &World, who: &str) {
+    let issued = world.network.authority().list().unwrap();
+    let certificate = issued.iter().find(|record| record.identity.ends_with(who)).unwrap();
+    outside(world, "rede/operator/plantao").revoke(vec![certificate.into()]).await.unwrap();
+}
