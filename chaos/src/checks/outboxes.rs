@@ -2,7 +2,7 @@
 //! the result of each request, and looks for the content: a note must open on another node, or in the item that holds it.
 
 use super::Findings;
-use super::provisional::{Break, has_break};
+use super::provisional::{Break, may_be_lost};
 use crate::history::{Call, Fate, Operation, Outcome, Recorder};
 use crate::workload::{Album, Kept, node_of_clerk, number};
 use anyhow::Context;
@@ -106,9 +106,11 @@ impl Outboxes<'_> {
             match fates.get(&provisional_request_id(image)) {
                 Some(Fate::Confirmed { .. }) => album.acknowledged(image, now_ns),
                 Some(held) => findings.add("pending", format!("file {image} is {held:?}")),
-                None => findings.require(has_break(self.breaks, client, begun_ns, answered_ns), "outbox lost", || {
-                    format!("file {image}, kept at {answered_ns} ns, has no result")
-                }),
+                None => {
+                    findings.require(may_be_lost(self.breaks, client, begun_ns, answered_ns), "outbox lost", || {
+                        format!("file {image}, kept at {answered_ns} ns, has no result")
+                    })
+                }
             }
         }
     }

@@ -23,19 +23,40 @@ use std::ops::{AddAssign, RangeInclusive};
 /// The errors that only a call which opts in may get.
 const OUTBOX_ERRORS: RangeInclusive<u32> = 2110..=2112;
 
-/// A clerk was parted from its outbox: its node was put back from a copy, set aside or moved. Requests on both sides of a break
-/// have no order, and work that the node took between these two times may be lost.
+/// A clerk was parted from its outbox at `at_ns`. Requests on both sides of a break have no order.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Break {
     /// The clerk.
     pub(crate) client: u32,
-    pub(crate) from_ns: u64,
-    pub(crate) to_ns: u64,
+    pub(crate) at_ns: u64,
+    pub(crate) cause: Cause,
 }
 
-/// Whether a clerk had a break during this time.
-pub(super) fn has_break(breaks: &[Break], client: u32, from_ns: u64, to_ns: u64) -> bool {
-    breaks.iter().any(|it| it.client == client && it.from_ns <= to_ns && from_ns <= it.to_ns)
+/// What happened to the node of a clerk.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Cause {
+    /// It got a copy of its directory. The work that it took since the copy was made is lost.
+    PutBack { copied_ns: u64 },
+    /// An operator set its directory aside. Once a node knows that it is an old copy, new writes no longer queue behind its outbox.
+    SetAside { old_since_ns: u64 },
+    /// It got another address, so the clerk may reach another node.
+    Moved,
+}
+
+/// Whether work that a clerk sent during this time may be lost.
+pub(super) fn may_be_lost(breaks: &[Break], client: u32, from_ns: u64, to_ns: u64) -> bool {
+    let mut since = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
+    since.any(|it| matches!(it.cause, Cause::PutBack { copied_ns } if copied_ns <= to_ns))
+}
+
+/// Whether a call may take effect before an earlier one of the same clerk.
+fn may_overtake(breaks: &[Break], earlier: &Call, later: &Call) -> bool {
+    let answered_ns = later.returned_ns.unwrap_or(u64::MAX);
+    let mut since = breaks.iter().filter(|it| it.client == later.client && earlier.invoked_ns <= it.at_ns);
+    since.any(|it| match (it.cause, &later.outcome) {
+        (Cause::SetAside { old_since_ns }, Outcome::Confirmed { .. }) => old_since_ns <= answered_ns,
+        _ => it.at_ns <= answered_ns,
+    })
 }
 
 /// How much provisional work a run had.
@@ -166,7 +187,7 @@ fn judge(
         (Outcome::NotDone { .. } | Outcome::Forecast(_), Some(_)) => Err(("honest", "was not done, and has a result")),
         (Outcome::Provisional { .. }, None) => {
             let answered_ns = call.returned_ns.unwrap_or(call.invoked_ns);
-            if has_break(breaks, call.client, call.invoked_ns, answered_ns) {
+            if may_be_lost(breaks, call.client, call.invoked_ns, answered_ns) {
                 Ok(())
             } else {
                 Err(("outbox lost", "has no result"))
@@ -212,7 +233,7 @@ fn check_order(calls: &[Call], replay: &Replay, breaks: &[Break], findings: &mut
             continue;
         };
         if let Some((before, earlier)) = last.insert(call.client, (call, index))
-            && !has_break(breaks, call.client, before.invoked_ns, call.returned_ns.unwrap_or(u64::MAX))
+            && !may_overtake(breaks, before, call)
         {
             findings.require(earlier < index, "outbox order", || {
                 format!("{:?} took effect at {earlier}, and the later {:?} at {index}", before.request, call.request)

@@ -7,6 +7,7 @@ use super::engine::Rows;
 use super::log::Image;
 use super::outboxes;
 use crate::checks::Lie;
+use crate::checks::provisional::Cause;
 use crate::{directories, rot};
 use plantao_chaos_common::ground::nanos;
 use plantao_domain::rows;
@@ -60,7 +61,7 @@ impl Cluster {
         self.renewed.borrow_mut().insert(id);
         let lie = Lie { node: machine.number(), from_ns: copy.made_ns, to_ns: nanos(sim.elapsed()) };
         self.lies.borrow_mut().push(lie);
-        self.part_from_outbox(id, lie.from_ns, lie.to_ns);
+        self.part_from_outbox(id, sim.elapsed(), Cause::PutBack { copied_ns: copy.made_ns });
         Ok(())
     }
 
@@ -98,11 +99,11 @@ impl Cluster {
         let number = machine.number();
         // What it noted since it was put back is set aside too.
         if let Some(lie) = self.lies.borrow_mut().iter_mut().rfind(|lie| lie.node == number) {
+            self.part_from_outbox(id, sim.elapsed(), Cause::SetAside { old_since_ns: lie.to_ns });
             lie.to_ns = nanos(sim.elapsed());
         }
         let aside = data.with_file_name(format!("data-{number}"));
         fs::rename(&data, &aside)?;
-        self.part_from_outbox(id, nanos(sim.elapsed()), nanos(sim.elapsed()));
         machine.log.put_back(&Image::default());
         machine.engine.put_back(&data, &BTreeMap::new());
         machine.chunks.put_back(BTreeSet::new());
@@ -138,7 +139,7 @@ impl Cluster {
         for (id, _) in nodes {
             let place = self.place(*id);
             self.crash(sim, *id, random);
-            self.part_from_outbox(*id, nanos(sim.elapsed()), nanos(sim.elapsed()));
+            self.part_from_outbox(*id, sim.elapsed(), Cause::Moved);
             self.tenants.borrow_mut().remove(&place);
         }
         for (id, place) in nodes {

@@ -3,10 +3,11 @@
 use super::cluster::Cluster;
 use crate::checks::Findings;
 use crate::checks::needles::{Needle, search};
-use crate::checks::provisional::Break;
+use crate::checks::provisional::{Break, Cause};
 use crate::history::Recorder;
 use crate::workload::{NEEDLE, clerk_at};
 use anyhow::{Context, bail};
+use plantao_chaos_common::ground::nanos;
 use plantao_client::{AdminNode, Cluster as Way};
 use plantao_domain::{RequestId, rows};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult};
@@ -25,9 +26,9 @@ const PAUSE: Duration = Duration::from_millis(500);
 const PARTS_MAX: u32 = 4;
 
 impl Cluster {
-    /// Notes that the clerk of a node has lost its outbox, with what the node took during this time.
-    pub(super) fn part_from_outbox(&self, id: u64, from_ns: u64, to_ns: u64) {
-        self.breaks.borrow_mut().push(Break { client: clerk_at(id), from_ns, to_ns });
+    /// Notes that the clerk of a node no longer has the outbox that it had.
+    pub(super) fn part_from_outbox(&self, id: u64, at: Duration, cause: Cause) {
+        self.breaks.borrow_mut().push(Break { client: clerk_at(id), at_ns: nanos(at), cause });
     }
 
     /// Whether the leader has decided the request for which the clerk of a node still waits. Outside of all hosts.

@@ -109,10 +109,11 @@ fn a_request_is_decided_once() {
 #[test]
 fn only_a_directory_that_was_put_back_may_lose_a_request() {
     let mut story = Story::new().waits(1, amend(2, 100), None);
-    story.breaks.push(Break { client: CLERK, from_ns: 0, to_ns: 10_000 });
-    story.breaks.push(Break { client: CLERK + 1, from_ns: 0, to_ns: 20_000 });
+    story.breaks.push(Break { client: CLERK, at_ns: 10_000, cause: Cause::PutBack { copied_ns: 0 } });
+    story.breaks.push(Break { client: CLERK + 1, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 0 } });
+    story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
     assert_eq!(story.judged(), ["outbox lost"]);
-    story.breaks.push(Break { client: CLERK, from_ns: 10_000, to_ns: 20_000 });
+    story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 10_000 } });
     assert_eq!(story.judged(), [""; 0]);
 }
 
@@ -121,6 +122,18 @@ fn requests_take_effect_in_the_order_of_their_outbox() {
     let both = || Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, book(22, 5, SLOT(4)), confirmed(1));
     assert_eq!(both().delivers(1, 3, 0).delivers(2, 1, 0).judged(), [""; 0]);
     assert_eq!(both().delivers(2, 1, 0).delivers(1, 3, 0).judged(), ["outbox order"]);
+}
+
+#[test]
+fn only_an_ordinary_write_overtakes_the_outbox_of_an_old_copy() {
+    let story = Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, book(22, 5, SLOT(4)), confirmed(1));
+    let mut story = story.delivers(2, 1, 0).delivers(1, 3, 0);
+    story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
+    assert_eq!(story.judged(), ["outbox order"]);
+    if let Some(booking) = story.calls.last_mut() {
+        (booking.outcome, booking.fate) = (Outcome::Confirmed { version: 1, changed: true, index: 112 }, None);
+    }
+    assert_eq!(story.judged(), [""; 0]);
 }
 
 #[test]
