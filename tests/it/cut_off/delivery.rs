@@ -94,7 +94,8 @@ pub(super) async fn mixed_requests_cross_a_slow_link(world: &World) {
         assert_results(world, requests, ResultState::Confirmed).await;
         let sent: BTreeSet<_> = requests.iter().map(|request| request.to_wire()).collect();
         let mut entries = trail(world, *patient).await;
-        entries.retain(|entry| sent.contains(&entry.request_id));
+        // A try may arrive just after its time limit. That is no decision, and the node tries again.
+        entries.retain(|entry| sent.contains(&entry.request_id) && entry.refusal != 1101);
         let order: Vec<_> = entries.iter().map(|entry| entry.request_id.clone()).collect();
         assert_eq!(order, requests.map(|request| request.to_wire()), "{entries:?}");
         assert!(entries.iter().all(|entry| entry.made_ms > 0 && entry.refusal == 0), "{entries:?}");

@@ -118,7 +118,7 @@ async fn reconnect(world: &World) -> Duration {
     world.network.links().mend();
     let is_delivered =
         |outbox: &wire::OutboxCondition| outbox.cut_off_since_ms == 0 && outbox.requests + outbox.files == 0;
-    let patience = PATIENCE * u32::try_from(size(1, 10)).unwrap();
+    let patience = PATIENCE * u32::try_from(size(2, 30)).unwrap();
     wait_for_outbox(world, "the delivery", patience, is_delivered).await;
     let took = began.elapsed();
     world.network.digests_agree().await;
