@@ -229,6 +229,7 @@ await look(room, "pendencias-de-todo-tipo");
 assert.doesNotMatch((await julia.get("/pendencias")).text, /pele seca|Uma foto/, "reception reads no chart");
 assert.match(await card(room, "Um registro de").innerText(), /Aqui: pele seca.*Longe: pele seca/s);
 await sees(room, /Uma foto de Caio Almeida.* ainda está em um só computador/);
+assert.match((await colleague.get(`/prontuario?paciente=${caio}`)).text, /ainda não entrou neste prontuário/);
 await decide(room, "Um registro de", "Vale o que foi feito aqui", "");
 await decide(room, "O cadastro de", "Manter o cadastro como está…", "Sim, manter o cadastro como está");
 await decide(room, "O agendamento de Ana Prado mudou", "Vale o que foi feito aqui", "");

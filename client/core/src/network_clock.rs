@@ -82,6 +82,7 @@ mod tests {
             index: 1,
             request_id,
             clock_ms,
+            is_provisional: false,
         }
     }
 

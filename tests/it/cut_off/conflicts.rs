@@ -14,6 +14,7 @@ use serde_json::Value;
 use std::fs;
 
 const RECEPTION: &str = "jardins/reception/julia";
+const EMAIL: &str = "olivia@example.org";
 
 pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world: &World) {
     let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.through("centro"));
@@ -127,8 +128,12 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
     let (items, manager) = (pending(world, MANAGER).await, outside(world, MANAGER));
     assert_eq!(items.iter().map(wire::Pending::topic).collect::<Vec<_>>(), [PendingTopic::SameCpf; 2]);
     assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, twins[0].1.to_wire());
+    let (here, there, _) = twins[0];
+    assert_eq!(chart(world, here).await.same_cpf_patient_ids, [there.to_wire()]);
+    assert_eq!(chart(world, there).await.same_cpf_patient_ids, [here.to_wire()]);
     manager.resolve_pending(apply(&items[0])).await.unwrap();
     manager.resolve_pending(discard(&items[1])).await.unwrap();
+    assert!(chart(world, there).await.same_cpf_patient_ids.is_empty());
     assert_eq!(patient(world, twins[0].0).await.merged_into_id, twins[0].1.to_wire());
     assert!(patient(world, twins[1].0).await.merged_into_id.is_empty());
     assert_nothing_pending(world).await;
@@ -144,7 +149,10 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     for (node, side) in [(&centro, "centro"), (&desk(world), ISLAND)] {
         for note in &notes {
             let patient_id = note.patient_id.clone();
-            let demographics = demographics(&format!("Nome de {side}"));
+            let mut demographics = demographics(&format!("Nome de {side}"));
+            if side != ISLAND {
+                demographics.as_mut().unwrap().email = EMAIL.to_owned();
+            }
             let request = wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics };
             node.amend_patient(request).await.unwrap();
             let request = wire::AmendRecordRequest {
@@ -165,13 +173,17 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     assert_eq!(topics(&items), [PendingTopic::Patient, PendingTopic::Chart].repeat(2));
     assert_eq!(items[1].content.as_ref().unwrap().steps[0].document, "texto de jardins");
     assert_eq!(code(outside(world, RECEPTION).resolve_pending(discard(&items[1])).await), 1001);
+    assert_eq!(items[0].content.clone().unwrap().wanted_patient.unwrap().email, EMAIL);
+    assert!(chart(world, patients[0]).await.has_pending);
     reception_reads_no_note(world).await;
     an_extract_has_the_refused_note(world).await;
     for request in [apply(&items[0]), apply(&items[1]), discard(&items[2]), discard(&items[3])] {
         clinician.resolve_pending(request).await.unwrap();
     }
     for (nth, side) in [ISLAND, "centro"].into_iter().enumerate() {
-        assert_eq!(patient(world, patients[nth]).await.demographics.unwrap().name, format!("Nome de {side}"));
+        let who = patient(world, patients[nth]).await.demographics.unwrap();
+        assert_eq!((who.name, who.email.as_str()), (format!("Nome de {side}"), EMAIL));
+        assert!(!chart(world, patients[nth]).await.has_pending);
         assert_eq!(record(&centro, &notes[nth]).await.unwrap().document, format!("texto de {side}"));
     }
     assert_nothing_pending(world).await;
@@ -202,4 +214,9 @@ async fn an_extract_has_the_refused_note(world: &mut World) {
 async fn patient(world: &World, patient: Id) -> wire::Patient {
     let request = wire::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
     world.through("centro").get_patient(request).await.unwrap().patient.unwrap()
+}
+
+async fn chart(world: &World, patient: Id) -> wire::OpenChartResponse {
+    let request = wire::OpenChartRequest { patient_id: patient.to_wire(), ..Default::default() };
+    world.through("centro").open_chart(request).await.unwrap()
 }

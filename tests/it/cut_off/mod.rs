@@ -68,6 +68,7 @@ async fn people_work_in_a_unit_that_is_cut_off() {
     let mut world = World::start(&[SOON]).await;
     people::work_of_those_who_lost_their_access_is_reviewed(&world).await;
     files::a_photograph_whose_consent_was_revoked_waits_for_a_person(&world).await;
+    people::a_waiting_patient_keeps_the_chart_and_the_check_in(&world).await;
     people::ten_failures_lock_across_restarts(&mut world).await;
     people::people_sign_in_after_60_hours_and_not_after_73(&mut world).await;
 }

@@ -9,7 +9,7 @@ use super::{
 use crate::gallery::{consent, dicom, get, number, read_request};
 use crate::machine::{FAKETIME, skip};
 use crate::raw;
-use crate::world::{MINUTE, World, code, id};
+use crate::world::{MINUTE, World, booking, code, id};
 use bytes::Bytes;
 use plantao_client::services::{Acting, secret};
 use plantao_client::{Cluster, Error};
@@ -67,6 +67,41 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Worl
     let [file] = &pending(world, CLINICIAN).await[..] else { panic!("not one item") };
     assert_eq!((file.topic(), file.code), (PendingTopic::File, 1820));
     inside(world, CLINICIAN).resolve_pending(discard(file)).await.unwrap();
+    assert_nothing_pending(world).await;
+}
+
+/// The link returns while the patient sits in the waiting room, and their time turns out to be taken.
+pub(super) async fn a_waiting_patient_keeps_the_chart_and_the_check_in(world: &World) {
+    hire_as(world, "lucia", "clinician").await;
+    let clinician = session(world, &sign_in(world, "lucia", PASSWORD).await.unwrap());
+    let minute = jiff::Timestamp::now().as_millisecond() / MINUTE * MINUTE;
+    let in_hours = |hours: i64| world.jardins.slot(0, minute + hours * 60 * MINUTE, 15);
+    let (waiting, own, distant) = (new_patient(world).await, new_patient(world).await, new_patient(world).await);
+    let slots = [in_hours(1), in_hours(2), in_hours(40 * 24)];
+    cut(world).await;
+    for slot in &slots {
+        new_booking(world, world.patients[0], slot.clone()).await;
+    }
+    let (reception, booked) = (inside(world, "jardins/reception/julia"), booking(waiting, slots[0].clone()));
+    let version = provisional(reception.book(booked.clone()).await).version;
+    provisional(reception.change_appointment_state(changing(&booked, version, AppointmentState::Arrived)).await);
+    provisional(clinician.book(booking(own, slots[1].clone())).await);
+    provisional(reception.book(booking(distant, slots[2].clone())).await);
+    reconnect(world).await;
+
+    for (patient, is_open) in [(waiting, true), (own, false), (distant, false)] {
+        let request = wire::OpenChartRequest { patient_id: patient.to_wire(), ..Default::default() };
+        assert_eq!(clinician.open_chart(request).await.is_ok(), is_open);
+    }
+    let items = pending(world, MANAGER).await;
+    reception
+        .resolve_pending(wire::ResolvePendingRequest { slot: Some(in_hours(3)), ..apply(&items[0]) })
+        .await
+        .unwrap();
+    assert_eq!(appointment(&reception, &booked).await.unwrap().state(), AppointmentState::Arrived);
+    for item in &items[1..] {
+        reception.resolve_pending(discard(item)).await.unwrap();
+    }
     assert_nothing_pending(world).await;
 }
 
@@ -157,10 +192,14 @@ async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) 
 
 /// A receptionist of the island; gives the person's id.
 async fn hire(world: &World, login: &str) -> Bytes {
+    hire_as(world, login, "reception").await
+}
+
+async fn hire_as(world: &World, login: &str, role: &str) -> Bytes {
     let request = wire::InvitePersonRequest {
         login: login.to_owned(),
-        name: format!("{login} da recepção"),
-        role: "reception".to_owned(),
+        name: format!("{login} da unidade"),
+        role: role.to_owned(),
         unit_ids: vec![world.jardins.unit.to_wire()],
         ..Default::default()
     };

@@ -9,7 +9,7 @@ use super::patients::{self, Found};
 use super::places::Places;
 use super::record::{self, Entry};
 use crate::call::Answer;
-use crate::fields::Fields;
+use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
@@ -45,6 +45,9 @@ struct Chart<'a> {
     /// Word, tone and record.
     alerts: Vec<(&'static str, &'static str, Entry)>,
     has_more_alerts: bool,
+    has_pending: bool,
+    /// The ids of registrations that may be of the same person.
+    same_cpf: Vec<String>,
     /// "Nenhuma alergia registrada", and the same for medicines.
     absences: Vec<&'static str>,
     entries: Vec<Entry>,
@@ -101,8 +104,8 @@ async fn open(visit: &Visit) -> Answer {
             PINNED.iter().find(|(kind, ..)| *kind == entry.head.kind).map(|(_, word, tone)| (*word, *tone, entry))
         })
         .collect();
-    let lacks =
-        |start: &str| !chart.more_pinned && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start));
+    let is_whole = !chart.more_pinned && !chart.has_pending && chart.same_cpf_patient_ids.is_empty();
+    let lacks = |start: &str| is_whole && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start));
     let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
     let page = Chart {
         fields,
@@ -111,6 +114,8 @@ async fn open(visit: &Visit) -> Answer {
         absences: absences.into_iter().filter(|(kind, _)| lacks(kind)).map(|(_, sentence)| sentence).collect(),
         alerts,
         has_more_alerts: chart.more_pinned,
+        has_pending: chart.has_pending,
+        same_cpf: chart.same_cpf_patient_ids.iter().map(|id| id_text(id)).collect(),
         entries: chart.records.into_iter().map(entry).collect(),
         older: HEXLOWER.encode(&chart.next_page_token),
         cards,

@@ -2,6 +2,7 @@
 //!
 //! It is one call, so the node checks the reader's right once and syncs the notes of all reads together.
 
+use super::outbox::Undecided;
 use super::{Error, OpenRecord, Requests};
 use futures_util::future::try_join_all;
 use plantao_domain::audit::{Module, Object};
@@ -25,6 +26,7 @@ pub struct Chart {
     /// In the order of their kinds, then newest first.
     pub pinned: Vec<ChartRecord>,
     pub has_more_pinned: bool,
+    pub undecided: Undecided,
 }
 
 /// The current version of a record, with the names of those who wrote it.
@@ -71,7 +73,8 @@ impl Requests {
             .map(|((id, version), patient)| self.note(actor, Object::Record(id), Some(patient), Some(version)));
         try_join_all(notes.collect::<Vec<_>>()).await?;
         let has_more_pinned = pinned.len() < count;
-        Ok(Chart { records: self.with_authors(page)?, next, pinned: self.with_authors(pinned)?, has_more_pinned })
+        let (records, pinned) = (self.with_authors(page)?, self.with_authors(pinned)?);
+        Ok(Chart { records, next, pinned, has_more_pinned, undecided: self.undecided(patient)? })
     }
 
     /// Reads the head of every record of the person, and no content.

@@ -180,7 +180,8 @@ impl Requests {
     pub(super) fn treats(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().time();
-        Ok(plantao_domain::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?)
+        Ok(plantao_domain::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?
+            || self.has_pending_booking(actor, patient, reach_ms)?)
     }
 
     /// `shown` is the version that the answer opens; `None`: the read is refused.

@@ -14,6 +14,7 @@ use plantao_proto::public::v1::{self, ResourceKind};
 
 /// So many times are suggested on the wanted day, and one more on the next working day.
 const SAME_DAY_MAX: usize = 2;
+const SLOT_TAKEN: u32 = 1204;
 
 pub(super) struct Rebooking {
     /// The hidden fields of the suggested times.
@@ -51,6 +52,10 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
                 (format!("Confira com {first_name} o que vale:"), Some((APPLY, "Vale o que foi feito aqui")))
             }
             Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
+            None if case.item.code == SLOT_TAKEN => (
+                "O horário estava ocupado, e agora está livre.".to_owned(),
+                Some((APPLY, "Registrar como foi feito aqui")),
+            ),
             None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
         };
     } else if wanted.state() == Booked && content.phones.is_empty() {

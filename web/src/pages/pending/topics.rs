@@ -15,7 +15,8 @@ use plantao_text::Lang;
 
 pub(super) async fn patient(case: &Case<'_>) -> Card {
     let (content, name) = (case.content, case.patient_name());
-    let wanted = content.steps.iter().rev().find_map(|step| step.demographics.clone()).unwrap_or_default();
+    let as_typed = || content.steps.iter().rev().find_map(|step| step.demographics.clone());
+    let wanted = content.wanted_patient.clone().or_else(as_typed).unwrap_or_default();
     let mut own = side_of(&wanted);
     own.details.push(case.signature("salvo"));
     let mut sides = vec![own];

@@ -52,11 +52,12 @@ impl Images {
                 requests.count_delivered(&entry)?;
             }
         }
-        Ok(match fate()? {
+        match fate()? {
             None | Some(Fate::Resolved) => requests.set_file_held(waiting, false).await?,
             Some(Fate::Held { .. }) => requests.set_file_held(waiting, true).await?,
             Some(Fate::Confirmed { .. } | Fate::Discarded | Fate::Refused { .. }) => requests.forget(waiting).await?,
-        })
+        }
+        Ok(())
     }
 
     async fn deliver_file(

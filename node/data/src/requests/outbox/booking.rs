@@ -12,6 +12,8 @@ use plantao_domain::rows::{self, AppointmentRow, Occupancy, PendingRow};
 use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};
 use plantao_node_store::crypto::Kind;
 
+const SAME_VISIT_MS: u64 = 12 * 3_600_000;
+
 /// A booking after all requests of its item.
 #[derive(Clone)]
 pub struct Wanted {
@@ -70,10 +72,13 @@ impl Wanted {
         Occupancy::of(self.state) == Occupancy::Held
     }
 
-    /// A person's other choice. A patient who is to come at another time has neither arrived nor confirmed.
-    pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>) {
+    /// A person's other choice. A patient who is to come at another time has neither arrived nor confirmed, unless they are
+    /// waiting in the unit for a later turn.
+    pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>, now: ClusterTime) {
         if let Some(slot) = slot.filter(|slot| *slot != self.slot) {
-            if slot.interval.start != self.slot.interval.start {
+            let is_near = |slot: Slot| slot.interval.start.millis().abs_diff(now.millis()) < SAME_VISIT_MS;
+            let is_waiting = self.state == AppointmentState::Arrived && is_near(slot) && is_near(self.slot);
+            if slot.interval.start != self.slot.interval.start && !is_waiting {
                 (self.state, self.is_confirmed, self.sets.state) = (AppointmentState::Booked, false, false);
             }
             (self.slot, self.encaixe_reason, self.sets.slot) = (slot, None, true);

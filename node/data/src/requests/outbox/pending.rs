@@ -3,7 +3,7 @@
 use super::booking::{Holder, Wanted};
 use super::entry::{Entry, Work};
 use crate::requests::people::or_erased;
-use crate::requests::{Draft, Error, ImageContent, Requests};
+use crate::requests::{DemographicsContent, Draft, Error, ImageContent, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::Through;
@@ -43,6 +43,7 @@ pub struct PendingContent {
     pub current: Option<(AppointmentRow, String)>,
     pub holder: Option<Holder>,
     pub existing_patient: Option<PatientId>,
+    pub wanted_patient: Option<DemographicsContent>,
 }
 
 impl Requests {
@@ -150,6 +151,7 @@ impl Requests {
                 }
             }
         }
+        content.wanted_patient = or_erased(self.wanted_patient(&content.steps))?;
         if let Object::Appointment(id) = row.object {
             content.wanted = self.wanted(id, &content.steps)?;
             content.holder = content.wanted.as_ref().map(|wanted| self.holder_of(row, wanted)).transpose()?.flatten();

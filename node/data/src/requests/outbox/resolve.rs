@@ -91,11 +91,14 @@ impl Requests {
         if item.topic != Topic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some()) {
             return Err(Error::Invalid { field: "slot", why: "is given, and this item is no booking" });
         }
+        if let (Object::Patient(id), Some(content)) = (item.object, self.wanted_patient(steps)?) {
+            return Ok(vec![Draft::AmendPatient { id, seen_version: 0, content, reason: String::new() }]);
+        }
         match (item.topic, item.object) {
             (Topic::Booking, Object::Appointment(id)) => {
                 let unknown = || refused(Rejection::Unknown { what: What::Appointment });
                 let mut wanted = self.wanted(id, steps)?.ok_or_else(unknown)?;
-                wanted.rebook(resolution.slot, resolution.encaixe_reason);
+                wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().time());
                 Ok(wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref()))
             }
             (Topic::SameCpf, Object::Patient(duplicate)) => {

@@ -64,6 +64,8 @@ pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) 
             .unwrap_or_default(),
         pinned: chart.pinned.into_iter().map(record).collect(),
         more_pinned: chart.has_more_pinned,
+        has_pending: chart.undecided.has_writing,
+        same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
     }
 }
 

@@ -168,8 +168,17 @@ pub(super) fn pending(requests: &Requests, item: Pending) -> Checked<v1::Pending
 }
 
 fn content(requests: &Requests, row: &rows::PendingRow, content: PendingContent) -> Checked<v1::PendingContent> {
-    let PendingContent { author_name, patient_name, phones, steps, wanted, current, holder, existing_patient } =
-        content;
+    let PendingContent {
+        author_name,
+        patient_name,
+        phones,
+        steps,
+        wanted,
+        current,
+        holder,
+        existing_patient,
+        wanted_patient,
+    } = content;
     let current_changed_ms = current.as_ref().map_or(0, |(row, _)| row.changed_at.millis());
     let current = current.zip(wanted.as_ref()).map(|((row, service), wanted)| v1::Appointment {
         service,
@@ -185,6 +194,7 @@ fn content(requests: &Requests, row: &rows::PendingRow, content: PendingContent)
         current,
         current_changed_ms,
         holder: holder.map(self::holder),
+        wanted_patient: wanted_patient.map(common::demographics),
         existing_patient_id: existing_patient.map(|id| wire(id.as_bytes())).unwrap_or_default(),
     })
 }

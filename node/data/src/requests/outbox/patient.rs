@@ -1,0 +1,101 @@
+//! Pending items as they bear on one patient: the registration that the unit wanted, and what the chart must say meanwhile.
+
+use super::entry::Entry;
+use crate::requests::people::or_erased;
+use crate::requests::{DemographicsContent, Draft, Error, Requests};
+use plantao_domain::audit::Object;
+use plantao_domain::command::AppointmentState;
+use plantao_domain::provisional::Topic;
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::{Actor, PatientId};
+
+/// What a chart lacks until people have decided.
+#[derive(Default)]
+pub struct Undecided {
+    /// A record or a consent waits in an item.
+    pub has_writing: bool,
+    /// Other registrations that may be of the same person.
+    pub same_cpf: Vec<PatientId>,
+}
+
+impl Requests {
+    /// Looks at the items of all units: an allergy that was corrected in one unit matters in each.
+    pub(in crate::requests) fn undecided(&self, patient: PatientId) -> Result<Undecided, Error> {
+        let (own, mut found) = (rows::same_person(self.view(), patient)?, Undecided::default());
+        let mut after = None;
+        loop {
+            let items = rows::pending_items(self.view(), None, after, PAGE_ROWS_MAX)?;
+            for item in &items {
+                let named = || item.patient.into_iter().chain(item.other_patient);
+                match item.topic {
+                    _ if !named().any(|id| own.contains(&id)) => {}
+                    Topic::Chart => found.has_writing = true,
+                    Topic::SameCpf => found.same_cpf.extend(named().filter(|id| !own.contains(id))),
+                    _ => {}
+                }
+            }
+            after = items.last().filter(|_| items.len() == PAGE_ROWS_MAX).map(|item| item.id);
+            if after.is_none() {
+                return Ok(found);
+            }
+        }
+    }
+
+    /// Whether a colleague's booking in the reader's unit waits in an item. It opens the chart as it did while the unit was cut
+    /// off, because the patient may be in the room when the link returns.
+    pub(in crate::requests) fn has_pending_booking(
+        &self,
+        reader: &Actor,
+        patient: PatientId,
+        reach_ms: i64,
+    ) -> Result<bool, Error> {
+        let (own, now) = (rows::same_person(self.view(), patient)?, self.consensus().time().millis());
+        for item in rows::pending_items(self.view(), reader.unit, None, PAGE_ROWS_MAX)? {
+            let Object::Appointment(id) = item.object else { continue };
+            if item.author.id == reader.id || !item.patient.is_some_and(|patient| own.contains(&patient)) {
+                continue;
+            }
+            let steps = rows::pending_steps(self.view(), item.id)?;
+            let steps: Vec<Entry> = or_erased(steps.iter().map(|step| self.open_step(step)).collect())?;
+            if let Some(Draft::Book { slot, .. }) = steps.first().and_then(Entry::draft)
+                && slot.interval.start.millis().abs_diff(now) < reach_ms.unsigned_abs()
+                && self.wanted(id, &steps)?.is_some_and(|wanted| wanted.state != AppointmentState::Cancelled)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The network's registration with the unit's corrections. `None` unless the item begins with a correction of a known version.
+    pub(super) fn wanted_patient(&self, steps: &[Entry]) -> Result<Option<DemographicsContent>, Error> {
+        let (first, last) = (steps.first().and_then(Entry::draft), steps.last().and_then(Entry::draft));
+        let (Some(Draft::AmendPatient { id, seen_version, .. }), Some(Draft::AmendPatient { content, .. })) =
+            (first, last)
+        else {
+            return Ok(None);
+        };
+        let Some(row) = rows::patient(self.view(), *id)?.filter(|row| (1..=row.version).contains(seen_version)) else {
+            return Ok(None);
+        };
+        let [seen, current] = [*seen_version, row.version].map(|version| self.open_patient(*id, &row, version));
+        Ok(Some(merged(&seen?.content, content.clone(), current?.content)))
+    }
+}
+
+fn merged(seen: &DemographicsContent, unit: DemographicsContent, network: DemographicsContent) -> DemographicsContent {
+    fn pick<T: PartialEq>(seen: &T, unit: T, network: T) -> T {
+        if unit == *seen { network } else { unit }
+    }
+    let seen_social_name = seen.social_name.clone().unwrap_or_default();
+    let social_name = unit.social_name.unwrap_or_else(|| seen_social_name.clone());
+    DemographicsContent {
+        name: pick(&seen.name, unit.name, network.name),
+        cpf: pick(&seen.cpf, unit.cpf, network.cpf),
+        phones: pick(&seen.phones, unit.phones, network.phones),
+        email: pick(&seen.email, unit.email, network.email),
+        birth_date: pick(&seen.birth_date, unit.birth_date, network.birth_date),
+        document: pick(&seen.document, unit.document, network.document),
+        social_name: Some(pick(&seen_social_name, social_name, network.social_name.unwrap_or_default())),
+    }
+}
