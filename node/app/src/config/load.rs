@@ -264,7 +264,7 @@ mod tests {
 
     #[test]
     fn every_fault_is_told_at_once_with_its_line() {
-        let text = with("name = \"centro\"", "name = \"Centro\"\ncolour = \"red\"").replace("\"10s\"", "\"10\"");
+        let text = with("name = \"centro\"", "name = \"Centro\"\ncolour = \"red\"").replacen("\"10s\"", "\"10\"", 1);
         let faults = faults(&text);
         assert_eq!(faults.len(), 3, "{faults:?}");
         assert!(faults.iter().any(|fault| fault.starts_with("node.colour (line 5): no such key")), "{faults:?}");
