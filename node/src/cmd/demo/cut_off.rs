@@ -47,13 +47,14 @@ pub(super) async fn tell(
     teller.step(&format!("{UNIT} fica sem internet e continua trabalhando"));
     restart_with_relays(network).await?;
     let (at, inside) = through(network, cluster, UNIT)?;
-    let (inside, outside) = (inside.accepting_provisional(), through(network, cluster, OTHER_UNIT)?.1);
+    // Without opting in, these calls wait for a node that has not yet found its leader.
     let slot = free_slot(&inside).await?;
+    let (inside, outside) = (inside.accepting_provisional(), through(network, cluster, OTHER_UNIT)?.1);
     let unit = Id::from_wire(&slot.unit_id)?;
 
     network.cut_off(at)?;
     wait_for(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
-    let work = Box::pin(work_alone(&inside, unit, &slot)).await?;
+    let work = Box::pin(work_alone(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
     let text = format!("{UNIT}, sem internet, aceitou como provisórios: paciente, agendamento, evolução e foto");
     teller.line(&format!("   {text}"));
     figures.claim("provisional_work_accepted", work.is_provisional, text);
