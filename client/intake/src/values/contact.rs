@@ -1,0 +1,148 @@
+//! CPFs, telephone numbers and e-mail addresses.
+
+use super::{key, line};
+use crate::fault::Fault;
+use std::ops::RangeInclusive;
+
+/// The most telephone numbers that a node takes for one patient.
+pub const PHONES_MAX: usize = 8;
+const PHONE_DIGITS: RangeInclusive<usize> = 8..=15;
+const PHONE_BYTES_MAX: usize = 32;
+const EMAIL_CHARS_MAX: usize = 254;
+/// Enough for all the numbers of a patient, with a remark on each.
+const FIELD_CHARS_MAX: usize = 1000;
+
+/// The 11 digits of a CPF. An empty text, or the empty mask of a form, gives an empty one.
+///
+/// # Errors
+/// [`Fault::BadCpf`] if the check digits do not fit, even with the leading zeros that a spreadsheet drops.
+pub fn cpf(text: &str) -> Result<String, Fault> {
+    let text = line(text, FIELD_CHARS_MAX);
+    let digits: String = without_zero_fraction(&text).chars().filter(|c| c.is_alphanumeric()).collect();
+    if digits.is_empty() {
+        return Ok(digits);
+    }
+    if !(9..=11).contains(&digits.len()) || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err(Fault::BadCpf);
+    }
+    let cpf = format!("{digits:0>11}");
+    if has_check_digits(cpf.as_bytes()) { Ok(cpf) } else { Err(Fault::BadCpf) }
+}
+
+/// The rule of the Receita Federal. Eleven equal digits pass it, but they are what people type to get past a form.
+fn has_check_digits(cpf: &[u8]) -> bool {
+    let digit = |at: usize| usize::from(cpf[at] - b'0');
+    let fits = |count: usize| {
+        let sum: usize = (0..count).map(|at| digit(at) * (count + 1 - at)).sum();
+        sum * 10 % 11 % 10 == digit(count)
+    };
+    fits(9) && fits(10) && cpf.iter().any(|byte| *byte != cpf[0])
+}
+
+/// A program that took the digits for a number writes `46258753906.0`.
+fn without_zero_fraction(text: &str) -> &str {
+    let whole = [".0", ",0", ".00", ",00"].iter().find_map(|fraction| text.strip_suffix(fraction));
+    whole.filter(|whole| whole.len() > 9 && whole.bytes().all(|byte| byte.is_ascii_digit())).unwrap_or(text)
+}
+
+/// The telephone numbers in one field, each as it is written, without remarks and extensions. The fault says that something in
+/// the field was no number.
+pub fn phones(text: &str) -> (Vec<String>, Option<Fault>) {
+    let text = line(&text.replace('\n', ";"), FIELD_CHARS_MAX);
+    let text = without_zero_fraction(&text);
+    if is_phone(text) {
+        return (vec![text.to_owned()], None);
+    }
+    let mut numbers: Vec<String> = Vec::new();
+    let mut has_lost_digits = false;
+    for candidate in runs_of_digits(&without_carrier_mark(text)).iter().flat_map(|run| split_at_blanks(run)) {
+        if !is_phone(&candidate) {
+            // Fewer digits belong to a remark, as in "até 18h".
+            has_lost_digits |= count_digits(&candidate) >= 4;
+        } else if numbers.len() < PHONES_MAX && !numbers.contains(&candidate) {
+            numbers.push(candidate);
+        }
+    }
+    let is_bad = has_lost_digits || (numbers.is_empty() && text.contains(char::is_alphanumeric));
+    (numbers, is_bad.then_some(Fault::BadPhone))
+}
+
+fn is_phone(text: &str) -> bool {
+    let text = without_carrier_mark(text);
+    text.len() <= PHONE_BYTES_MAX && text.chars().all(is_of_phone) && PHONE_DIGITS.contains(&count_digits(&text))
+}
+
+fn is_of_phone(c: char) -> bool {
+    c.is_ascii_digit() || matches!(c, '+' | '-' | '(' | ')' | ' ' | '.')
+}
+
+fn count_digits(text: &str) -> usize {
+    text.bytes().filter(u8::is_ascii_digit).count()
+}
+
+/// Brazilians write "(0xx11)", where the letters stand for the code of any carrier.
+fn without_carrier_mark(text: &str) -> String {
+    const MARKS: [&str; 6] = ["0xx", "0XX", "0 xx", "0 XX", "0(xx)", "0(XX)"];
+    if !text.contains(['x', 'X']) {
+        return text.to_owned();
+    }
+    MARKS.iter().fold(text.to_owned(), |text, mark| text.replacen(mark, "0", 1))
+}
+
+/// The stretches of digits and punctuation between words and separators, except those that are an extension.
+fn runs_of_digits(text: &str) -> Vec<String> {
+    let text = text.replace(['\u{2010}', '\u{2011}', '\u{2013}', '\u{2014}'], "-").replace('\u{a0}', " ");
+    let mut runs = Vec::new();
+    let mut rest = text.as_str();
+    while let Some(start) = rest.find(|c: char| c.is_ascii_digit() || matches!(c, '+' | '(')) {
+        let (words, from_run) = rest.split_at(start);
+        let (run, after) = from_run.split_at(from_run.find(|c| !is_of_phone(c)).unwrap_or(from_run.len()));
+        let is_extension = matches!(key(words).rsplit(' ').next(), Some("ramal" | "ram" | "r" | "ext" | "x"));
+        if !is_extension || PHONE_DIGITS.contains(&count_digits(run)) {
+            runs.push(run.trim_end_matches(|c: char| !c.is_ascii_digit()).to_owned());
+        }
+        rest = after;
+    }
+    runs
+}
+
+/// Takes apart numbers that have only blanks between them.
+fn split_at_blanks(run: &str) -> Vec<String> {
+    if count_digits(run) <= *PHONE_DIGITS.end() {
+        return vec![run.to_owned()];
+    }
+    let mut numbers = Vec::new();
+    let mut words: Vec<&str> = Vec::new();
+    for word in run.split(' ').filter(|word| count_digits(word) > 0) {
+        words.push(word);
+        let number = words.join(" ");
+        let digits_with_area_code = if number.starts_with('+') { 12 } else { 10 };
+        if count_digits(word) >= *PHONE_DIGITS.start() || count_digits(&number) >= digits_with_area_code {
+            numbers.push(number);
+            words.clear();
+        }
+    }
+    numbers.push(words.join(" "));
+    numbers
+}
+
+/// The first e-mail address in a field. An empty text gives an empty one.
+///
+/// # Errors
+/// [`Fault::BadEmail`] if the field has a text, but no address.
+pub fn email(text: &str) -> Result<String, Fault> {
+    let text = line(text, FIELD_CHARS_MAX);
+    if !text.contains(char::is_alphanumeric) {
+        return Ok(String::new());
+    }
+    // A blank separates nothing: "ana paula@example.com" is mistyped, and "paula@example.com" is somebody else.
+    let pieces = text.split([',', ';', '/', '<', '>', '(', ')', ':']);
+    let mut first_words = pieces.filter_map(|piece| piece.split_whitespace().next());
+    first_words.find(|word| is_email(word)).map(str::to_owned).ok_or(Fault::BadEmail)
+}
+
+fn is_email(word: &str) -> bool {
+    let Some((user, domain)) = word.split_once('@') else { return false };
+    let is_domain = domain.contains('.') && !domain.contains('@') && domain.split('.').all(|label| !label.is_empty());
+    !user.is_empty() && is_domain && word.chars().count() <= EMAIL_CHARS_MAX
+}

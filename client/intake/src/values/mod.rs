@@ -1,0 +1,114 @@
+//! Single values as people and programs write them, mended so that a node accepts them. Every reader uses these functions, so a
+//! telephone number or a date means the same in a table, a calendar and a FHIR resource.
+
+mod contact;
+mod dates;
+#[cfg(test)]
+mod tests;
+
+pub use contact::{PHONES_MAX, cpf, email, phones};
+pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
+
+use crate::item::Status;
+
+/// The longest name that a node takes.
+pub const NAME_CHARS_MAX: usize = 300;
+/// The longest service of a booking that a node shows.
+pub const SERVICE_CHARS_MAX: usize = 80;
+
+/// One trimmed line of at most `chars_max` characters. Tabs and line breaks become one blank. Other controls, direction marks and
+/// characters without a width are dropped.
+pub fn line(text: &str, chars_max: usize) -> String {
+    let pieces = text.split(is_break).map(|piece| piece.replace(is_invisible, ""));
+    let mut line = String::new();
+    for piece in pieces.filter(|piece| !piece.trim().is_empty()) {
+        if !line.is_empty() {
+            line.push(' ');
+        }
+        line.push_str(piece.trim());
+    }
+    if let Some((end, _)) = line.char_indices().nth(chars_max) {
+        line.truncate(line[..end].trim_end().len());
+    }
+    line
+}
+
+fn is_break(c: char) -> bool {
+    matches!(c, '\t'..='\r' | '\u{85}' | '\u{2028}' | '\u{2029}')
+}
+
+fn is_invisible(c: char) -> bool {
+    c.is_control()
+        || matches!(c, '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}')
+        || matches!(c, '\u{feff}' | '\u{fff9}'..='\u{fffb}')
+}
+
+/// What two spellings of one text have in common: its words of letters and digits, in lower case and without accents, with one
+/// blank between them.
+pub fn key(text: &str) -> String {
+    let mut key = String::with_capacity(text.len());
+    let mut is_word_over = false;
+    for c in text.chars().flat_map(char::to_lowercase) {
+        // macOS writes an accent as a character of its own, behind its letter.
+        let is_accent = matches!(c, '\u{300}'..='\u{36f}');
+        if is_accent || (is_invisible(c) && !is_break(c)) {
+            continue;
+        }
+        if !c.is_alphanumeric() {
+            is_word_over = !key.is_empty();
+            continue;
+        }
+        if std::mem::take(&mut is_word_over) {
+            key.push(' ');
+        }
+        key.push(without_accent(c));
+    }
+    key
+}
+
+fn without_accent(c: char) -> char {
+    match c {
+        'à'..='å' | 'ª' => 'a',
+        'ç' => 'c',
+        'è'..='ë' => 'e',
+        'ì'..='ï' => 'i',
+        'ñ' => 'n',
+        'ò'..='ö' | 'º' => 'o',
+        'ù'..='ü' => 'u',
+        'ý' | 'ÿ' => 'y',
+        other => other,
+    }
+}
+
+/// How the names of each status begin, as [`key`] writes them. The first match counts, so a negation stands before its word.
+#[rustfmt::skip]
+const STATUS_WORDS: [(Status, &[&str]); 6] = [
+    (Status::NoShow, &[
+        "falt", "nao compareceu", "nao comparecimento", "nao veio", "ausen", "no show", "noshow", "missed", "did not attend",
+    ]),
+    (Status::Cancelled, &[
+        "cancel", "desmarc", "remarcad", "remarcou", "reagendad", "desist", "excluid", "rescheduled", "deleted", "entered in error",
+    ]),
+    (Status::Booked, &[
+        "agendad", "marcad", "pendente", "a confirmar", "nao confirmad", "sem confirmacao", "aguardando confirmacao", "reservad",
+        "pre agend", "encaixe", "em aberto", "aberto", "previst", "booked", "scheduled", "pending", "proposed", "tentative",
+        "unconfirmed", "not confirmed",
+    ]),
+    (Status::Confirmed, &["confirmad", "confirmou", "confirmed"]),
+    (Status::Arrived, &[
+        "chegou", "presente", "aguardando", "em espera", "na recepcao", "sala de espera", "em atendimento", "em andamento",
+        "arrived", "checked in", "check in", "waiting", "in progress",
+    ]),
+    (Status::Closed, &[
+        "atendid", "realizad", "finalizad", "concluid", "compareceu", "encerrad", "executad", "fulfilled", "completed", "finished",
+        "attended", "closed", "done",
+    ]),
+];
+
+/// The status of a booking, in Portuguese or English, or as FHIR writes it.
+pub fn status(text: &str) -> Option<Status> {
+    let key = key(text);
+    let key = ["paciente ", "cliente ", "consulta "].iter().find_map(|noun| key.strip_prefix(noun)).unwrap_or(&key);
+    let found = STATUS_WORDS.iter().find(|(_, words)| words.iter().any(|word| key.starts_with(word)));
+    found.map(|(status, _)| *status)
+}
