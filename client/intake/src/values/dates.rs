@@ -7,8 +7,10 @@ use jiff::civil::{self, Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Span, Timestamp};
 
-/// 1900-01-01T00:00:00Z and 9999-12-31T23:59:59.999Z: the instants that a node takes.
-const INSTANTS_MS: std::ops::RangeInclusive<i64> = -2_208_988_800_000..=253_402_300_799_999;
+/// The last millisecond of the year 9999.
+pub(crate) const INSTANT_MS_MAX: i64 = 253_402_300_799_999;
+/// The instants that a node takes, from 1900 on.
+const INSTANTS_MS: std::ops::RangeInclusive<i64> = -2_208_988_800_000..=INSTANT_MS_MAX;
 /// Longer than "segunda-feira, 24 de novembro de 2026 14:45:00.000000000 -03:00".
 const TEXT_BYTES_MAX: usize = 80;
 /// A year of two digits below this one is of the 21st century, as in POSIX.
@@ -96,12 +98,28 @@ pub fn birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
         return Ok(String::new());
     }
     let written = Written::read(text, order).ok_or(Fault::BadBirthDate)?;
-    let today = TimeZone::UTC.to_datetime(Timestamp::now()).date();
+    let today = today();
     let mut day = written.clock.date();
     if day > today && written.has_short_year {
         day = day.saturating_sub(Span::new().years(100));
     }
     if day > today || day == civil::date(1900, 1, 1) { Err(Fault::BadBirthDate) } else { Ok(day.to_string()) }
+}
+
+/// In UTC: a reader does not know the unit's zone.
+pub(crate) fn today() -> Date {
+    TimeZone::UTC.to_datetime(Timestamp::now()).date()
+}
+
+/// `None` past the year 9999.
+pub(crate) fn later(moment: Moment, length: SignedDuration) -> Option<Moment> {
+    match moment {
+        Moment::Local(clock) => clock.checked_add(length).ok().map(Moment::Local),
+        Moment::Instant(ms) => {
+            let later = ms.checked_add(length.as_millis().try_into().ok()?)?;
+            INSTANTS_MS.contains(&later).then_some(Moment::Instant(later))
+        }
+    }
 }
 
 /// All that a text says about a point in time.

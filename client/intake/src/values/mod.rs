@@ -9,12 +9,20 @@ mod tests;
 pub use contact::{PHONES_MAX, cpf, email, phones};
 pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
 
+pub(crate) use dates::{INSTANT_MS_MAX, later, today};
+
 use crate::item::Status;
+use jiff::SignedDuration;
+use sha2::{Digest, Sha256};
 
 /// The longest name that a node takes.
 pub const NAME_CHARS_MAX: usize = 300;
 /// The longest service of a booking that a node shows.
 pub const SERVICE_CHARS_MAX: usize = 80;
+/// The longest id of a source.
+pub(crate) const ID_BYTES_MAX: usize = 64;
+/// How long a booking lasts if its source does not say.
+pub(crate) const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
 
 /// One trimmed line of at most `chars_max` characters. Tabs and line breaks become one blank. Other controls, direction marks and
 /// characters without a width are dropped.
@@ -78,6 +86,27 @@ fn without_accent(c: char) -> char {
         'ý' | 'ÿ' => 'y',
         other => other,
     }
+}
+
+/// The text itself if it can be an id, else its hash.
+pub(crate) fn short_id(text: &str) -> String {
+    if text.len() <= ID_BYTES_MAX && line(text, ID_BYTES_MAX) == text {
+        return text.to_owned();
+    }
+    // 40 digits, so that it is not taken for a UUID.
+    data_encoding::HEXLOWER.encode(&Sha256::digest(text)[..20])
+}
+
+/// "Sala 2" and "Consultório 1" are rooms. An address with a room in it is none.
+pub(crate) fn is_room_name(text: &str) -> bool {
+    const ROOMS: [&str; 7] = ["sala", "consultorio", "box", "cabine", "cadeira", "gabinete", "room"];
+    let key = key(text);
+    let first = key.split(' ').next().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit());
+    ROOMS.contains(&first) && (first.len() < key.len()) && key.split(' ').count() <= 4 && !text.contains(',')
+}
+
+pub(crate) fn has_doctor_title(name: &str) -> bool {
+    matches!(key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
 }
 
 /// How the names of each status begin, as [`key`] writes them. The first match counts, so a negation stands before its word.

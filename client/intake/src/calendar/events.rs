@@ -1,0 +1,181 @@
+//! The events of an iCalendar file, one at a time. This module unfolds lines and follows `BEGIN` and `END`; the crate `icalendar`
+//! parses each property.
+
+use crate::LINE_BYTES_MAX;
+use crate::fault::Fault;
+use crate::values::{self, NAME_CHARS_MAX};
+use icalendar::parser;
+use std::io::{self, BufRead, Read};
+
+/// The properties that are read. Others, such as an attachment or Outlook's copy of the description in HTML, may be large.
+#[rustfmt::skip]
+const READ: [&str; 19] = [
+    "UID", "SUMMARY", "DESCRIPTION", "LOCATION", "STATUS", "TRANSP", "ORGANIZER", "ATTENDEE", "DTSTART", "DTEND", "DURATION",
+    "RRULE", "RDATE", "EXDATE", "RECURRENCE-ID", "X-MICROSOFT-CDO-ALLDAYEVENT", "X-MICROSOFT-CDO-BUSYSTATUS", "X-WR-CALNAME",
+    "X-WR-TIMEZONE",
+];
+/// What a parsed property or parameter takes in memory besides its text.
+const OVERHEAD_BYTES: usize = 128;
+
+pub(super) struct Property {
+    /// In capitals.
+    name: String,
+    pub(super) value: String,
+    parameters: Vec<(String, String)>,
+}
+
+impl Property {
+    fn parse(name: &str, rest: &[u8]) -> Result<Self, Fault> {
+        let rest =
+            std::str::from_utf8(rest).map_err(|error| Fault::NotUtf8 { at: name.len() + error.valid_up_to() })?;
+        let line = format!("{name}{rest}");
+        let parsed = parser::Property::try_from(line.as_str()).map_err(|_| Fault::Damaged)?;
+        // The crate knows that the standard's own texts have escapes, but not that of extensions.
+        let value = if name.starts_with("X-") { parsed.val.unescape_text() } else { parsed.val };
+        let parameter = |it: &parser::Parameter<'_>| {
+            let value = it.val.as_ref().map_or("", |value| value.as_str().trim_matches('"'));
+            (it.key.as_str().to_ascii_uppercase(), value.to_owned())
+        };
+        let parameters = parsed.params.iter().map(parameter).collect();
+        Ok(Self { name: name.to_owned(), value: value.as_str().trim().to_owned(), parameters })
+    }
+
+    /// Empty if it is not there.
+    pub(super) fn parameter(&self, name: &str) -> &str {
+        self.parameters.iter().find(|(found, _)| found == name).map_or("", |(_, value)| value)
+    }
+}
+
+/// A `VEVENT`, without its alarms.
+#[derive(Default)]
+pub(super) struct Event {
+    pub(super) line: u32,
+    /// About how much memory it takes.
+    pub(super) bytes: usize,
+    /// Why some of its properties are missing.
+    pub(super) fault: Option<Fault>,
+    properties: Vec<Property>,
+}
+
+impl Event {
+    pub(super) fn all(&self, name: &'static str) -> impl Iterator<Item = &Property> {
+        self.properties.iter().filter(move |property| property.name == name)
+    }
+
+    pub(super) fn get(&self, name: &'static str) -> Option<&Property> {
+        self.all(name).next()
+    }
+
+    /// Empty if it is not there.
+    pub(super) fn text(&self, name: &'static str) -> &str {
+        self.get(name).map_or("", |property| &property.value)
+    }
+
+    pub(super) fn says(&self, name: &'static str, value: &str) -> bool {
+        self.text(name).eq_ignore_ascii_case(value)
+    }
+
+    fn add(&mut self, property: Result<Property, Fault>, bytes: usize) {
+        let parts = property.as_ref().map_or(0, |property| 1 + property.parameters.len());
+        self.bytes = self.bytes.saturating_add(bytes + parts * OVERHEAD_BYTES);
+        match property {
+            _ if self.bytes > LINE_BYTES_MAX => self.fault = Some(Fault::TooLong),
+            Ok(property) => self.properties.push(property),
+            Err(fault) => self.fault = Some(fault),
+        }
+    }
+}
+
+/// What a `VCALENDAR` says about all its events. What it does not say is empty.
+#[derive(Clone, Default)]
+pub(super) struct Header {
+    pub(super) name: String,
+    pub(super) zone: String,
+}
+
+pub(super) struct Events<'a> {
+    text: &'a mut dyn BufRead,
+    /// Of the calendar that the last event stands in.
+    pub(super) header: Header,
+    /// How many lines have been read.
+    pub(super) line: u32,
+    /// A calendar has begun, and has not ended.
+    pub(super) is_open: bool,
+    /// The next event, if the last one lacked its end.
+    begun: Option<Event>,
+}
+
+impl<'a> Events<'a> {
+    pub(super) fn new(text: &'a mut dyn BufRead) -> Self {
+        Self { text, header: Header::default(), line: 0, is_open: false, begun: None }
+    }
+
+    pub(super) fn next(&mut self) -> io::Result<Option<Event>> {
+        let mut event = self.begun.take();
+        // How deep the line stands in alarms, time zones or tasks.
+        let mut depth = 0_u32;
+        let mut bytes = Vec::new();
+        while let Some(line) = self.unfolded_line(&mut bytes)? {
+            let (name, rest) = bytes.split_at(bytes.iter().position(|byte| b":;".contains(byte)).unwrap_or(0));
+            let is = |word: &str| name.eq_ignore_ascii_case(word.as_bytes());
+            let is_of =
+                |word: &str| rest.get(1..).is_some_and(|it| it.trim_ascii().eq_ignore_ascii_case(word.as_bytes()));
+            if is("BEGIN") && is_of("VEVENT") {
+                depth = 0;
+                if let Some(unended) = event.replace(Event { line, ..Event::default() }) {
+                    self.begun = event;
+                    return Ok(Some(Event { fault: Some(Fault::Damaged), ..unended }));
+                }
+            } else if is("END") && is_of("VEVENT") && event.is_some() {
+                return Ok(event);
+            } else if is("BEGIN") && is_of("VCALENDAR") {
+                (self.header, self.is_open, depth) = (Header::default(), true, 0);
+            } else if is("END") && is_of("VCALENDAR") {
+                self.is_open = false;
+            } else if is("BEGIN") {
+                depth = depth.saturating_add(1);
+            } else if is("END") {
+                depth = depth.saturating_sub(1);
+            } else if let Some(name) = READ.iter().find(|name| depth == 0 && is(name)) {
+                match &mut event {
+                    Some(event) => event.add(Property::parse(name, rest), bytes.len()),
+                    None => self.add_to_header(Property::parse(name, rest).ok()),
+                }
+            }
+        }
+        // The event tells of the missing end, so the file need not.
+        self.is_open &= event.is_none();
+        Ok(event.map(|event| Event { fault: Some(Fault::Truncated), ..event }))
+    }
+
+    fn add_to_header(&mut self, property: Option<Property>) {
+        let Some(Property { name, value, .. }) = property else { return };
+        match name.as_str() {
+            "X-WR-CALNAME" => self.header.name = values::line(&value, NAME_CHARS_MAX),
+            "X-WR-TIMEZONE" => self.header.zone = values::line(&value, NAME_CHARS_MAX),
+            _ => {}
+        }
+    }
+
+    /// Reads a line and those that continue it, and returns the number of the first. A fold may split a character, so these are bytes.
+    fn unfolded_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<Option<u32>> {
+        bytes.clear();
+        if self.text.fill_buf()?.is_empty() {
+            return Ok(None);
+        }
+        let first = self.line.saturating_add(1);
+        loop {
+            let room = (LINE_BYTES_MAX + 1).saturating_sub(bytes.len());
+            let read = Read::take(&mut *self.text, room as u64).read_until(b'\n', bytes)?;
+            if read == 0 || !bytes.ends_with(b"\n") {
+                self.text.skip_until(b'\n')?;
+            }
+            while bytes.pop_if(|byte| matches!(byte, b'\r' | b'\n')).is_some() {}
+            self.line = self.line.saturating_add(1);
+            if !matches!(self.text.fill_buf()?.first(), Some(b' ' | b'\t')) {
+                return Ok(Some(first));
+            }
+            self.text.consume(1);
+        }
+    }
+}

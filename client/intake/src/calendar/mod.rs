@@ -1,0 +1,272 @@
+//! A calendar (ICS) of one professional, as Google Calendar and Outlook export it. Each occurrence of an event becomes a booking or
+//! a block.
+//!
+//! A booking's id is its event's `UID`, and in a series also its original start, so an occurrence that is moved stays the same
+//! booking. The event that moves it may stand anywhere in the file, so series are expanded last.
+
+mod events;
+mod subject;
+#[cfg(test)]
+mod tests;
+mod times;
+
+use crate::fault::{Fault, Problem};
+use crate::item::{Booking, Entry, Item, Mention, Phase, Place, Status};
+use crate::values::{self, NAME_CHARS_MAX};
+use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, Sink};
+use bytes::Bytes;
+use events::{Event, Events, Header};
+use jiff::civil::Date;
+use jiff::{SignedDuration, ToSpan};
+use serde::Serialize;
+use std::collections::HashSet;
+use std::io::{self, BufRead};
+use std::ops::ControlFlow;
+use subject::Subject;
+use times::{Period, Series, When};
+
+/// A series without an end is followed this far.
+const YEARS_AHEAD: i16 = 2;
+/// The memory for the series of one file, and for the ids of the occurrences that were changed.
+const WAITING_BYTES_MAX: usize = 64 << 20;
+/// The bookings of one file. A few lines of a calendar can mean thousands.
+const ENTRIES_MAX: u32 = 1_000_000;
+/// The rules of one file that may name days that never come.
+const EXHAUSTED_RULES_MAX: u32 = 16;
+/// A node takes no longer block, so a vacation is a block for each day.
+const BLOCK_LENGTH_MAX: SignedDuration = SignedDuration::from_hours(24);
+const BLOCK_DAYS_MAX: i32 = 400;
+
+/// Reads a calendar. The inner error is a fault of the whole file, with its line.
+pub(crate) fn read(
+    part: u32,
+    file_stem: &str,
+    text: &mut dyn BufRead,
+    sink: Sink<'_>,
+) -> io::Result<Result<(), (Fault, u32)>> {
+    let horizon = values::today().saturating_add(YEARS_AHEAD.years());
+    let mut reader = Reader { part, file_stem, sink, horizon, changed: HashSet::new(), entries: 0, exhausted_rules: 0 };
+    match reader.read(Events::new(text))? {
+        ControlFlow::Continue(()) | ControlFlow::Break(Stop::Unwanted) => Ok(Ok(())),
+        ControlFlow::Break(Stop::TooLarge { line }) => Ok(Err((Fault::TooLarge, line))),
+    }
+}
+
+enum Stop {
+    Unwanted,
+    TooLarge { line: u32 },
+}
+
+struct Reader<'a, 'b> {
+    part: u32,
+    file_stem: &'a str,
+    sink: Sink<'b>,
+    horizon: Date,
+    /// The occurrences that have an event of their own.
+    changed: HashSet<String>,
+    entries: u32,
+    exhausted_rules: u32,
+}
+
+impl Reader<'_, '_> {
+    fn read(&mut self, mut events: Events<'_>) -> io::Result<ControlFlow<Stop>> {
+        let (mut series, mut series_bytes) = (Vec::new(), 0);
+        while let Some(event) = events.next()? {
+            let line = event.line;
+            if is_series(&event) {
+                series_bytes += event.bytes + events.header.name.len() + events.header.zone.len();
+                series.push((event, events.header.clone()));
+            } else if let stop @ ControlFlow::Break(_) = self.hand_on(&event, &events.header) {
+                return Ok(stop);
+            }
+            if series_bytes + self.changed.len() * 2 * values::ID_BYTES_MAX > WAITING_BYTES_MAX {
+                return Ok(ControlFlow::Break(Stop::TooLarge { line }));
+            }
+        }
+        let flow = series.iter().try_for_each(|(event, header)| self.hand_on(event, header));
+        let is_cut_short = events.is_open && flow.is_continue();
+        Ok(if is_cut_short { self.emit(events.line, Err(Fault::Truncated), &[]) } else { flow })
+    }
+
+    fn hand_on(&mut self, event: &Event, header: &Header) -> ControlFlow<Stop> {
+        let (draft, starts) = match self.occurrences(event, header) {
+            Ok(Some(found)) => found,
+            Ok(None) => return ControlFlow::Continue(()),
+            Err(fault) => return self.emit(event.line, Err(fault), &[]),
+        };
+        // A value that is set aside is listed once for the whole series.
+        let mut set_aside = draft.subject.set_aside.as_slice();
+        for (id, start) in starts {
+            for booking in draft.bookings(&id, &start) {
+                self.emit(event.line, booking, std::mem::take(&mut set_aside))?;
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// The id and the start of each occurrence. `None` for an event that takes nobody's time, such as a birthday.
+    fn occurrences(&mut self, event: &Event, header: &Header) -> Result<Option<(Draft, Vec<Occurrence>)>, Fault> {
+        let uid = event.text("UID");
+        let id_at = |start: &When| match uid {
+            "" => String::new(),
+            uid => values::short_id(&format!("{uid}-{}", start.stamp())),
+        };
+        let mut id = values::short_id(uid);
+        if let Some(original) = event.get("RECURRENCE-ID") {
+            id = id_at(&When::of(original, header).ok_or(Fault::BadTime { field: "RECURRENCE-ID" })?);
+            self.changed.extend(Some(id.clone()).filter(|id| !id.is_empty()));
+        }
+        event.fault.map_or(Ok(()), Err)?;
+        let Some(draft) = Draft::of(event, header, self.file_stem)? else { return Ok(None) };
+        let first = draft.period.start.clone();
+        if !is_series(event) {
+            return Ok(Some((draft, vec![(id, first)])));
+        }
+        let series = Series::of(event, &first, header, self.horizon)?;
+        self.exhausted_rules += u32::from(series.is_exhausted);
+        let all = series.starts.into_iter().map(|clock| first.at(clock)).map(|start| (id_at(&start), start));
+        Ok(Some((draft, all.filter(|(id, _)| !self.changed.contains(id)).collect())))
+    }
+
+    fn emit(&mut self, line: u32, booking: Result<Booking, Fault>, set_aside: &[Problem]) -> ControlFlow<Stop> {
+        self.entries += 1;
+        if self.entries > ENTRIES_MAX || self.exhausted_rules > EXHAUSTED_RULES_MAX {
+            return ControlFlow::Break(Stop::TooLarge { line });
+        }
+        let item = booking.map(Item::Booking).map_err(Problem::from);
+        let entry = Entry { place: Place { part: self.part, line }, item, set_aside: set_aside.to_vec() };
+        (self.sink)(Phase::Appointments, entry).map_break(|()| Stop::Unwanted)
+    }
+}
+
+/// The id of a booking, and its start.
+type Occurrence = (String, When);
+
+fn is_series(event: &Event) -> bool {
+    event.get("RECURRENCE-ID").is_none() && (event.get("RRULE").is_some() || event.get("RDATE").is_some())
+}
+
+/// What all occurrences of an event have in common.
+struct Draft {
+    period: Period,
+    subject: Subject,
+    practitioner: String,
+    room: Option<Mention>,
+    status: Status,
+    document: Bytes,
+}
+
+impl Draft {
+    fn of(event: &Event, header: &Header, file_stem: &str) -> Result<Option<Self>, Fault> {
+        let period = Period::of(event, header)?;
+        let practitioner = practitioner(event, header, file_stem);
+        let mut subject = Subject::of(event, &practitioner);
+        if period.is_all_day {
+            // Google Calendar marks every all-day event as free unless told otherwise, also a vacation.
+            let is_free = event.says("TRANSP", "TRANSPARENT") || event.says("X-MICROSOFT-CDO-BUSYSTATUS", "FREE");
+            if is_free && !subject.is_absence {
+                return Ok(None);
+            }
+            subject = Subject::block(event);
+        }
+        // `CONFIRMED` is what calendars say of every event. It is no promise of the patient's.
+        let status = if event.says("STATUS", "CANCELLED") { Some(Status::Cancelled) } else { subject.status };
+        let place = values::line(event.text("LOCATION"), NAME_CHARS_MAX);
+        let document = document(event, &place, &mut subject);
+        let room = values::is_room_name(&place).then(|| named(place));
+        Ok(Some(Self { period, subject, practitioner, room, status: status.unwrap_or(Status::Booked), document }))
+    }
+
+    /// One booking, or a block for each day.
+    fn bookings(&self, id: &str, start: &When) -> Vec<Result<Booking, Fault>> {
+        if self.subject.patient.is_some() {
+            return vec![self.booking(id.to_owned(), start, SignedDuration::ZERO, self.period.length)];
+        }
+        if self.period.length > BLOCK_LENGTH_MAX * BLOCK_DAYS_MAX {
+            return vec![Err(Fault::BadTime { field: "end" })];
+        }
+        let days = (0..BLOCK_DAYS_MAX).map(|day| (day, BLOCK_LENGTH_MAX * day));
+        let blocks = days.take_while(|(_, from)| *from < self.period.length).map(|(day, from)| {
+            // A meeting has the same `UID` in the calendar of everybody who takes part.
+            let own = values::short_id(&format!("{id}-{day}-{}", values::key(&self.practitioner)));
+            let id = if id.is_empty() { String::new() } else { own };
+            self.booking(id, start, from, self.period.length.min(from + BLOCK_LENGTH_MAX))
+        });
+        blocks.collect()
+    }
+
+    fn booking(&self, id: String, start: &When, from: SignedDuration, to: SignedDuration) -> Result<Booking, Fault> {
+        let after = |length| start.at(start.clock.checked_add(length).ok()?).moment();
+        Ok(Booking {
+            id,
+            patient: self.subject.patient.clone(),
+            practitioner: (!self.practitioner.is_empty()).then(|| named(self.practitioner.clone())),
+            room: self.room.clone(),
+            unit: None,
+            start: after(from).ok_or(Fault::BadTime { field: "start" })?,
+            end: after(to).ok_or(Fault::BadTime { field: "end" })?,
+            status: self.status,
+            service: self.subject.service.clone(),
+            document: self.document.clone(),
+        })
+    }
+}
+
+fn named(name: String) -> Mention {
+    Mention::Named { code: String::new(), name }
+}
+
+/// The calendar's name, else the organiser's, else the file's. Google calls a calendar by its owner's address, which is the last resort.
+fn practitioner(event: &Event, header: &Header, file_stem: &str) -> String {
+    let organiser = event.get("ORGANIZER").map_or("", |organiser| organiser.parameter("CN"));
+    let names = [header.name.as_str(), organiser, file_stem].map(without_calendar_words);
+    let best = names.into_iter().filter(|name| !name.is_empty()).min_by_key(|name| name.contains('@'));
+    best.unwrap_or_else(|| values::line(file_stem, NAME_CHARS_MAX))
+}
+
+/// "Agenda da Dra. Ana" is Dra. Ana's.
+fn without_calendar_words(name: &str) -> String {
+    let name = values::line(name, NAME_CHARS_MAX);
+    let is_noun = |word: &&str| matches!(values::key(word).as_str(), "" | "agenda" | "calendario" | "calendar");
+    let is_link = |word: &&str| matches!(*word, "da" | "do" | "de");
+    let mut words: Vec<&str> = name.split(' ').skip_while(|word| is_noun(word) || is_link(word)).collect();
+    while words.pop_if(|word| is_noun(word)).is_some() {}
+    words.join(" ")
+}
+
+/// A FHIR `Appointment` with the event's own words. It has no time and no `DTSTAMP`, so it is the same in every export.
+fn document(event: &Event, place: &str, subject: &mut Subject) -> Bytes {
+    #[derive(Serialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Appointment<'a> {
+        resource_type: &'a str,
+        /// A node shows this text as the service, even if it is empty, and else the description, which names the patient.
+        service_type: [serde_json::Value; 1],
+        #[serde(skip_serializing_if = "str::is_empty")]
+        description: &'a str,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        comment: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        supporting_information: Option<[serde_json::Value; 1]>,
+    }
+    let mut appointment = Appointment {
+        resource_type: "Appointment",
+        service_type: [serde_json::json!({ "text": subject.service })],
+        description: event.text("SUMMARY"),
+        comment: event.text("DESCRIPTION"),
+        supporting_information: (!place.is_empty()).then(|| [serde_json::json!({ "display": place })]),
+    };
+    let write = |appointment: &Appointment<'_>| serde_json::to_vec(appointment).unwrap_or_default();
+    let mut document = write(&appointment);
+    let (bytes, max) = (document.len(), APPOINTMENT_DOCUMENT_BYTES_MAX);
+    subject.set_aside.extend((bytes > max).then(|| Problem::from(Fault::DocumentTooLarge { bytes, max })));
+    while document.len() > max {
+        let texts = [&mut appointment.description, &mut appointment.comment];
+        if let Some(longer) = texts.into_iter().max_by_key(|text| text.len()) {
+            let end = longer.char_indices().map(|(at, _)| at).rfind(|at| *at <= longer.len() * 3 / 4);
+            *longer = &longer[..end.unwrap_or(0)];
+        }
+        document = write(&appointment);
+    }
+    document.into()
+}

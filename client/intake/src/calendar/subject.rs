@@ -1,0 +1,254 @@
+//! Whom an event is for, from the words that people type into a calendar.
+//!
+//! An event that names no patient is a block: the professional is busy, and nobody is registered by mistake.
+
+use super::events::{Event, Property};
+use crate::fault::Problem;
+use crate::item::{Status, Who};
+use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, key};
+
+/// Only this much of a description is searched.
+const DESCRIPTION_LINES_MAX: usize = 200;
+const NAME_WORDS_MAX: usize = 10;
+
+// These lists have whole words, as `values::key` writes them.
+#[rustfmt::skip]
+const BLOCKS: &[&str] = &[
+    "almoco", "jantar", "cafe", "lanche", "intervalo", "pausa", "reuniao", "reunioes", "ferias", "feriado", "folga", "recesso",
+    "licenca", "bloqueio", "bloqueado", "bloqueada", "indisponivel", "fechado", "fechada", "ocupado", "compromisso", "congresso",
+    "curso", "aula", "palestra", "treinamento", "viagem", "plantao", "academia", "representante", "lunch", "break", "meeting",
+    "vacation", "holiday", "busy", "blocked", "unavailable", "training", "conference", "office",
+];
+/// Beside a name these are a remark about the patient. On their own they are a block.
+#[rustfmt::skip]
+const REMARKS: &[&str] = &[
+    "particular", "convenio", "plano", "unimed", "amil", "bradesco", "sulamerica", "hapvida", "sus", "cortesia", "pago", "online",
+    "presencial", "urgente", "novo", "nova", "vez", "tel", "telefone", "cel", "celular", "whatsapp", "cpf", "sala", "consultorio",
+    "paciente", "pac", "cliente", "patient", "sr", "sra",
+];
+/// An event that begins with one of these is an errand, even if a name follows.
+#[rustfmt::skip]
+const ERRANDS: &[&str] = &[
+    "aniversario", "niver", "birthday", "comprar", "pagar", "ligar", "buscar", "levar", "pegar", "enviar", "fazer", "ir", "ver",
+    "lembrete", "lembrar", "entrega", "visita", "evento", "festa", "banco", "horario", "agenda", "nao", "sem", "fora", "dia", "call",
+];
+#[rustfmt::skip]
+const SERVICES: &[&str] = &[
+    "consulta", "teleconsulta", "retorno", "avaliacao", "reavaliacao", "revisao", "sessao", "exame", "exames", "procedimento",
+    "cirurgia", "atendimento", "encaixe", "primeira", "1a", "inicial", "rotina", "urgencia", "emergencia", "orcamento", "tratamento",
+    "manutencao", "aplicacao", "retoque", "limpeza", "pele", "botox", "toxina", "botulinica", "preenchimento", "labial", "facial",
+    "corporal", "harmonizacao", "peeling", "quimico", "laser", "depilacao", "drenagem", "linfatica", "massagem", "microagulhamento",
+    "bioestimulador", "clareamento", "dental", "canal", "extracao", "restauracao", "implante", "aparelho", "ortodontia", "protese",
+    "profilaxia", "raspagem", "moldagem", "terapia", "psicoterapia", "fisioterapia", "pilates", "acupuntura", "nutricao", "vacina",
+    "curativo", "biopsia", "ultrassom", "coleta", "retirada", "pontos", "pos", "pre", "operatorio", "appointment", "consultation",
+    "follow", "up", "checkup", "visit", "session", "exam",
+];
+const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
+
+/// What an event is about.
+pub(super) struct Subject {
+    /// `None` for a block.
+    pub(super) patient: Option<Who>,
+    /// The service, or the reason of a block.
+    pub(super) service: String,
+    /// What a word of the summary says, as in "Maria Silva - faltou".
+    pub(super) status: Option<Status>,
+    /// The summary says in so many words that the professional is away.
+    pub(super) is_absence: bool,
+    pub(super) set_aside: Vec<Problem>,
+}
+
+impl Subject {
+    pub(super) fn of(event: &Event, practitioner: &str) -> Self {
+        let summary = values::line(event.text("SUMMARY"), NAME_CHARS_MAX);
+        let description = plain_text(event.text("DESCRIPTION"));
+        let mut parts = parts_of(&summary);
+        let status = parts.iter().enumerate().find_map(|(at, part)| Some((at, status_in(part)?)));
+        if let Some((at, _)) = status.filter(|(_, status)| *status != Status::Booked) {
+            parts.remove(at);
+        }
+        let is_absence = parts.iter().enumerate().any(|(at, part)| {
+            let searched = if at == 0 { usize::MAX } else { 1 };
+            key(part).split(' ').take(searched).any(|word| BLOCKS.contains(&word))
+        });
+        let is_errand = parts.first().is_some_and(|part| is_in(ERRANDS, part.split(' ').next().unwrap_or_default()));
+        let mut contact = Contact::read(&summary, &description);
+        let is_for_patient = !contact.who.cpf.is_empty() || !contact.who.phone.is_empty() || has_service(&summary);
+        let in_summary = || {
+            let found = best_name(&parts, practitioner);
+            let (full, single) = (found.clone().filter(|it| it.contains(' ')), found.filter(|_| is_for_patient));
+            full.or_else(|| only_attendee(event, practitioner)).or(single)
+        };
+        let in_description = labelled(&description, &["paciente", "nome do paciente", "cliente", "patient"])
+            .and_then(|text| best_name(&parts_of(text), ""));
+        let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
+            return Self { is_absence, ..Self::block(event) };
+        };
+        let service = service_beside(&name, &parts);
+        contact.who.name = name;
+        let status = status.map(|(_, status)| status);
+        Self { patient: Some(contact.who), service, status, is_absence: false, set_aside: contact.set_aside }
+    }
+
+    pub(super) fn block(event: &Event) -> Self {
+        let service = values::line(event.text("SUMMARY"), SERVICE_CHARS_MAX);
+        Self { patient: None, service, status: None, is_absence: false, set_aside: Vec::new() }
+    }
+}
+
+fn is_in(list: &[&str], word: &str) -> bool {
+    key(word).split(' ').all(|word| list.contains(&word))
+}
+
+fn has_service(text: &str) -> bool {
+    key(text).split(' ').any(|word| SERVICES.contains(&word) || matches!(word, "paciente" | "cliente" | "patient"))
+}
+
+/// The pieces of a summary between its dashes, colons and brackets. A hyphen within a word separates only a service.
+fn parts_of(summary: &str) -> Vec<String> {
+    let is_hyphenated_service = |word: &str| word.split('-').filter(|half| is_in(SERVICES, half)).count() == 1;
+    let words =
+        summary.split(' ').map(|word| if is_hyphenated_service(word) { word.replace('-', "|") } else { word.into() });
+    let text = words.collect::<Vec<String>>().join(" ").replace("- ", "|").replace(" -", "|");
+    let parts = text.split(['|', ':', ';', ',', '/', '(', ')', '[', ']', '–', '—', '•']).map(str::trim);
+    parts.filter(|part| part.contains(char::is_alphabetic)).map(str::to_owned).collect()
+}
+
+fn status_in(part: &str) -> Option<Status> {
+    let key = key(part);
+    let is_one_word = !key.strip_prefix("nao ").unwrap_or(&key).contains(' ');
+    values::status(&key).filter(|_| is_one_word)
+}
+
+/// The part that looks most like a person's name. Of equal ones the first counts.
+fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
+    let untitled = |name: &str| key(name).split(' ').filter(|it| !values::has_doctor_title(it)).collect::<String>();
+    let named = parts.iter().filter(|part| status_in(part).is_none()).filter_map(|part| Some((part, name_in(part)?)));
+    let others = named.filter(|(_, name)| !values::has_doctor_title(name) && untitled(name) != untitled(practitioner));
+    let best = others.min_by_key(|(part, name)| {
+        let is_capitalised = name.split(' ').all(|word| is_in(LINKS, word) || word.starts_with(char::is_uppercase));
+        (!name.contains(' '), !is_capitalised, has_service(part))
+    });
+    best.map(|(_, name)| name)
+}
+
+/// The first run of words that are neither services nor numbers.
+fn name_in(part: &str) -> Option<String> {
+    let is_of_name = |word: &&str| {
+        let is_word =
+            word.chars().all(|c| c.is_alphabetic() || matches!(c, '\'' | '’' | '.' | '-' | '\u{300}'..='\u{36f}'));
+        let is_known = is_in(SERVICES, word) || is_in(REMARKS, word) || is_in(&["com", "para", "with", "for"], word);
+        is_word && word.starts_with(char::is_alphabetic) && !is_known
+    };
+    let from_name = part.split_whitespace().skip_while(|word| !is_of_name(word) || is_in(LINKS, word));
+    let mut words: Vec<&str> = from_name.take_while(is_of_name).collect();
+    // In "Maria Silva Dra. Ana" the title begins another name.
+    words.truncate(1 + words.iter().skip(1).take_while(|word| !values::has_doctor_title(word)).count());
+    while words.pop_if(|word| word.len() > 1 && is_in(LINKS, word)).is_some() {}
+    (1..=NAME_WORDS_MAX).contains(&words.len()).then(|| words.join(" "))
+}
+
+/// What a summary says besides the name and the numbers.
+fn service_beside(name: &str, parts: &[String]) -> String {
+    let (name, labels) = (key(name), ["paciente", "cliente", "patient", "sr", "sra", "tel", "cel", "cpf"]);
+    let rest = parts.iter().map(|part| {
+        let is_of_name =
+            |word: &&str| !is_in(LINKS, word) && key(word).split(' ').all(|it| name.split(' ').any(|of| of == it));
+        let is_number = |word: &&str| word.bytes().filter(u8::is_ascii_digit).count() >= 4;
+        let is_kept = |word: &&str| !is_of_name(word) && !is_number(word) && !is_in(&labels, word);
+        let words: Vec<&str> = part.split_whitespace().filter(is_kept).collect();
+        let says_something = |word: &&str| word.contains(char::is_alphabetic) && !is_in(LINKS, word);
+        let range = words.iter().position(says_something).zip(words.iter().rposition(says_something));
+        range.map(|(first, last)| words[first..=last].join(" "))
+    });
+    values::line(&rest.flatten().collect::<Vec<_>>().join(" - "), SERVICE_CHARS_MAX)
+}
+
+/// The name of the one person who is invited, besides the professional and the organiser.
+fn only_attendee(event: &Event, practitioner: &str) -> Option<String> {
+    let is_guest = |attendee: &&Property| {
+        let is_person = matches!(attendee.parameter("CUTYPE").to_ascii_uppercase().as_str(), "" | "INDIVIDUAL");
+        let is_staff = event.says("ORGANIZER", &attendee.value) || key(attendee.parameter("CN")) == key(practitioner);
+        is_person && !is_staff
+    };
+    let [guest] = event.all("ATTENDEE").filter(is_guest).collect::<Vec<_>>()[..] else { return None };
+    let name = values::line(guest.parameter("CN"), NAME_CHARS_MAX);
+    (name.contains(' ') && !name.contains('@') && !values::has_doctor_title(&name)).then_some(name)
+}
+
+/// The lines of a description. Google Calendar writes some of them in HTML.
+fn plain_text(description: &str) -> Vec<String> {
+    let broken = ["<br>", "<br/>", "<br />", "</p>", "</li>"]
+        .iter()
+        .fold(description.to_owned(), |it, tag| it.replace(tag, "\n"));
+    let text: String = broken.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text)).collect();
+    text.replace("&nbsp;", " ")
+        .lines()
+        .take(DESCRIPTION_LINES_MAX)
+        .map(|line| values::line(line, NAME_CHARS_MAX))
+        .collect()
+}
+
+/// What follows one of the labels and a colon at the beginning of a line.
+fn labelled<'a>(lines: &'a [String], labels: &[&str]) -> Option<&'a str> {
+    let mut pairs = lines.iter().filter_map(|line| line.split_once(':'));
+    pairs.find(|(label, _)| labels.contains(&key(label).as_str())).map(|(_, value)| value.trim())
+}
+
+/// What tells a patient from another one of the same name.
+#[derive(Default)]
+struct Contact {
+    who: Who,
+    set_aside: Vec<Problem>,
+}
+
+impl Contact {
+    fn read(summary: &str, description: &[String]) -> Self {
+        let mut contact = Self::default();
+        for line in std::iter::once(summary).chain(description.iter().map(String::as_str)) {
+            contact.read_line(line);
+        }
+        let born =
+            labelled(description, &["nascimento", "data de nascimento", "data nasc", "nasc", "dn", "birth date"]);
+        match values::birth_date(born.unwrap_or_default(), DateOrder::DayFirst) {
+            Ok(day) => contact.who.birth_date = day,
+            Err(fault) => contact.set_aside.push(fault.into()),
+        }
+        contact
+    }
+
+    /// A number counts if its label or its form says what it is. The mother's CPF, or the code of a video call, must not.
+    fn read_line(&mut self, line: &str) {
+        const PHONE_LABELS: [&str; 8] = ["tel", "telefone", "fone", "cel", "celular", "whatsapp", "contato", "phone"];
+        let is_of_number = |c: char| c.is_ascii_digit() || "+-(). ".contains(c);
+        let mut rest = line;
+        while let Some(start) = rest.find(|c: char| c.is_ascii_digit() || "+(".contains(c)) {
+            let (words, from_number) = rest.split_at(start);
+            let (number, after) =
+                from_number.split_at(from_number.find(|c| !is_of_number(c)).unwrap_or(from_number.len()));
+            let (words, number) = (key(words), number.trim_end_matches(|c: char| !c.is_ascii_digit()));
+            let label = words.trim_end_matches(" do paciente").trim_end_matches(" da paciente");
+            let label = label.rsplit(' ').next().unwrap_or_default();
+            let has_cpf_form = number.len() == 14 && number.matches('.').count() == 2;
+            if label == "cpf" || (has_cpf_form && label.is_empty()) {
+                match values::cpf(number.split(' ').next().filter(|first| first.len() >= 9).unwrap_or(number)) {
+                    Ok(cpf) if self.who.cpf.is_empty() => self.who.cpf = cpf,
+                    Ok(_) => {}
+                    Err(fault) => self.set_aside.push(fault.into()),
+                }
+            } else if self.who.phone.is_empty() && (PHONE_LABELS.contains(&label) || has_phone_form(number)) {
+                self.who.phone = values::phones(number).0.into_iter().next().unwrap_or_default();
+            }
+            rest = after;
+        }
+    }
+}
+
+/// It ends as `3333-4444` does, or is a mobile number with its area code.
+fn has_phone_form(number: &str) -> bool {
+    let digits: Vec<u8> = number.bytes().filter(u8::is_ascii_digit).collect();
+    let is_hyphenated = number.rsplit_once('-').is_some_and(|(before, last)| {
+        last.len() == 4 && before.bytes().rev().take_while(u8::is_ascii_digit).count() >= 4
+    });
+    is_hyphenated || (digits.len() == 11 && digits[2] == b'9' && !number.contains('.'))
+}

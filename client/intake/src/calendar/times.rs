@@ -1,0 +1,208 @@
+//! When an event takes place: zones, lengths and repetitions.
+
+use super::events::{Event, Header, Property};
+use crate::fault::Fault;
+use crate::item::Moment;
+use crate::values::{self, DateOrder};
+use icalendar::RRuleSet;
+use jiff::civil::{Date, DateTime};
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, Span, Timestamp};
+use std::collections::{BTreeSet, HashSet};
+
+/// A series gives at most this many bookings: its last ones.
+const OCCURRENCES_MAX: usize = 1000;
+/// A daily series is followed for about 50 years.
+const STEPS_MAX: usize = 20_000;
+const DAY: SignedDuration = SignedDuration::from_hours(24);
+
+/// What Windows calls the zones of Brazil and of the places that a computer is most often set to by mistake.
+const WINDOWS_ZONES: [(&str, &str); 16] = [
+    ("e south america", "America/Sao_Paulo"),
+    ("brasilia", "America/Sao_Paulo"),
+    ("bahia", "America/Bahia"),
+    ("tocantins", "America/Araguaina"),
+    ("sa eastern", "America/Fortaleza"),
+    ("central brazilian", "America/Cuiaba"),
+    ("sa western", "America/Manaus"),
+    ("sa pacific", "America/Rio_Branco"),
+    ("argentina", "America/Argentina/Buenos_Aires"),
+    ("eastern standard", "America/New_York"),
+    ("central standard", "America/Chicago"),
+    ("mountain standard", "America/Denver"),
+    ("pacific standard", "America/Los_Angeles"),
+    ("gmt standard", "Europe/London"),
+    ("w europe", "Europe/Berlin"),
+    ("romance", "Europe/Paris"),
+];
+
+/// An IANA name, also behind a vendor's prefix; a Windows name; or a label with an offset, such as `(UTC-04:00) Manaus`.
+fn zone_named(name: &str) -> Option<TimeZone> {
+    let mut endings = std::iter::once(name).chain(name.rmatch_indices('/').take(3).map(|(at, _)| &name[at + 1..]));
+    if let Some(zone) = endings.find_map(|ending| TimeZone::get(ending).ok()) {
+        return Some(zone);
+    }
+    let key = values::key(name);
+    let is_named = |words: &str| key.starts_with(words) || key.ends_with(words);
+    if let Some((_, iana)) = WINDOWS_ZONES.iter().find(|(words, _)| is_named(words)) {
+        return TimeZone::get(iana).ok();
+    }
+    let offset =
+        name.trim_start_matches('(').strip_prefix("UTC").or(name.trim_start_matches('(').strip_prefix("GMT"))?;
+    let (hours, minutes) = (offset.get(..3)?.parse::<i32>().ok()?, offset.get(4..6).and_then(|it| it.parse().ok()));
+    let seconds = hours * 3600 + hours.signum() * minutes.unwrap_or(0_i32) * 60;
+    Offset::from_seconds(seconds).ok().map(TimeZone::fixed)
+}
+
+/// A time on somebody's clock.
+#[derive(Clone)]
+pub(super) struct When {
+    pub(super) clock: DateTime,
+    /// `None` for the unit's own clock.
+    zone: Option<TimeZone>,
+    is_date: bool,
+}
+
+impl When {
+    pub(super) fn of(property: &Property, header: &Header) -> Option<Self> {
+        Self::read(&property.value, property.parameter("TZID"), header)
+    }
+
+    fn read(text: &str, zone_name: &str, header: &Header) -> Option<Self> {
+        let is_date = !text.contains(['T', 't']);
+        let calendars_zone = || zone_named(&header.zone);
+        let (clock, zone) = match values::moment(text, DateOrder::DayFirst)? {
+            Moment::Local(clock) if is_date => (clock, None),
+            Moment::Local(clock) => (clock, zone_named(zone_name).or_else(calendars_zone)),
+            // A series keeps its hour on the calendar's clock when daylight saving time begins.
+            Moment::Instant(ms) => {
+                let zone = calendars_zone().unwrap_or(TimeZone::UTC);
+                (zone.to_datetime(Timestamp::from_millisecond(ms).ok()?), Some(zone))
+            }
+        };
+        Some(Self { clock, zone, is_date })
+    }
+
+    pub(super) fn at(&self, clock: DateTime) -> Self {
+        Self { clock, ..self.clone() }
+    }
+
+    pub(super) fn moment(&self) -> Option<Moment> {
+        let Some(zone) = &self.zone else { return Some(Moment::Local(self.clock)) };
+        values::later(Moment::Instant(zone.to_timestamp(self.clock).ok()?.as_millisecond()), SignedDuration::ZERO)
+    }
+
+    /// What the clock of `other` shows at this time.
+    fn on_clock_of(&self, other: &Self) -> DateTime {
+        let instant = self.zone.as_ref().and_then(|zone| zone.to_timestamp(self.clock).ok());
+        instant.zip(other.zone.as_ref()).map_or(self.clock, |(instant, zone)| zone.to_datetime(instant))
+    }
+
+    /// Names an occurrence of a series, in whatever zone its time is written.
+    pub(super) fn stamp(&self) -> String {
+        let in_utc = self.on_clock_of(&Self { zone: Some(TimeZone::UTC), ..self.clone() });
+        in_utc.strftime("%Y%m%dT%H%M%S").to_string()
+    }
+}
+
+/// The first occurrence of an event.
+pub(super) struct Period {
+    pub(super) start: When,
+    pub(super) length: SignedDuration,
+    pub(super) is_all_day: bool,
+}
+
+impl Period {
+    pub(super) fn of(event: &Event, header: &Header) -> Result<Self, Fault> {
+        let start = event.get("DTSTART").ok_or(Fault::Missing { field: "start" })?;
+        let start = When::of(start, header).ok_or(Fault::BadTime { field: "start" })?;
+        let length = match (event.get("DTEND"), event.get("DURATION")) {
+            (Some(end), _) => When::of(end, header).map(|end| end.on_clock_of(&start).duration_since(start.clock)),
+            (None, Some(duration)) => duration.value.parse::<Span>().and_then(|it| it.to_duration(start.clock)).ok(),
+            (None, None) => Some(SignedDuration::ZERO),
+        };
+        let length = length.filter(|length| !length.is_negative()).ok_or(Fault::BadTime { field: "end" })?;
+        let usual = if start.is_date { DAY } else { values::BOOKING_LENGTH };
+        let is_all_day = start.is_date || event.says("X-MICROSOFT-CDO-ALLDAYEVENT", "TRUE");
+        Ok(Self { start, length: if length.is_zero() { usual } else { length }, is_all_day })
+    }
+}
+
+/// The starts of a series up to the day `horizon`, on the clock of its first one.
+pub(super) struct Series {
+    pub(super) starts: Vec<DateTime>,
+    /// The rule was searched in vain for a further day, which is slow.
+    pub(super) is_exhausted: bool,
+}
+
+impl Series {
+    pub(super) fn of(event: &Event, first: &When, header: &Header, horizon: Date) -> Result<Self, Fault> {
+        let (mut starts, mut is_exhausted) = (BTreeSet::from([first.clock]), false);
+        if let Some(rule) = event.get("RRULE") {
+            let rule = Rule::read(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
+            is_exhausted = rule.add_starts(&mut starts, horizon);
+        }
+        let on_clock = |when: &When| match when.is_date {
+            true => when.clock.date().to_datetime(first.clock.time()),
+            false => when.on_clock_of(first),
+        };
+        starts.extend(listed(event, "RDATE", header)?.iter().map(on_clock));
+        let left_out: HashSet<DateTime> = listed(event, "EXDATE", header)?.iter().map(on_clock).collect();
+        let mut starts: Vec<DateTime> = starts.into_iter().filter(|start| !left_out.contains(start)).collect();
+        starts.drain(..starts.len().saturating_sub(OCCURRENCES_MAX));
+        Ok(Self { starts, is_exhausted })
+    }
+}
+
+fn listed(event: &Event, field: &'static str, header: &Header) -> Result<Vec<When>, Fault> {
+    let mut all = Vec::new();
+    for property in event.all(field) {
+        for text in property.value.split(',').filter(|text| !text.is_empty()) {
+            let start = text.split_once('/').map_or(text, |(start, _)| start);
+            all.push(When::read(start, property.parameter("TZID"), header).ok_or(Fault::BadTime { field })?);
+        }
+    }
+    Ok(all)
+}
+
+/// An `RRULE`. Its library gets the clock's times as if they were UTC, and so knows nothing of zones or of the series' end.
+struct Rule {
+    endless: RRuleSet,
+    count: usize,
+    until: DateTime,
+}
+
+impl Rule {
+    fn read(text: &str, first: &When, header: &Header) -> Option<Self> {
+        let text = text.to_ascii_uppercase();
+        let (mut kept, mut count, mut until) = (Vec::new(), STEPS_MAX, DateTime::MAX);
+        for part in text.split(';').filter(|part| !part.is_empty()) {
+            match part.split_once('=')? {
+                ("COUNT", number) => count = count.min(number.parse().ok()?),
+                ("UNTIL", last) => {
+                    let last = When::read(last, "", header)?;
+                    until = if last.is_date { last.clock.end_of_day() } else { last.on_clock_of(first) };
+                }
+                // No agenda repeats within a day, and such a rule can mean millions of times.
+                ("FREQ", "HOURLY" | "MINUTELY" | "SECONDLY") => return None,
+                ("BYHOUR" | "BYMINUTE" | "BYSECOND", list) if list.contains(',') => return None,
+                _ => kept.push(part),
+            }
+        }
+        let endless = format!("DTSTART:{}Z\nRRULE:{}", first.clock.strftime("%Y%m%dT%H%M%S"), kept.join(";"));
+        Some(Self { endless: endless.parse::<RRuleSet>().ok()?.limit(), count, until })
+    }
+
+    /// Returns whether the rule ran out of days before its end.
+    fn add_starts(&self, starts: &mut BTreeSet<DateTime>, horizon: Date) -> bool {
+        let seconds = self.endless.into_iter().map(|start| start.timestamp());
+        for start in seconds.filter_map(|second| Timestamp::from_second(second).ok()) {
+            let start = TimeZone::UTC.to_datetime(start);
+            if starts.len() >= self.count || start > self.until || start.date() > horizon {
+                return false;
+            }
+            starts.insert(start);
+        }
+        true
+    }
+}

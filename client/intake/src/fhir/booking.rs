@@ -1,0 +1,111 @@
+//! An `Appointment` as a booking, or without a patient as a block.
+
+use super::index::Index;
+use super::json::{Json, Object};
+use super::reference::Reference;
+use super::resource::{Resource, concept_codes, has_time};
+use crate::fault::Fault;
+use crate::item::{Booking, Mention, Moment, Status, Who};
+use crate::values::{self, DateOrder, SERVICE_CHARS_MAX};
+use bytes::Bytes;
+use jiff::SignedDuration;
+
+/// The participants of one booking that are read.
+const PARTICIPANTS_MAX: usize = 64;
+
+pub(super) fn booking(resource: &Resource<'_>, index: &Index, document: Bytes) -> Result<Booking, Fault> {
+    let fields = &resource.fields;
+    let id = resource.id()?;
+    let status = match fields.text("status").as_ref() {
+        "" | "waitlist" => Status::Booked,
+        word => values::status(word).ok_or(Fault::Status)?,
+    };
+    let start = moment(fields, "start")?.ok_or(Fault::Missing { field: "start" })?;
+    let end = match moment(fields, "end")?.filter(|end| *end != start) {
+        Some(end) => end,
+        None => {
+            let minutes = fields.text("minutesDuration").parse::<u32>().ok().filter(|minutes| *minutes > 0);
+            let length = minutes.map_or(values::BOOKING_LENGTH, |minutes| SignedDuration::from_mins(minutes.into()));
+            values::later(start, length).ok_or(Fault::BadTime { field: "end" })?
+        }
+    };
+    let Participants { patient, practitioner, room } = Participants::read(resource, index)?;
+    Ok(Booking { id, patient, practitioner, room, unit: None, start, end, status, service: service(fields), document })
+}
+
+fn moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fault> {
+    if !fields.get(field).is_present() {
+        return Ok(None);
+    }
+    let text = fields.text(field);
+    values::moment(&text, DateOrder::DayFirst).filter(|_| has_time(&text)).map(Some).ok_or(Fault::BadTime { field })
+}
+
+/// As a node derives it from a booking's document, so that the two compare equal.
+fn service(fields: &Object<'_>) -> String {
+    let text = fields.get("serviceType").first().get("text");
+    let text = if text.is_string() { text.text() } else { fields.text("description") };
+    let shown: String = text.chars().take(SERVICE_CHARS_MAX).collect();
+    let line = values::line(&shown, SERVICE_CHARS_MAX);
+    if shown.trim_matches(' ') == line { shown } else { line }
+}
+
+/// The first of each kind. Further ones stay in the document.
+#[derive(Default)]
+struct Participants {
+    patient: Option<Who>,
+    practitioner: Option<Mention>,
+    room: Option<Mention>,
+}
+
+impl Participants {
+    fn read(resource: &Resource<'_>, index: &Index) -> Result<Self, Fault> {
+        let listed = resource.fields.get("participant").items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
+        let actors = listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, kind_of_role(it.get("type")))));
+        // R5 names the patient apart.
+        let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
+        let (mut found, mut patients, mut unknown) = (Self::default(), Vec::new(), Vec::new());
+        for (actor, role) in subject.into_iter().chain(actors) {
+            let said = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
+            match said.or_else(|| index.kind_of_actor(&actor, resource)).or(role).or_else(|| kind_of_name(&actor)) {
+                Some("Patient") => patients.push(actor),
+                Some("Practitioner") if found.practitioner.is_none() => {
+                    found.practitioner = index.mention(&actor, "Practitioner", resource);
+                }
+                Some("PractitionerRole") if found.practitioner.is_none() => {
+                    found.practitioner = index.holder_of_role(&actor, resource);
+                }
+                Some("Location") if found.room.is_none() => found.room = index.mention(&actor, "Location", resource),
+                Some(_) => {}
+                None => unknown.push(actor),
+            }
+        }
+        // The index knows every participant of these files except the patients. So a single stranger is the patient.
+        let unclear = Fault::UnknownReference { field: "participant" };
+        let patient = match (patients.first(), &unknown[..]) {
+            (Some(patient), _) | (None, [patient]) => Some(patient),
+            (None, []) => None,
+            (None, _) => return Err(unclear),
+        };
+        found.patient = patient.map(|patient| index.patient(patient, resource)).transpose().map_err(|_| unclear)?;
+        Ok(found)
+    }
+}
+
+/// What HL7's participation types say about the one who takes part.
+fn kind_of_role(types: Json<'_>) -> Option<&'static str> {
+    types.items().into_iter().flat_map(concept_codes).find_map(|code| match code.as_ref() {
+        "ATND" | "PPRF" | "SPRF" | "CON" | "ADM" => Some("Practitioner"),
+        "LOC" => Some("Location"),
+        "SBJ" | "PAT" => Some("Patient"),
+        _ => None,
+    })
+}
+
+fn kind_of_name(actor: &Reference) -> Option<&'static str> {
+    match &actor.display {
+        _ if !actor.id.is_empty() => None,
+        name if values::is_room_name(name) => Some("Location"),
+        name => values::has_doctor_title(name).then_some("Practitioner"),
+    }
+}

@@ -1,0 +1,171 @@
+//! What a FHIR `Consent` says. Only a plain permission becomes a consent of the network. A refusal, an advance directive, a
+//! permission with limits, or words that this reader does not understand are for a person to enter.
+
+use super::index::Index;
+use super::json::{Json, Object};
+use super::record::patient_of;
+use super::resource::{Resource, end_of, start_of};
+use super::wording::{Reading, is_refusal, read_code, read_words};
+use crate::fault::Fault;
+use crate::item::{Answer, Consent, Purpose};
+use bytes::Bytes;
+use std::borrow::Cow;
+
+/// The code system of the network's own purposes: `treatment`, `clinical-images`, `sharing`, `research` and `marketing`.
+pub const PURPOSE_SYSTEM: &str = "urn:plantao:consent-purpose";
+
+/// A longer text may mention photographs or research without allowing them.
+const SENTENCE_BYTES_MAX: usize = 200;
+/// Any other member of a provision narrows it to some people, data or actions, or makes an exception.
+const PLAIN_PROVISION: [&str; 4] = ["id", "type", "period", "purpose"];
+/// Limits as STU3 wrote them, and the extension that turns a resource round in a way that only its sender knows.
+const LIMITS: [&str; 8] =
+    ["except", "actor", "action", "data", "dataPeriod", "securityLabel", "purpose", "modifierExtension"];
+
+pub(super) fn consent(resource: &Resource<'_>, index: &Index, document: Bytes) -> Result<Consent, Fault> {
+    let fields = &resource.fields;
+    let patient = patient_of(resource, index)?;
+    let provision = fields.get("provision").object();
+    let period = [provision.get("period"), fields.get("period")].into_iter().find(|period| period.is_present());
+    let period = period.unwrap_or_default().object();
+    let start =
+        [period.text("start"), fields.text("dateTime"), fields.text("date")].into_iter().find(|it| !it.is_empty());
+    let (valid_from, valid_until) = (start.as_deref().and_then(start_of), end_of(&period.text("end")));
+    let Reading { mut purposes, is_in_words, is_unclear } = purposes(fields, &provision);
+    let id = resource.id();
+    let answer = match fields.text("status").as_ref() {
+        "inactive" => Answer::Withdrawn,
+        "entered-in-error" => Answer::Doubtful(Fault::EnteredInError),
+        "rejected" => Answer::Doubtful(Fault::ConsentRefused),
+        status if status != "active" => Answer::Doubtful(Fault::Status),
+        _ if has_limits(fields, &provision) || has_refusing_words(fields) => Answer::Doubtful(Fault::ConsentRefused),
+        _ if is_unclear => Answer::Doubtful(Fault::ConsentUnclear),
+        _ if start.is_none() => Answer::Doubtful(Fault::Missing { field: "dateTime" }),
+        _ if valid_from.is_none() => Answer::Doubtful(Fault::BadTime { field: "dateTime" }),
+        _ if period.get("end").is_present() && valid_until.is_none() => {
+            Answer::Doubtful(Fault::BadTime { field: "provision.period.end" })
+        }
+        _ => id.as_ref().map_or_else(|fault| Answer::Doubtful(*fault), |_| Answer::Given),
+    };
+    // "Não autorizo fotos nem divulgação" names marketing, and refuses more than that.
+    if is_in_words && matches!(answer, Answer::Doubtful(_)) && !is_only_treatment(&purposes) {
+        purposes.push(Purpose::ClinicalImages);
+    }
+    if purposes.is_empty() {
+        purposes.push(Purpose::Treatment);
+    }
+    purposes.sort_unstable();
+    purposes.dedup();
+    Ok(Consent { id: id.unwrap_or_default(), patient, answer, purposes, valid_from, valid_until, document })
+}
+
+fn has_limits(fields: &Object<'_>, provision: &Object<'_>) -> bool {
+    let denies = |decision: Json<'_>| decision.is_present() && decision.text() != "permit";
+    // R5 has a list of provisions, each an exception to the decision.
+    let is_list = fields.get("provision").is_present() && provision.members().next().is_none();
+    denies(fields.get("decision"))
+        || denies(provision.get("type"))
+        || is_list
+        || provision.members().any(|(name, value)| value.is_present() && !PLAIN_PROVISION.contains(&name))
+        || LIMITS.iter().any(|name| fields.get(name).is_present())
+}
+
+fn has_refusing_words(fields: &Object<'_>) -> bool {
+    let concepts = ["scope", "category", "policyRule"].into_iter().flat_map(|name| fields.get(name).items());
+    let concepts = concepts.chain(fields.get("provision").get("purpose").items()).map(Concept::read);
+    let policies = fields.get("policy").items().into_iter().map(|policy| policy.get("uri").text());
+    let mut texts = concepts.flat_map(|concept| concept.codes.into_iter().chain(concept.words)).chain(policies);
+    texts.any(|text| is_refusal(&text)) || is_refusal(&prose(fields))
+}
+
+/// The narrative without its tags, and the title of the signed form.
+fn prose(fields: &Object<'_>) -> String {
+    let narrative = fields.get("text");
+    let html = if narrative.is_string() { narrative.text() } else { narrative.get("div").text() };
+    let between_tags = html.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
+    let title = fields.get("sourceAttachment").get("title").text();
+    without_entities(&between_tags.chain([title.as_ref()]).collect::<Vec<_>>().join(" "))
+}
+
+/// `n&atilde;o` and `n&#227;o` must both be seen as a no.
+fn without_entities(html: &str) -> String {
+    let mut pieces = html.split('&');
+    let mut text = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (name, rest) = piece.split_once(';').filter(|(name, _)| name.len() <= 8).unwrap_or(("", piece));
+        let is_accented = ["tilde", "acute", "grave", "circ", "cedil"].iter().any(|accent| name.ends_with(accent));
+        let letter = match name.strip_prefix('#').map(|number| (number, number.strip_prefix(['x', 'X']))) {
+            Some((_, Some(hex))) => u32::from_str_radix(hex, 16).ok().and_then(char::from_u32),
+            Some((decimal, None)) => decimal.parse().ok().and_then(char::from_u32),
+            None => name.chars().next().filter(|_| is_accented),
+        };
+        text.push(letter.unwrap_or(' '));
+        text.push_str(rest);
+    }
+    text
+}
+
+/// What all that may speak of a purpose says together.
+fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> Reading {
+    let mut stated = provision.get("purpose").items();
+    let is_ours = |coding: &Json<'_>| coding.get("system").text() == PURPOSE_SYSTEM;
+    let mut scope = Reading::default();
+    // Purposes of our own system are the whole list: FHIR demands a scope, which must not add one.
+    if stated.iter().any(is_ours) {
+        stated.retain(is_ours);
+    } else {
+        stated.extend(fields.get("category").items());
+        scope = Concept::read(fields.get("scope")).reading();
+    }
+    let mut reading = stated.into_iter().map(|it| Concept::read(it).reading()).fold(Reading::default(), Reading::and);
+    if reading.purposes.is_empty() && is_only_treatment(&scope.purposes) {
+        // Prose has many words that name no purpose. It counts only where it does speak of one.
+        let prose = prose(fields);
+        let mut said = read_words(&prose);
+        if !said.purposes.is_empty() {
+            said.is_unclear |= prose.len() > SENTENCE_BYTES_MAX && !is_only_treatment(&said.purposes);
+            reading = reading.and(said);
+        }
+    }
+    // Words say what the patient signed. The scope beside them is only there because FHIR demands one.
+    if reading.is_in_words && !scope.is_in_words {
+        scope.purposes.clear();
+    }
+    reading.and(scope)
+}
+
+fn is_only_treatment(purposes: &[Purpose]) -> bool {
+    purposes.iter().all(|purpose| *purpose == Purpose::Treatment)
+}
+
+/// A `CodeableConcept`, a `Coding` or a plain text.
+struct Concept<'a> {
+    codes: Vec<Cow<'a, str>>,
+    /// Its text, and then the names of its codes.
+    words: Vec<Cow<'a, str>>,
+    has_text: bool,
+}
+
+impl<'a> Concept<'a> {
+    fn read(json: Json<'a>) -> Self {
+        let text = if json.is_string() { json.text() } else { json.get("text").text() };
+        let codings: Vec<Object<'a>> = json.get("coding").items().into_iter().chain([json]).map(Json::object).collect();
+        let all = |member| codings.iter().map(move |coding| coding.text(member)).filter(|text| !text.is_empty());
+        let has_text = !text.is_empty();
+        let words = has_text.then_some(text).into_iter().chain(all("display")).collect();
+        Self { codes: all("code").collect(), words, has_text }
+    }
+
+    fn reading(&self) -> Reading {
+        let text = self.words.first().filter(|_| self.has_text);
+        // Some programs write a code where the text belongs.
+        let by_code = self.codes.iter().chain(text).filter_map(|code| read_code(code)).reduce(Reading::and);
+        let is_only_privacy = self.codes.iter().all(|code| code == "patient-privacy");
+        let own_words = text.filter(|text| read_code(text).is_none());
+        match (by_code, own_words) {
+            (Some(general), Some(text)) if general.purposes.is_empty() || is_only_privacy => read_words(text),
+            (Some(reading), _) => reading,
+            (None, _) => self.words.first().or(self.codes.first()).map(|words| read_words(words)).unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! What the survey remembers of all files, so that a reference can be followed to a resource that comes later or elsewhere.
+//!
+//! Records are never remembered, and patients only if their Bundle calls them by something other than their id. When a table is
+//! full, further references stay as they are written, and the importer reports those that it cannot follow.
+
+use super::json::Object;
+use super::people;
+use super::reference::{Identifier, Reference, referenced_id};
+use super::resource::{Resource, Scope, concept_name};
+use crate::fault::Fault;
+use crate::item::{Mention, Who};
+use crate::values::{self, ID_BYTES_MAX};
+use std::collections::HashMap;
+use std::sync::Arc;
+
+/// The keys of one table. With ordinary keys, a full table takes about 20 MiB.
+const KEYS_MAX: usize = 100_000;
+/// The identifiers of one resource that are remembered.
+const IDENTIFIERS_MAX: usize = 4;
+/// The longest `fullUrl` that is remembered.
+const URL_BYTES_MAX: usize = 512;
+
+#[derive(Default)]
+pub(super) struct Index {
+    /// Whatever else takes part in a booking, and organizations.
+    directory: Table,
+    patients: Table,
+    drugs: Table,
+    /// The organization in the first `PractitionerRole` that refers to a professional by this key.
+    employers: HashMap<String, Reference>,
+    /// The professional of a `PractitionerRole`, by the role's id.
+    roles: HashMap<String, Reference>,
+}
+
+#[derive(PartialEq, Eq)]
+struct Target {
+    kind: String,
+    /// Its id; of a drug, its name.
+    value: String,
+}
+
+#[derive(Default)]
+struct Table {
+    /// `None` if resources that differ have claimed the key.
+    anywhere: HashMap<String, Option<Arc<Target>>>,
+    /// Some programs use the same `fullUrl` in every Bundle, each time for another patient.
+    in_bundle: HashMap<(Scope, String), Arc<Target>>,
+}
+
+impl Table {
+    fn insert(&mut self, resource: &Resource<'_>, keys: Vec<String>, value: String) {
+        let target = Arc::new(Target { kind: resource.kind.to_string(), value });
+        if (1..=URL_BYTES_MAX).contains(&resource.full_url.len()) && self.in_bundle.len() < KEYS_MAX {
+            self.in_bundle.insert((resource.scope, resource.full_url.to_owned()), target.clone());
+        }
+        for key in keys {
+            if let Some(known) = self.anywhere.get_mut(&key) {
+                known.take_if(|known| *known != target);
+            } else if self.anywhere.len() < KEYS_MAX {
+                self.anywhere.insert(key, Some(target.clone()));
+            }
+        }
+    }
+
+    fn in_bundle(&self, reference: &Reference, scope: Scope) -> Option<&Target> {
+        if self.in_bundle.is_empty() {
+            return None;
+        }
+        self.in_bundle.get(&(scope, reference.url.clone())).map(Arc::as_ref)
+    }
+
+    fn find(&self, reference: &Reference, kind: &str, scope: Scope) -> Option<&Target> {
+        let anywhere = || reference.keys(kind).iter().find_map(|key| self.anywhere.get(key))?.as_deref();
+        self.in_bundle(reference, scope).or_else(anywhere).filter(|target| target.kind == kind)
+    }
+}
+
+impl Index {
+    pub(super) fn remember(&mut self, resource: &Resource<'_>) {
+        match resource.kind.as_ref() {
+            "Patient" if !resource.full_url.is_empty() => self.remember_patient(resource),
+            "Medication" => {
+                let keys = keys_of(resource, &resource.id().unwrap_or_default());
+                self.drugs.insert(resource, keys, concept_name(resource.fields.get("code")));
+            }
+            kind if ACTORS.contains(&kind) || kind == "Organization" => {
+                let Ok(id) = people::directory_id(resource) else { return };
+                if kind == "PractitionerRole" {
+                    self.remember_role(resource, &id);
+                }
+                self.directory.insert(resource, keys_of(resource, &id), id);
+            }
+            _ => {}
+        }
+    }
+
+    fn remember_patient(&mut self, patient: &Resource<'_>) {
+        let Ok(id) = patient.id() else { return };
+        if referenced_id(patient.full_url, "Patient") != Some(&id) {
+            // No key: outside of this Bundle the same URL may mean another patient.
+            self.patients.insert(patient, Vec::new(), id);
+        }
+    }
+
+    fn remember_role(&mut self, role: &Resource<'_>, id: &str) {
+        let Some(practitioner) = Reference::read(role.fields.get("practitioner")) else { return };
+        if self.roles.len().max(self.employers.len()) >= KEYS_MAX / 4 {
+            return;
+        }
+        let is_active = role.fields.get("active").raw() != "false";
+        if let Some(organization) = Reference::read(role.fields.get("organization")).filter(|_| is_active) {
+            for key in practitioner.keys("Practitioner") {
+                self.employers.entry(key).or_insert_with(|| organization.clone());
+            }
+        }
+        self.roles.insert(id.to_owned(), practitioner);
+    }
+
+    /// The patient whom a reference in `resource` means.
+    pub(super) fn patient(&self, reference: &Reference, resource: &Resource<'_>) -> Result<Who, Fault> {
+        let unknown = Fault::UnknownReference { field: "subject" };
+        if !reference.id.is_empty() {
+            let target = self.patients.in_bundle(reference, resource.scope);
+            let id = target.map_or(&reference.id, |target| &target.value);
+            let is_id = id.len() <= ID_BYTES_MAX && !id.contains(char::is_control);
+            return is_id.then(|| Who { id: id.clone(), ..Who::default() }).ok_or(unknown);
+        }
+        if let Some(identifier) = &reference.identifier {
+            return Ok(match values::cpf(&identifier.value) {
+                Ok(cpf) if identifier.is_cpf() && !cpf.is_empty() => Who { cpf, ..Who::default() },
+                _ => Who { alias: identifier.alias(), ..Who::default() },
+            });
+        }
+        match contained(reference, resource) {
+            Some(fields) if fields.text("resourceType") == "Patient" => people::who(&fields).ok_or(unknown),
+            None if !reference.display.is_empty() => Ok(Who { name: reference.display.clone(), ..Who::default() }),
+            _ => Err(unknown),
+        }
+    }
+
+    /// The unit, professional or room that a reference means.
+    pub(super) fn mention(&self, reference: &Reference, kind: &str, resource: &Resource<'_>) -> Option<Mention> {
+        let target = self.directory.find(reference, kind, resource.scope);
+        let id = target.map_or(&reference.id, |target| &target.value);
+        if !id.is_empty() {
+            return Some(Mention::Id(values::line(id, ID_BYTES_MAX)));
+        }
+        let code = reference.identifier.as_ref().map(|it| values::short_id(&it.value)).unwrap_or_default();
+        let name = contained(reference, resource).and_then(|fields| people::name(&fields));
+        let name = name.unwrap_or_else(|| reference.display.clone());
+        (!code.is_empty() || !name.is_empty()).then_some(Mention::Named { code, name })
+    }
+
+    /// The organization that a member of `resource` refers to.
+    pub(super) fn unit(&self, resource: &Resource<'_>, member: &str) -> Option<Mention> {
+        self.mention(&Reference::read(resource.fields.get(member))?, "Organization", resource)
+    }
+
+    pub(super) fn employer(&self, practitioner: &Resource<'_>, id: &str) -> Option<Mention> {
+        let organization = keys_of(practitioner, id).iter().find_map(|key| self.employers.get(key))?;
+        self.mention(organization, "Organization", practitioner)
+    }
+
+    pub(super) fn holder_of_role(&self, role: &Reference, resource: &Resource<'_>) -> Option<Mention> {
+        let target = self.directory.find(role, "PractitionerRole", resource.scope);
+        match self.roles.get(target.map_or(&role.id, |target| &target.value)) {
+            Some(practitioner) => self.mention(practitioner, "Practitioner", resource),
+            None if role.display.is_empty() => self.mention(role, "PractitionerRole", resource),
+            None => Some(Mention::Named { code: String::new(), name: role.display.clone() }),
+        }
+    }
+
+    /// The type of a participant whose reference does not say it, unless that is a patient.
+    pub(super) fn kind_of_actor(&self, reference: &Reference, resource: &Resource<'_>) -> Option<&'static str> {
+        let inner = contained(reference, resource).map(|fields| fields.text("resourceType")).unwrap_or_default();
+        ACTORS.into_iter().find(|kind| inner == *kind || self.directory.find(reference, kind, resource.scope).is_some())
+    }
+
+    pub(super) fn drug_name(&self, reference: &Reference, resource: &Resource<'_>) -> Option<String> {
+        let name = match contained(reference, resource) {
+            Some(fields) => concept_name(fields.get("code")),
+            None => self.drugs.find(reference, "Medication", resource.scope)?.value.clone(),
+        };
+        (!name.is_empty()).then_some(name)
+    }
+}
+
+/// What may take part in a booking, besides a patient.
+const ACTORS: [&str; 6] =
+    ["Practitioner", "PractitionerRole", "Location", "HealthcareService", "Device", "RelatedPerson"];
+
+/// All that [`Reference::keys`] may give for a reference to this resource.
+fn keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
+    let mut keys = vec![format!("{}/{id}", resource.kind)];
+    keys.extend((1..=URL_BYTES_MAX).contains(&resource.full_url.len()).then(|| resource.full_url.to_owned()));
+    let identifiers = resource.fields.get("identifier").items().into_iter().filter_map(Identifier::read);
+    keys.extend(identifiers.take(IDENTIFIERS_MAX).map(|identifier| identifier.key(&resource.kind)));
+    keys
+}
+
+/// The resource within `resource` that `#id` refers to.
+fn contained<'a>(reference: &Reference, resource: &Resource<'a>) -> Option<Object<'a>> {
+    let id = reference.url.strip_prefix('#')?;
+    let mut all = resource.fields.get("contained").items().into_iter().map(|inner| inner.object());
+    all.find(|fields| fields.text("id") == id)
+}

@@ -1,0 +1,187 @@
+//! FHIR R4 in any wrapping: NDJSON, single resources, arrays and Bundles. A resource's type decides what it becomes, whatever its
+//! file is called.
+//!
+//! | FHIR | becomes |
+//! |---|---|
+//! | `Organization`, `Practitioner`, `Location`, `Patient` | a unit, a professional, a room, a patient ([`people`]) |
+//! | `PractitionerRole` | the unit of its professional ([`index`]) |
+//! | `Appointment` | a booking or a block ([`booking`]) |
+//! | `Consent` | a consent, or the reason why it is none ([`consent`]) |
+//! | any other resource about a patient | a record ([`record`]) |
+//! | what is too large for a document | attachments ([`oversize`]) |
+//!
+//! The document of a line of NDJSON is that line, byte for byte, without its line feed. Earlier imports are found again by it.
+
+mod booking;
+mod consent;
+mod index;
+mod json;
+mod oversize;
+mod people;
+mod record;
+mod reference;
+mod resource;
+mod split;
+#[cfg(test)]
+mod tests;
+mod wording;
+
+pub use consent::PURPOSE_SYSTEM;
+pub use reference::{is_cpf_system, referenced_id};
+pub use resource::is_fhir_id;
+
+use crate::fault::{Fault, Problem};
+use crate::item::{Entry, Item, Phase, Place};
+use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
+use bytes::Bytes;
+use index::Index;
+use resource::Resource;
+use std::io::{self, BufRead};
+use std::ops::ControlFlow;
+
+/// Reads the FHIR files of one export. All of them are surveyed before one is read, because references cross files.
+#[derive(Default)]
+pub(crate) struct Reader {
+    index: Index,
+}
+
+/// What the first reading of a file found.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Surveyed {
+    /// 0 if the file is no FHIR.
+    pub(crate) resources: u32,
+    /// Those of them that are about no patient.
+    pub(crate) passed_over: u32,
+}
+
+impl Reader {
+    /// Reads a file for the first time. `standard` says which file of the standard layout it is. The entries are for counting:
+    /// references to what comes later are not followed yet.
+    pub(crate) fn survey(
+        &mut self,
+        part: u32,
+        standard: Option<Phase>,
+        text: &mut dyn BufRead,
+        sink: Sink<'_>,
+    ) -> io::Result<Surveyed> {
+        let mut surveyed = Surveyed::default();
+        each_resource(part, standard, text, sink, &mut |resource, place, sink| {
+            self.index.remember(resource);
+            surveyed.resources = surveyed.resources.saturating_add(1);
+            if is_passed_over(resource) {
+                surveyed.passed_over = surveyed.passed_over.saturating_add(1);
+                return ControlFlow::Continue(());
+            }
+            self.hand_on(resource, place, sink)
+        })?;
+        Ok(surveyed)
+    }
+
+    pub(crate) fn read(
+        &self,
+        part: u32,
+        standard: Option<Phase>,
+        text: &mut dyn BufRead,
+        sink: Sink<'_>,
+    ) -> io::Result<()> {
+        each_resource(part, standard, text, sink, &mut |resource, place, sink| {
+            if is_passed_over(resource) { ControlFlow::Continue(()) } else { self.hand_on(resource, place, sink) }
+        })
+    }
+
+    fn hand_on(&self, resource: &Resource<'_>, place: Place, sink: Sink<'_>) -> ControlFlow<()> {
+        let phase = phase_of(&resource.kind);
+        let bytes_max = if phase == Phase::Appointments { APPOINTMENT_DOCUMENT_BYTES_MAX } else { DOCUMENT_BYTES_MAX };
+        let fitted = oversize::fit(resource, bytes_max);
+        let mut set_aside = Vec::new();
+        let item = self.item(resource, fitted.document, &mut set_aside);
+        let attachments = match &item {
+            Ok(item) if !fitted.files.is_empty() => oversize::attachments(resource, item, fitted.files),
+            _ => Vec::new(),
+        };
+        if fitted.is_abridged && attachments.is_empty() && item.is_ok() {
+            set_aside.push(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }.into());
+        }
+        // A part of a record could mislead, so the whole one in its attachment replaces it.
+        let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
+        if !is_replaced {
+            sink(phase, Entry { place, item: item.map_err(Problem::from), set_aside })?;
+        }
+        for attachment in attachments {
+            sink(Phase::Images, Entry { place, item: Ok(Item::Attachment(attachment)), set_aside: Vec::new() })?;
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn item(&self, resource: &Resource<'_>, document: Bytes, set_aside: &mut Vec<Problem>) -> Result<Item, Fault> {
+        let index = &self.index;
+        match resource.kind.as_ref() {
+            "Organization" => people::unit(resource, document).map(Item::Unit),
+            "Practitioner" => people::practitioner(resource, index, document).map(Item::Practitioner),
+            "Location" => people::room(resource, index, document).map(Item::Room),
+            "Patient" => people::patient(resource, index, document, set_aside).map(Item::Patient),
+            "Appointment" => booking::booking(resource, index, document).map(Item::Booking),
+            "Consent" => consent::consent(resource, index, document).map(Item::Consent),
+            // These may hide clinical data, so they are reported and not passed over.
+            "Bundle" | "Parameters" => Err(Fault::NotARecord),
+            "Binary" if record::patient_of(resource, index).is_err() => Err(Fault::NoOwner),
+            _ => record::record(resource, index, document, set_aside).map(Item::Record),
+        }
+    }
+}
+
+type OnResource<'a> = &'a mut dyn FnMut(&Resource<'_>, Place, Sink<'_>) -> ControlFlow<()>;
+
+/// Parses each resource of a file. What is no resource goes to the sink, in the phase of the one before it.
+fn each_resource(
+    part: u32,
+    standard: Option<Phase>,
+    text: &mut dyn BufRead,
+    sink: Sink<'_>,
+    on_resource: OnResource<'_>,
+) -> io::Result<()> {
+    let mut phase = Phase::Records;
+    split::split(text, &mut |line, piece| {
+        let place = Place { part, line };
+        match piece.and_then(|piece| Resource::parse(&piece, part, standard)) {
+            Ok(resource) => {
+                phase = phase_of(&resource.kind);
+                on_resource(&resource, place, sink)
+            }
+            Err(fault) => {
+                sink(standard.unwrap_or(phase), Entry { place, item: Err(fault.into()), set_aside: Vec::new() })
+            }
+        }
+    })
+}
+
+fn phase_of(kind: &str) -> Phase {
+    match kind {
+        "Organization" => Phase::Organizations,
+        "Practitioner" => Phase::Practitioners,
+        "Location" => Phase::Locations,
+        "Patient" => Phase::Patients,
+        "Appointment" => Phase::Appointments,
+        _ => Phase::Records,
+    }
+}
+
+fn is_passed_over(resource: &Resource<'_>) -> bool {
+    match resource.kind.as_ref() {
+        "Bundle" => !resource.fields.get("entry").is_present(),
+        // Without a name it cannot be one of the clinic's units or rooms, and nothing about a patient is lost with it.
+        "Organization" | "Location" => resource.standard.is_none() && people::name(&resource.fields).is_none(),
+        _ => record::is_impersonal(resource),
+    }
+}
+
+/// What one line of the standard layout says.
+#[must_use]
+pub fn read_resource(mut line: &[u8]) -> Vec<Result<Item, Fault>> {
+    let mut items = Vec::new();
+    let result = Reader::default().read(0, Some(Phase::Records), &mut line, &mut |_, entry| {
+        items.push(entry.item.map_err(|problem| problem.fault));
+        ControlFlow::Continue(())
+    });
+    if result.is_ok() { items } else { vec![Err(Fault::Unreadable)] }
+}

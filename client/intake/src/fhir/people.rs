@@ -1,0 +1,135 @@
+//! Patients, and the directory: professionals, units and rooms.
+
+use super::index::Index;
+use super::json::{Json, Object};
+use super::reference::Identifier;
+use super::resource::Resource;
+use crate::fault::{Fault, Problem};
+use crate::item::{Mention, Patient, Phase, Practitioner, Room, Unit, Who};
+use crate::values::{self, DateOrder, NAME_CHARS_MAX, PHONES_MAX};
+use bytes::Bytes;
+
+const ALIASES_MAX: usize = 8;
+const NO_NAME: Fault = Fault::Missing { field: "name" };
+
+pub(super) fn patient(
+    resource: &Resource<'_>,
+    index: &Index,
+    document: Bytes,
+    set_aside: &mut Vec<Problem>,
+) -> Result<Patient, Fault> {
+    let fields = &resource.fields;
+    let (id, name) = (resource.id()?, name(fields).ok_or(NO_NAME)?);
+    let usual = fields.get("name").items().into_iter().find(|name| name.get("use").text() == "usual");
+    let (cpfs, others): (Vec<_>, Vec<_>) = identifiers(fields).partition(Identifier::is_cpf);
+    let mut or_set_aside = |value: Result<String, Fault>| {
+        set_aside.extend(value.as_ref().err().map(|fault| Problem::from(*fault)));
+        value.unwrap_or_default()
+    };
+    let mut patient = Patient {
+        id,
+        aliases: others.iter().take(ALIASES_MAX).map(Identifier::alias).collect(),
+        social_name: usual.map(written_name).filter(|usual| *usual != name).unwrap_or_default(),
+        name,
+        cpf: or_set_aside(cpfs.first().map_or(Ok(String::new()), |cpf| values::cpf(&cpf.value))),
+        birth_date: or_set_aside(values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst)),
+        unit: index.unit(resource, "managingOrganization"),
+        document,
+        ..Patient::default()
+    };
+    for contact in fields.get("telecom").items().into_iter().map(Json::object).filter(is_current) {
+        if let Some(fault) = add_contact(&mut patient, &contact).filter(|fault| !set_aside.contains(&(*fault).into())) {
+            set_aside.push(fault.into());
+        }
+    }
+    Ok(patient)
+}
+
+fn add_contact(patient: &mut Patient, contact: &Object<'_>) -> Option<Fault> {
+    let value = contact.text("value");
+    let system = match contact.text("system").to_ascii_lowercase() {
+        unsaid if unsaid.is_empty() => String::from(if value.contains('@') { "email" } else { "phone" }),
+        system => system,
+    };
+    match system.as_str() {
+        "phone" | "sms" | "mobile" | "whatsapp" => {
+            let (numbers, fault) = values::phones(&value);
+            patient.phones.extend(numbers);
+            patient.phones.truncate(PHONES_MAX);
+            fault
+        }
+        "email" if patient.email.is_empty() => values::email(&value).map(|email| patient.email = email).err(),
+        _ => None,
+    }
+}
+
+/// A former number may belong to somebody else by now.
+fn is_current(fields: &Object<'_>) -> bool {
+    let end = fields.get("period").get("end").text();
+    let last_day = values::date(&end, DateOrder::DayFirst).map_or_else(|| end.to_string(), |day| day.to_string());
+    // A year or a month lasts until it is over, so only as much of today is compared as the end says.
+    let has_ended = !end.is_empty() && values::today().to_string().get(..last_day.len()) > Some(&last_day);
+    fields.text("use") != "old" && !has_ended
+}
+
+fn identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
+    fields.get("identifier").items().into_iter().filter_map(Identifier::read)
+}
+
+/// A patient who stands within another resource, and so has no id.
+pub(super) fn who(fields: &Object<'_>) -> Option<Who> {
+    let cpf = identifiers(fields).find(Identifier::is_cpf).and_then(|cpf| values::cpf(&cpf.value).ok());
+    let birth_date = values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst).unwrap_or_default();
+    Some(Who { name: name(fields)?, cpf: cpf.unwrap_or_default(), birth_date, ..Who::default() })
+}
+
+/// The name that counts today: the official one, else the usual one, and a former one or a nickname only if there is no other.
+pub(super) fn name(fields: &Object<'_>) -> Option<String> {
+    let rank = |name: Json<'_>| match name.get("use").text().as_ref() {
+        "official" => 0,
+        "usual" => 1,
+        "" => 2,
+        "old" | "maiden" | "nickname" | "anonymous" => 4,
+        _ => 3,
+    };
+    let names = fields.get("name").items().into_iter().map(|name| (rank(name), written_name(name)));
+    names.filter(|(_, text)| !text.is_empty()).min_by_key(|(rank, _)| *rank).map(|(_, text)| text)
+}
+
+/// A `HumanName`, or a plain text.
+fn written_name(name: Json<'_>) -> String {
+    let fields = name.object();
+    let text = values::line(&if name.is_string() { name.text() } else { fields.text("text") }, NAME_CHARS_MAX);
+    if !text.is_empty() {
+        return text;
+    }
+    let parts = fields.get("given").items().into_iter().chain(fields.get("family").items());
+    values::line(&parts.map(Json::text).collect::<Vec<_>>().join(" "), NAME_CHARS_MAX)
+}
+
+/// An entry of the directory that has no id is known by its first identifier, or else by its name.
+pub(super) fn directory_id(resource: &Resource<'_>) -> Result<String, Fault> {
+    let id = resource.id()?;
+    if !id.is_empty() {
+        return Ok(id);
+    }
+    let known_by = identifiers(&resource.fields).next().map(|it| it.value).or_else(|| name(&resource.fields));
+    let key = values::key(&known_by.unwrap_or_else(|| resource.fields.get("practitioner").raw().to_owned()));
+    if key.is_empty() { Err(Fault::Missing { field: "id" }) } else { Ok(values::short_id(&key.replace(' ', "-"))) }
+}
+
+pub(super) fn practitioner(resource: &Resource<'_>, index: &Index, document: Bytes) -> Result<Practitioner, Fault> {
+    let (id, name) = (directory_id(resource)?, name(&resource.fields).ok_or(NO_NAME)?);
+    Ok(Practitioner { unit: index.employer(resource, &id), id: Mention::Id(id), name, document })
+}
+
+pub(super) fn unit(resource: &Resource<'_>, document: Bytes) -> Result<Unit, Fault> {
+    let (id, name) = (directory_id(resource)?, name(&resource.fields).ok_or(NO_NAME)?);
+    Ok(Unit { id, name, is_declared: resource.standard == Some(Phase::Organizations), document })
+}
+
+pub(super) fn room(resource: &Resource<'_>, index: &Index, document: Bytes) -> Result<Room, Fault> {
+    let (id, name) = (directory_id(resource)?, name(&resource.fields).ok_or(NO_NAME)?);
+    let unit = index.unit(resource, "managingOrganization");
+    Ok(Room { id, name, unit, is_declared: resource.standard == Some(Phase::Locations), document })
+}

@@ -1,0 +1,116 @@
+//! What is read of a clinical resource besides its document: whose it is, when it was written, and whether it ever was true.
+
+use super::index::Index;
+use super::json::{Object, write_object, write_string};
+use super::reference::Reference;
+use super::resource::{Resource, concept_codes, start_of};
+use super::split::compact;
+use crate::DOCUMENT_BYTES_MAX;
+use crate::fault::{Fault, Problem};
+use crate::item::{Record, Who};
+use bytes::Bytes;
+use std::borrow::Cow;
+
+/// The members that name a resource's patient. The first one that is there counts.
+const PATIENT_MEMBERS: [&str; 5] = ["subject", "patient", "beneficiary", "for", "individual"];
+
+/// The members that date a resource. The first one that is there counts, so their order must stay: records that were imported
+/// have their dates from it.
+#[rustfmt::skip]
+const DATES: [(&str, Option<&str>); 35] = [
+    ("period", START), ("effectiveDateTime", None), ("effectivePeriod", START), ("effectiveInstant", None), ("issued", None),
+    ("recordedDate", None), ("authoredOn", None), ("authored", None), ("date", None), ("dateTime", None), ("dateWritten", None),
+    ("dateAsserted", None), ("assertedDate", None), ("occurrenceDateTime", None), ("occurrencePeriod", START),
+    ("performedDateTime", None), ("performedPeriod", START), ("started", None), ("createdDateTime", None),
+    ("createdPeriod", START), ("sent", None), ("received", None), ("receivedTime", None), ("whenHandedOver", None),
+    ("whenPrepared", None), ("identifiedDateTime", None), ("identifiedPeriod", START), ("recordedOn", None), ("recorded", None),
+    ("startDate", None), ("statusDate", None), ("onsetDateTime", None), ("onsetPeriod", START), ("created", None),
+    ("meta", Some("lastUpdated")),
+];
+const START: Option<&str> = Some("start");
+
+/// The kinds of R4 that are about no patient, unless they name one: definitions, catalogues, and the exporter's bookkeeping.
+#[rustfmt::skip]
+const IMPERSONAL_KINDS: &[&str] = &[
+    "ActivityDefinition", "AppointmentResponse", "AuditEvent", "BiologicallyDerivedProduct", "CapabilityStatement", "CatalogEntry",
+    "ChargeItemDefinition", "CodeSystem", "CompartmentDefinition", "ConceptMap", "Device", "DeviceDefinition", "DeviceMetric",
+    "EffectEvidenceSynthesis", "Endpoint", "EnrollmentResponse", "EventDefinition", "Evidence", "EvidenceVariable",
+    "ExampleScenario", "GraphDefinition", "Group", "HealthcareService", "ImplementationGuide", "InsurancePlan", "Library",
+    "Linkage", "Measure", "MeasureReport", "Medication", "MedicationKnowledge", "MessageDefinition", "MessageHeader",
+    "NamingSystem", "ObservationDefinition", "OperationDefinition", "OperationOutcome", "OrganizationAffiliation", "PaymentNotice",
+    "PaymentReconciliation", "Person", "PlanDefinition", "PractitionerRole", "Provenance", "Questionnaire", "ResearchDefinition",
+    "ResearchElementDefinition", "ResearchStudy", "RiskEvidenceSynthesis", "Schedule", "SearchParameter", "Slot",
+    "SpecimenDefinition", "StructureDefinition", "StructureMap", "Subscription", "SupplyDelivery", "SupplyRequest",
+    "TerminologyCapabilities", "TestReport", "TestScript", "ValueSet", "VerificationResult",
+];
+
+pub(super) fn is_impersonal(resource: &Resource<'_>) -> bool {
+    let kind = resource.kind.as_ref();
+    let is_listed =
+        IMPERSONAL_KINDS.contains(&kind) || kind.starts_with("MedicinalProduct") || kind.starts_with("Substance");
+    is_listed && patient_reference(resource).is_err()
+}
+
+fn patient_reference(resource: &Resource<'_>) -> Result<Reference, Fault> {
+    let missing = Fault::Missing { field: "subject" };
+    let member = PATIENT_MEMBERS.iter().map(|name| resource.fields.get(name)).find(|member| member.is_present());
+    let mut references: Vec<_> = member.ok_or(missing)?.items().into_iter().filter_map(Reference::read).collect();
+    if references.is_empty() {
+        return Err(missing);
+    }
+    references.retain(|reference| reference.may_be("Patient"));
+    // What is about a group, a device or several patients belongs into no single chart.
+    references.pop().filter(|_| references.is_empty()).ok_or(Fault::NotARecord)
+}
+
+pub(super) fn patient_of(resource: &Resource<'_>, index: &Index) -> Result<Who, Fault> {
+    index.patient(&patient_reference(resource)?, resource)
+}
+
+pub(super) fn record(
+    resource: &Resource<'_>,
+    index: &Index,
+    document: Bytes,
+    set_aside: &mut Vec<Problem>,
+) -> Result<Record, Fault> {
+    let (id, patient) = (resource.id()?, patient_of(resource, index)?);
+    let date = first_date(&resource.fields);
+    let authored = date.as_deref().and_then(start_of);
+    if date.is_some() && authored.is_none() {
+        set_aside.push(Fault::BadDate.into());
+    }
+    let kind = resource.kind.to_string();
+    let document = with_drug_name(resource, index, &document).unwrap_or(document);
+    Ok(Record { id, patient, kind, authored, is_entered_in_error: is_entered_in_error(&resource.fields), document })
+}
+
+fn first_date<'a>(fields: &Object<'a>) -> Option<Cow<'a, str>> {
+    let mut dates = DATES.iter().map(|(member, inner)| match inner {
+        Some(inner) => fields.get(member).get(inner).text(),
+        None => fields.text(member),
+    });
+    dates.find(|date| !date.is_empty())
+}
+
+/// FHIR says that such a resource must not be taken for what it looks like.
+fn is_entered_in_error(fields: &Object<'_>) -> bool {
+    let mut codes = ["status", "verificationStatus"].into_iter().flat_map(|member| concept_codes(fields.get(member)));
+    codes.any(|code| code == "entered-in-error")
+}
+
+/// A `Medication` is not imported, so a prescription that only points at one would not say what was prescribed.
+fn with_drug_name(resource: &Resource<'_>, index: &Index, document: &[u8]) -> Option<Bytes> {
+    const MEMBER: &str = "medicationReference";
+    let drug = resource.fields.get(MEMBER);
+    let reference = Reference::read(drug).filter(|it| it.display.is_empty() && resource.standard.is_none())?;
+    let name = write_string(&index.drug_name(&reference, resource)?);
+    let drug = drug.object();
+    let kept =
+        drug.members().filter(|(member, _)| *member != "display").map(|(member, value)| (member, value.raw().into()));
+    let drug = write_object(kept.chain([("display", name.into())]));
+    let fields = Object::parse(std::str::from_utf8(document).ok()?).ok()?;
+    let members =
+        fields.members().map(|(member, value)| (member, if member == MEMBER { &drug } else { value.raw() }.into()));
+    let named = compact(write_object(members).as_bytes());
+    (named.len() <= DOCUMENT_BYTES_MAX).then(|| named.into())
+}

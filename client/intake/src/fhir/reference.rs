@@ -1,0 +1,143 @@
+//! The ways in which one resource points at another, taken apart. [`super::index`] finds what they mean.
+
+use super::json::Json;
+use crate::values::{self, NAME_CHARS_MAX};
+
+/// Identifier system of the CPF, as an OID.
+const CPF_OID: &str = "2.16.840.1.113883.13.237";
+/// No real URL or identifier is longer. The limit bounds what the index remembers.
+const KEY_BYTES_MAX: usize = 256;
+
+/// A FHIR `Reference`. What it does not say is empty.
+#[derive(Clone, Default)]
+pub(super) struct Reference {
+    /// The type of its target.
+    pub(super) kind: String,
+    pub(super) id: String,
+    /// `reference`, as it is written.
+    pub(super) url: String,
+    pub(super) identifier: Option<Identifier>,
+    pub(super) display: String,
+}
+
+impl Reference {
+    pub(super) fn read(json: Json<'_>) -> Option<Self> {
+        let fields = json.object();
+        let url = if json.is_string() { json.text() } else { fields.text("reference") };
+        let display = fields.text("display");
+        let (kind, id, searched) = match url.split_once('?') {
+            Some((path, query)) => (last_segment(path), "", Identifier::searched_by(query)),
+            None => {
+                let (kind, id) = kind_and_id(&url);
+                (kind, id, None)
+            }
+        };
+        let identifier = searched.or_else(|| Identifier::read(fields.get("identifier")));
+        let kind = if kind.is_empty() { last_segment(&fields.text("type")).to_owned() } else { kind.to_owned() };
+        let says_something = !url.is_empty() || identifier.is_some() || !display.trim().is_empty();
+        let is_bounded = kind.len().max(url.len()) <= 2 * KEY_BYTES_MAX;
+        (says_something && is_bounded).then(|| Self {
+            kind,
+            id: id.to_owned(),
+            url: url.to_string(),
+            identifier,
+            display: values::line(&display, NAME_CHARS_MAX),
+        })
+    }
+
+    pub(super) fn may_be(&self, kind: &str) -> bool {
+        self.kind.is_empty() || self.kind == kind
+    }
+
+    /// Under which the index may know its target, if that is a `kind`.
+    pub(super) fn keys(&self, kind: &str) -> Vec<String> {
+        let by_id = (!self.id.is_empty()).then(|| format!("{kind}/{}", self.id));
+        let by_identifier = self.identifier.as_ref().map(|identifier| identifier.key(kind));
+        let by_url = (!self.id.is_empty()).then(|| self.url.clone());
+        by_url.into_iter().chain(by_id).chain(by_identifier).collect()
+    }
+}
+
+/// The id in `kind/ID`, in a URL that ends so, or in `urn:uuid:ID`. Which version of the target is meant does not matter.
+#[must_use]
+pub fn referenced_id<'a>(reference: &'a str, kind: &str) -> Option<&'a str> {
+    let (found, id) = kind_and_id(reference);
+    (!id.is_empty() && (found == kind || reference.starts_with("urn:"))).then_some(id)
+}
+
+fn kind_and_id(url: &str) -> (&str, &str) {
+    let url = url.split_once("/_history/").map_or(url, |(target, _)| target);
+    if let Some(id) = url.strip_prefix("urn:uuid:").or_else(|| url.strip_prefix("urn:oid:")) {
+        return ("", id);
+    }
+    match url.rsplit_once('/') {
+        Some((path, id)) => (last_segment(path), id),
+        // A resource within the one that refers to it has no id of its own.
+        None if url.starts_with('#') => ("", ""),
+        None => ("", url),
+    }
+}
+
+fn last_segment(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+/// A FHIR `Identifier`.
+#[derive(Clone)]
+pub(super) struct Identifier {
+    pub(super) system: String,
+    pub(super) value: String,
+}
+
+impl Identifier {
+    pub(super) fn read(json: Json<'_>) -> Option<Self> {
+        let fields = json.object();
+        let system = fields.text("system");
+        let is_called_cpf = system.is_empty() && fields.get("type").raw().to_ascii_lowercase().contains("\"cpf\"");
+        Self::new(if is_called_cpf { "cpf" } else { &system }, &fields.text("value"))
+    }
+
+    /// Reads the query of a conditional reference: `identifier=SYSTEM|VALUE`.
+    fn searched_by(query: &str) -> Option<Self> {
+        let token = percent_decoded(query.split('&').find_map(|pair| pair.strip_prefix("identifier="))?);
+        let (system, value) = token.split_once('|').unwrap_or(("", &token));
+        Self::new(system, value)
+    }
+
+    fn new(system: &str, value: &str) -> Option<Self> {
+        let is_usable = !value.trim().is_empty() && system.len() + value.len() <= KEY_BYTES_MAX;
+        is_usable
+            .then(|| Self { system: values::line(system, KEY_BYTES_MAX), value: values::line(value, KEY_BYTES_MAX) })
+    }
+
+    pub(super) fn is_cpf(&self) -> bool {
+        is_cpf_system(&self.system)
+    }
+
+    pub(super) fn alias(&self) -> String {
+        format!("{}|{}", self.system, self.value)
+    }
+
+    pub(super) fn key(&self, kind: &str) -> String {
+        format!("{kind}?{}", self.alias())
+    }
+}
+
+/// Whether an identifier of this system is a CPF. RNDS, BR Core and others each have a system of their own; all end alike.
+#[must_use]
+pub fn is_cpf_system(system: &str) -> bool {
+    let system = system.trim_end_matches('/').to_ascii_lowercase();
+    system == "cpf" || system.ends_with(CPF_OID) || system.ends_with("/cpf") || system.ends_with(":cpf")
+}
+
+fn percent_decoded(text: &str) -> String {
+    let mut pieces = text.split('%');
+    let mut bytes = Vec::from(pieces.next().unwrap_or_default());
+    for piece in pieces {
+        match piece.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].into_iter().chain(piece.bytes().skip(2))),
+            None => bytes.extend([b'%'].into_iter().chain(piece.bytes())),
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}

@@ -1,0 +1,421 @@
+//! Finds the resources in a stream of JSON, one at a time and in bounded memory.
+//!
+//! ```text
+//! file     = (resource | "[" resource… "]")…         on one line each, or on many
+//! resource = "{" … "entry": "[" entry… "]" … "}"     a Bundle, if an entry has a resource
+//! entry    = "{" … "resource": resource … "}"
+//! ```
+//! This module only follows strings and brackets. Whether a resource is JSON is for its parser to say.
+
+use crate::LINE_BYTES_MAX;
+use crate::fault::Fault;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use std::io::{self, BufRead};
+use std::ops::{ControlFlow, Range};
+
+/// The largest resource. It has room for a scan of 12 MiB in Base64.
+pub(super) const RESOURCE_BYTES_MAX: usize = 16 << 20;
+/// Bundles within Bundles are followed this deep.
+const DEPTH_MAX: usize = 8;
+/// What stays of a resource that is too large: enough to see the name of the member that comes next.
+const TAIL_BYTES: usize = 256;
+
+/// The bytes of one resource, and where they stand.
+pub(super) struct Piece<'a> {
+    pub(super) bytes: &'a [u8],
+    /// The bytes are a whole line of NDJSON, without its line feed.
+    pub(super) is_line: bool,
+    /// The number of its Bundle within the file, from 1; 0 outside of one.
+    pub(super) bundle: u32,
+    /// What its Bundle calls it, or empty.
+    pub(super) full_url: &'a str,
+}
+
+/// Takes the line on which a resource begins, and the resource or the reason why there is none.
+pub(super) type OnPiece<'a> = &'a mut dyn FnMut(u32, Result<Piece<'_>, Fault>) -> ControlFlow<()>;
+
+/// Hands every resource of `text` to `on_piece`.
+pub(super) fn split(text: &mut dyn BufRead, on_piece: OnPiece<'_>) -> io::Result<()> {
+    let mut splitter = Splitter {
+        text,
+        on_piece,
+        kept: Vec::new(),
+        dropped: 0,
+        line: 1,
+        first_line: 1,
+        spans_lines: false,
+        is_ndjson: false,
+        bundles: 0,
+    };
+    loop {
+        let result = match splitter.top_value() {
+            Err(Stop::Broken(fault)) => splitter.refuse(splitter.first_line, fault),
+            other => other,
+        };
+        match result {
+            Ok(()) | Err(Stop::Broken(_)) => {}
+            Err(Stop::Done) => return Ok(()),
+            Err(Stop::Io(error)) => return Err(error),
+        }
+    }
+}
+
+/// Why the splitter leaves the value that it is in.
+enum Stop {
+    /// The value has no end. The next one begins here.
+    Broken(Fault),
+    /// The text is over, or the caller wants no more.
+    Done,
+    Io(io::Error),
+}
+
+/// Where in a value a line ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Within {
+    Text,
+    Object,
+    /// Between resources or entries.
+    List,
+}
+
+/// A resource whose bytes have been kept.
+struct Found {
+    line: u32,
+    range: Range<usize>,
+    /// It is a Bundle, and its resources have been handed on.
+    is_emptied: bool,
+}
+
+struct Splitter<'a, 'b> {
+    text: &'a mut dyn BufRead,
+    on_piece: OnPiece<'b>,
+    /// The bytes of the present top value, without the resources that have been handed on.
+    kept: Vec<u8>,
+    /// Bytes that were dropped from the front of `kept` because it was full. Positions count them.
+    dropped: usize,
+    line: u32,
+    /// The line on which the innermost open resource begins.
+    first_line: u32,
+    spans_lines: bool,
+    /// An earlier resource filled exactly one line, so a line that stays open is a damaged one.
+    is_ndjson: bool,
+    bundles: u32,
+}
+
+impl Splitter<'_, '_> {
+    fn top_value(&mut self) -> Result<(), Stop> {
+        self.kept.clear();
+        (self.dropped, self.spans_lines, self.first_line) = (0, false, self.line);
+        // Files that were joined have a byte order mark in the middle.
+        let first = self.keep_until(|byte| !is_blank(byte) && !matches!(byte, 0xef | 0xbb | 0xbf))?;
+        self.kept.retain(|byte| is_blank(*byte));
+        match first.ok_or(Stop::Done)? {
+            b'\n' => self.step(b'\n'),
+            b'[' => self.array()?,
+            b'{' => self.top_resource()?,
+            _ => return Err(self.rest_of_bad_line()?),
+        }
+        Ok(())
+    }
+
+    fn top_resource(&mut self) -> Result<(), Stop> {
+        let found = self.resource(0)?;
+        let next = loop {
+            match self.keep_until(|byte| !is_blank(byte) && byte != b',')? {
+                Some(b'\n') if self.spans_lines => self.step(b'\n'),
+                next => break next,
+            }
+        };
+        if !matches!(next, None | Some(b'\n' | b'{' | b'[')) {
+            return Err(self.rest_of_bad_line()?);
+        }
+        let is_line = !self.spans_lines && matches!(next, None | Some(b'\n')) && self.kept.trim_ascii().ends_with(b"}");
+        self.is_ndjson |= is_line;
+        let range = if is_line { 0..self.position() } else { found.range.clone() };
+        self.hand_on(&Found { range, ..found }, is_line, 0, "")
+    }
+
+    /// Passes the rest of a line that is no resource. Of a value on many lines it passes all up to the next one.
+    fn rest_of_bad_line(&mut self) -> Result<Stop, Stop> {
+        let mut is_ended = self.keep_until(|byte| byte == b'\n')?.is_some();
+        while self.spans_lines && is_ended {
+            self.step(b'\n');
+            is_ended = self.peek()? != Some(b'{') && self.keep_until(|byte| byte == b'\n')?.is_some();
+        }
+        if self.position() > LINE_BYTES_MAX {
+            return Ok(Stop::Broken(Fault::TooLong));
+        }
+        Ok(Stop::Broken(match std::str::from_utf8(&self.kept).map(serde_json::from_str::<IgnoredAny>) {
+            Err(error) => Fault::NotUtf8 { at: error.valid_up_to() },
+            Ok(Err(error)) => Fault::NotJson { column: error.column() },
+            Ok(Ok(_)) => Fault::NotFhir,
+        }))
+    }
+
+    fn array(&mut self) -> Result<(), Stop> {
+        self.step(b'[');
+        let mut has_refused = false;
+        loop {
+            let (start, line) = (self.position(), self.line);
+            match self.next_in_list()?.ok_or(Stop::Broken(Fault::Truncated))? {
+                b']' => {
+                    self.step(b']');
+                    return Ok(());
+                }
+                b'{' => {
+                    let found = self.resource(0)?;
+                    self.finish_element(&found, 0, "")?;
+                }
+                other => {
+                    self.pass_foreign_element(other)?;
+                    if !std::mem::replace(&mut has_refused, true) {
+                        self.refuse(line, Fault::NotFhir)?;
+                    }
+                }
+            }
+            self.forget_from(start);
+        }
+    }
+
+    fn resource(&mut self, depth: usize) -> Result<Found, Stop> {
+        let (start, line) = (self.position(), self.line);
+        self.first_line = line;
+        let mut is_emptied = false;
+        let mut nesting = Nesting::default();
+        while self.advance_to_member(&mut nesting, b"\"entry\"", b'[')? {
+            if depth < DEPTH_MAX {
+                is_emptied |= self.entries(depth)?;
+            } else {
+                nesting.depth += 1;
+                self.step(b'[');
+            }
+        }
+        Ok(Found { line, range: start..self.position(), is_emptied })
+    }
+
+    /// Hands on the resources of a Bundle, and says whether there were any. The entries of a `List` have none, and stay kept.
+    fn entries(&mut self, depth: usize) -> Result<bool, Stop> {
+        self.step(b'[');
+        self.bundles = self.bundles.saturating_add(1);
+        let bundle = self.bundles;
+        let mut has_resources = false;
+        loop {
+            let start = self.position();
+            match self.next_in_list()?.ok_or(Stop::Broken(Fault::Truncated))? {
+                b']' => {
+                    self.step(b']');
+                    return Ok(has_resources);
+                }
+                b'{' => {
+                    if self.entry(bundle, depth)? {
+                        has_resources = true;
+                        self.forget_from(start);
+                    }
+                }
+                other => self.pass_foreign_element(other)?,
+            }
+        }
+    }
+
+    fn entry(&mut self, bundle: u32, depth: usize) -> Result<bool, Stop> {
+        let start = self.position();
+        let mut nesting = Nesting::default();
+        let mut resource = None;
+        while self.advance_to_member(&mut nesting, b"\"resource\"", b'{')? {
+            // An entry that lacks a brace runs into the next one.
+            if let Some(Found { line, .. }) = resource.replace(self.resource(depth + 1)?) {
+                self.refuse(line, Fault::NotJson { column: 1 })?;
+            }
+        }
+        let Some(found) = resource else { return Ok(false) };
+        let full_url = self.full_url(start..found.range.start, found.range.end..self.position());
+        self.finish_element(&found, bundle, &full_url.unwrap_or_default())?;
+        Ok(true)
+    }
+
+    /// Reads the parts of an entry that stand around its resource.
+    fn full_url(&self, before: Range<usize>, after: Range<usize>) -> Option<String> {
+        #[derive(Deserialize)]
+        struct Entry {
+            #[serde(rename = "fullUrl")]
+            full_url: Option<String>,
+        }
+        let entry = [self.kept_at(&before)?, b"null", self.kept_at(&after)?].concat();
+        serde_json::from_slice::<Entry>(&entry).ok()?.full_url
+    }
+
+    /// A brace too many ends a resource early, and what is left may say the opposite of the whole. So a resource counts only if
+    /// another element or the end of the list follows it.
+    fn finish_element(&mut self, found: &Found, bundle: u32, full_url: &str) -> Result<(), Stop> {
+        match self.next_in_list()? {
+            None | Some(b'{' | b']') => self.hand_on(found, false, bundle, full_url),
+            Some(_) => self.refuse(found.line, Fault::NotJson { column: found.range.len() }),
+        }
+    }
+
+    fn next_in_list(&mut self) -> Result<Option<u8>, Stop> {
+        loop {
+            match self.keep_until(|byte| !is_blank(byte) && byte != b',')? {
+                Some(b'\n') => self.cross_line(Within::List)?,
+                next => return Ok(next),
+            }
+        }
+    }
+
+    fn pass_foreign_element(&mut self, first: u8) -> Result<(), Stop> {
+        self.step(first);
+        self.keep_until(|byte| matches!(byte, b'{' | b']' | b'\n')).map(drop)
+    }
+
+    /// Goes on through an object. Stops with `true` before the `bracket` that opens its member `name`, or with `false` behind its end.
+    fn advance_to_member(&mut self, nesting: &mut Nesting, name: &[u8], bracket: u8) -> Result<bool, Stop> {
+        loop {
+            match self.keep_until(|byte| nesting.stops_at(byte, bracket))?.ok_or(Stop::Broken(Fault::Truncated))? {
+                b'\n' => self.cross_line(if nesting.is_in_text { Within::Text } else { Within::Object })?,
+                byte if byte == bracket => {
+                    let before_colon = self.kept.trim_ascii_end().strip_suffix(b":").unwrap_or_default();
+                    if before_colon.trim_ascii_end().ends_with(name) {
+                        return Ok(true);
+                    }
+                    nesting.depth += 1;
+                    self.step(byte);
+                }
+                closing => {
+                    self.step(closing);
+                    return Ok(false);
+                }
+            }
+        }
+    }
+
+    /// Passes a line feed within a value, and decides whether the value goes on or is a damaged line of NDJSON.
+    fn cross_line(&mut self, within: Within) -> Result<(), Stop> {
+        let column = self.position();
+        let so_far = self.kept.trim_ascii();
+        let is_only_opened = so_far.len() <= 2;
+        let may_open_object = matches!(so_far.last(), Some(b'[' | b',' | b':'));
+        while let Some(byte @ (b'\n' | b'\r')) = self.peek()? {
+            self.step(byte);
+        }
+        let begins_resource = self.peek()? == Some(b'{') && within != Within::List;
+        let goes_on = if self.spans_lines {
+            !begins_resource || may_open_object
+        } else {
+            within != Within::Text && !begins_resource && (is_only_opened || !self.is_ndjson)
+        };
+        self.spans_lines = true;
+        if goes_on { Ok(()) } else { Err(Stop::Broken(Fault::NotJson { column })) }
+    }
+
+    fn hand_on(&mut self, found: &Found, is_line: bool, bundle: u32, full_url: &str) -> Result<(), Stop> {
+        if found.is_emptied {
+            return Ok(());
+        }
+        let Some(start) = found.range.start.checked_sub(self.dropped) else {
+            return self.refuse(found.line, Fault::TooLong);
+        };
+        let bytes = &self.kept[start..][..found.range.len()];
+        stop_on_break((self.on_piece)(found.line, Ok(Piece { bytes, is_line, bundle, full_url })))
+    }
+
+    fn refuse(&mut self, line: u32, fault: Fault) -> Result<(), Stop> {
+        stop_on_break((self.on_piece)(line, Err(fault)))
+    }
+
+    /// Keeps bytes up to the first one for which `stops` holds, and returns that one without passing it.
+    fn keep_until(&mut self, mut stops: impl FnMut(u8) -> bool) -> Result<Option<u8>, Stop> {
+        loop {
+            if self.kept.len() > RESOURCE_BYTES_MAX {
+                self.dropped += self.kept.drain(..self.kept.len() - TAIL_BYTES).len();
+            }
+            let available = self.text.fill_buf().map_err(Stop::Io)?;
+            let available = &available[..available.len().min(LINE_BYTES_MAX)];
+            let length = available.iter().position(|byte| stops(*byte)).unwrap_or(available.len());
+            let (stop, is_over) = (available.get(length).copied(), available.is_empty());
+            self.kept.extend_from_slice(&available[..length]);
+            self.text.consume(length);
+            if stop.is_some() || is_over {
+                return Ok(stop);
+            }
+        }
+    }
+
+    fn peek(&mut self) -> Result<Option<u8>, Stop> {
+        self.keep_until(|_| true)
+    }
+
+    /// Passes the byte that was just seen.
+    fn step(&mut self, byte: u8) {
+        self.kept.push(byte);
+        self.text.consume(1);
+        self.line = self.line.saturating_add(u32::from(byte == b'\n'));
+    }
+
+    fn position(&self) -> usize {
+        self.dropped + self.kept.len()
+    }
+
+    fn kept_at(&self, range: &Range<usize>) -> Option<&[u8]> {
+        self.kept.get(range.start.checked_sub(self.dropped)?..)?.get(..range.len())
+    }
+
+    fn forget_from(&mut self, position: usize) {
+        self.kept.truncate(position.saturating_sub(self.dropped));
+    }
+}
+
+fn stop_on_break(flow: ControlFlow<()>) -> Result<(), Stop> {
+    if flow.is_break() { Err(Stop::Done) } else { Ok(()) }
+}
+
+fn is_blank(byte: u8) -> bool {
+    matches!(byte, b' ' | b'\t' | b'\r')
+}
+
+/// How far into an object its bytes have led.
+#[derive(Default)]
+struct Nesting {
+    depth: u64,
+    is_in_text: bool,
+    is_escaped: bool,
+}
+
+impl Nesting {
+    /// Follows one byte, unless it is a line feed, the end of the object, or a `bracket` that opens one of its own members.
+    fn stops_at(&mut self, byte: u8, bracket: u8) -> bool {
+        match byte {
+            b'\n' => return true,
+            _ if self.is_in_text => self.follow_text(byte),
+            b'"' => self.is_in_text = true,
+            b'}' | b']' if self.depth == 1 => return true,
+            _ if byte == bracket && self.depth == 1 => return true,
+            b'{' | b'[' => self.depth += 1,
+            b'}' | b']' => self.depth -= 1,
+            _ => {}
+        }
+        false
+    }
+
+    fn follow_text(&mut self, byte: u8) {
+        self.is_in_text = self.is_escaped || byte != b'"';
+        self.is_escaped = !self.is_escaped && byte == b'\\';
+    }
+}
+
+/// The same JSON without the white space between its values.
+pub(super) fn compact(json: &[u8]) -> Vec<u8> {
+    let mut nesting = Nesting::default();
+    let mut compact = Vec::with_capacity(json.len());
+    for &byte in json {
+        if nesting.is_in_text {
+            nesting.follow_text(byte);
+        } else if byte.is_ascii_whitespace() {
+            continue;
+        } else {
+            nesting.is_in_text = byte == b'"';
+        }
+        compact.push(byte);
+    }
+    compact
+}
