@@ -1,0 +1,194 @@
+//! An export as a whole: what its files are, and their entries phase by phase.
+
+mod companions;
+mod part;
+mod paths;
+mod survey;
+mod tables;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use crate::fault::Fault;
+use crate::inventory::Inventory;
+use crate::inventory::source::{Source, Window, fault_of};
+use crate::item::{Attachment, Content, Entry, Location, Phase};
+use crate::limits::Limits;
+use crate::outline::{Outline, Verdict};
+use crate::recognise::Shape;
+use crate::table::Corrections;
+use crate::{fhir, media};
+use part::{Meter, Opener, Part, Reading};
+use paths::Paths;
+use std::fs::File;
+use std::io::{self, Write};
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+
+/// How an export is read.
+#[derive(Clone, Default)]
+pub struct Options {
+    /// What a person says about the tables, where their titles mislead.
+    pub corrections: Corrections,
+    /// How much the export may hold.
+    pub limits: Limits,
+}
+
+/// Why nothing of an export is read. A fault of one file is in its [`Outline`] instead.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenError {
+    /// A path that was named is not there, or cannot be read.
+    #[error("{} cannot be read", path.display())]
+    Path {
+        /// As it was named.
+        path: PathBuf,
+        /// What the system said.
+        source: io::Error,
+    },
+    /// See [`Limits::files_max`].
+    #[error("the export has more than {max} files and folders")]
+    TooManyFiles {
+        /// The limit.
+        max: u32,
+    },
+}
+
+/// A part could not be read again as it was when the export was opened. All entries so far were of the unchanged file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{fault}")]
+pub struct Interrupted {
+    /// The index of its [`Outline`].
+    pub part: u32,
+    /// Mostly [`Fault::Changed`].
+    pub fault: Fault,
+}
+
+/// The files that a clinic brings. Its memory grows with the number of files, and not with what they hold.
+pub struct Export {
+    outlines: Vec<Outline>,
+    /// One for each outline.
+    parts: Vec<Part>,
+    paths: Paths,
+    /// The first part of each file that `paths` knows.
+    first_parts: Vec<u32>,
+    fhir: fhir::Reader,
+    limits: Limits,
+}
+
+impl Export {
+    /// Finds and reads the files in `paths`, which are folders, files or archives. `on_read` gets the bytes read so far; a table
+    /// is read twice.
+    ///
+    /// # Errors
+    /// One of `paths` cannot be read, or they hold too many files.
+    pub fn open(paths: &[PathBuf], options: Options, on_read: &dyn Fn(u64)) -> Result<Self, OpenError> {
+        let meter = Meter::new(on_read);
+        survey::run(Inventory::of_paths(paths, &options.limits, &|bytes| meter.add(bytes))?, &options, &meter)
+    }
+
+    /// Reads one open file, which a browser has sent under `name`.
+    ///
+    /// # Errors
+    /// The file cannot be read, or it is an archive with too many files.
+    pub fn of_upload(name: &str, file: File, options: Options) -> Result<Self, OpenError> {
+        survey::run(Inventory::of_upload(name, file, &options.limits)?, &options, &Meter::silent())
+    }
+
+    /// Every part, whether it is read or not. [`Place::part`](crate::Place::part) is an index into this.
+    pub fn outlines(&self) -> &[Outline] {
+        &self.outlines
+    }
+
+    /// How many entries [`Self::read`] gives.
+    pub fn count(&self, phase: Phase) -> u64 {
+        self.outlines.iter().map(|outline| u64::from(outline.entries[phase as usize])).sum()
+    }
+
+    /// When the newest file that is read was last written, in milliseconds since 1970; 0 if none is read.
+    pub fn exported_ms(&self) -> i64 {
+        let read = self.parts.iter().zip(&self.outlines).filter(|(_, outline)| outline.verdict == Verdict::Read);
+        read.map(|(part, _)| part.modified_ms).max().unwrap_or_default()
+    }
+
+    /// Hands the entries of one phase to `take`, part after part, until it breaks.
+    ///
+    /// # Errors
+    /// A file has changed or cannot be read any more. The parts after it were not read.
+    pub fn read(&self, phase: Phase, take: &mut dyn FnMut(Entry) -> ControlFlow<()>) -> Result<(), Interrupted> {
+        let mut flow = ControlFlow::Continue(());
+        for (part, outline) in (0..).zip(&self.outlines) {
+            if flow.is_break() || outline.entries[phase as usize] == 0 {
+                continue;
+            }
+            let mut sink = |of: Phase, entry: Entry| {
+                if of == phase && flow.is_continue() {
+                    flow = take(entry);
+                }
+                flow
+            };
+            let outcome = self.read_part(part, &Meter::silent(), &mut sink);
+            outcome.map_err(|(fault, _)| Interrupted { part, fault })?;
+        }
+        Ok(())
+    }
+
+    /// Opens the bytes of an attachment, and checks them against the size and the digest that its row gives.
+    ///
+    /// # Errors
+    /// The file is another than the row says, has changed, or is none that a node takes.
+    pub fn content(&self, attachment: &Attachment) -> Result<Content, Fault> {
+        let source = match &attachment.location {
+            Location::Inline(bytes) => Source::Held(Window::of_memory(bytes.clone())),
+            Location::Part(part) => {
+                self.parts.get(*part as usize).and_then(|part| part.source.clone()).ok_or(Fault::NoFile)?
+            }
+        };
+        if attachment.bytes.is_some_and(|bytes| bytes != source.bytes()) {
+            return Err(Fault::OtherFile);
+        }
+        match media::open(&source)? {
+            (_, content) if attachment.sha256.is_some_and(|digest| digest != content.sha256) => Err(Fault::OtherFile),
+            (Shape::Refused(Fault::ImageFormat), _) if !attachment.is_document => Err(Fault::ImageFormat),
+            (_, content) => Ok(content),
+        }
+    }
+
+    /// Writes the `rows` of a table as CSV, each given by its line and followed by its reason.
+    ///
+    /// # Errors
+    /// The part is no table that is read, its file has changed, or `out` fails.
+    pub fn write_refused(&self, part: u32, rows: &[(u32, String)], out: &mut dyn Write) -> io::Result<()> {
+        let Some(Part { source: Some(source), reading: Reading::Table(listing), .. }) = self.parts.get(part as usize)
+        else {
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, "only the rows of a table can be written back"));
+        };
+        let opener = Opener { limits: &self.limits, meter: &Meter::silent() };
+        opener.with_rows(source, listing.sheet, &mut |all| listing.table.write_refused(all, rows, out))
+    }
+
+    /// Hands all entries of a part to `sink`. A fault comes with its line, or with 0.
+    fn read_part(&self, part: u32, meter: &Meter<'_>, sink: crate::Sink<'_>) -> Result<(), (Fault, u32)> {
+        let Part { source: Some(source), reading, .. } = &self.parts[part as usize] else { return Ok(()) };
+        let opener = Opener { limits: &self.limits, meter };
+        let whole_file = |failure| (fault_of(failure), 0);
+        match reading {
+            Reading::Nothing => Ok(()),
+            Reading::Fhir(standard) => {
+                self.fhir.read(part, *standard, &mut opener.text(source).map_err(whole_file)?, sink).map_err(whole_file)
+            }
+            Reading::Calendar { file_stem } => {
+                let mut text = opener.text(source).map_err(whole_file)?;
+                crate::calendar::read(part, file_stem, &mut text, sink).map_err(whole_file)?
+            }
+            Reading::Table(listing) => {
+                let files =
+                    |written: &str| self.paths.find(&listing.address, written).map(|file| self.first_parts[file]);
+                let mut read = |rows: &mut dyn crate::table::Rows| listing.table.read(part, rows, &files, sink);
+                opener.with_rows(source, listing.sheet, &mut read).map_err(whole_file)
+            }
+            Reading::Attachment(attachment) => {
+                let _ = sink(Phase::Images, attachment.entry(part));
+                Ok(())
+            }
+        }
+    }
+}

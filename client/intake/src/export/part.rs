@@ -1,0 +1,135 @@
+//! How a part is read again, and the readers of text and of rows that this takes.
+
+use crate::inventory::Address;
+use crate::inventory::source::{Source, Window, error};
+use crate::item::{Attachment, Entry, Item, Location, Owner, Phase, Place, Who};
+use crate::limits::Limits;
+use crate::table::{self, Rows, Table, Workbook};
+use crate::text::Decoded;
+use std::cell::Cell;
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+
+pub(super) struct Part {
+    pub(super) source: Option<Source>,
+    pub(super) reading: Reading,
+    pub(super) modified_ms: i64,
+}
+
+/// Which reader gives the entries of a part.
+pub(super) enum Reading {
+    /// It is not read, or its entries stand elsewhere: in the members of an archive, or in the row that names it.
+    Nothing,
+    /// With the phase whose file it is in the standard layout.
+    Fhir(Option<Phase>),
+    Calendar {
+        file_stem: String,
+    },
+    Table(Box<Listing>),
+    Attachment(Box<Loose>),
+}
+
+/// A table that is read.
+pub(super) struct Listing {
+    pub(super) table: Table,
+    /// `None` in a CSV file.
+    pub(super) sheet: Option<usize>,
+    /// Of its file. The paths in its rows start there.
+    pub(super) address: Address,
+}
+
+/// An image or a document that no table names.
+pub(super) struct Loose {
+    pub(super) owners: Vec<Who>,
+    pub(super) kind: &'static str,
+    pub(super) is_document: bool,
+    pub(super) name: String,
+}
+
+impl Loose {
+    pub(super) fn entry(&self, part: u32) -> Entry {
+        let attachment = Attachment {
+            id: String::new(),
+            owner: Owner::OneOf(self.owners.clone()),
+            location: Location::Part(part),
+            kind: self.kind.to_owned(),
+            date: None,
+            bytes: None,
+            sha256: None,
+            is_document: self.is_document,
+            visit: String::new(),
+            consent: String::new(),
+            name: self.name.clone(),
+            remarks: String::new(),
+        };
+        Entry { place: Place { part, line: 0 }, item: Ok(Item::Attachment(attachment)), set_aside: Vec::new() }
+    }
+}
+
+/// Opens a source for one of the readers.
+#[derive(Clone, Copy)]
+pub(super) struct Opener<'a> {
+    pub(super) limits: &'a Limits,
+    pub(super) meter: &'a Meter<'a>,
+}
+
+impl<'a> Opener<'a> {
+    pub(super) fn text(self, source: &Source) -> io::Result<Box<dyn BufRead + 'a>> {
+        Ok(Box::new(Decoded::new(Metered { inner: source.stream()?, meter: self.meter })))
+    }
+
+    pub(super) fn workbook(self, source: &Source) -> io::Result<Workbook<BufReader<Metered<'a, Window>>>> {
+        let file = BufReader::new(Metered { inner: source.window()?, meter: self.meter });
+        Workbook::open(file, self.limits.workbook_bytes_max, self.limits.workbook_strings_bytes_max).map_err(error)
+    }
+
+    /// Calls `read` with the rows of a sheet, or without one of a CSV file.
+    pub(super) fn with_rows<T>(
+        self,
+        source: &Source,
+        sheet: Option<usize>,
+        read: &mut dyn FnMut(&mut dyn Rows) -> io::Result<T>,
+    ) -> io::Result<T> {
+        let Some(sheet) = sheet else { return read(&mut table::csv(&|| self.text(source))) };
+        let outcome = read(&mut self.workbook(source)?.rows(sheet));
+        // The library for workbooks reports every error of reading as damage, also that of a file which has changed.
+        outcome.or_else(|failure| source.head(1).and(Err(failure)))
+    }
+}
+
+/// Adds up the bytes that were read, for a display of progress.
+pub(super) struct Meter<'a> {
+    bytes: Cell<u64>,
+    on_read: &'a dyn Fn(u64),
+}
+
+impl<'a> Meter<'a> {
+    pub(super) const fn new(on_read: &'a dyn Fn(u64)) -> Self {
+        Self { bytes: Cell::new(0), on_read }
+    }
+
+    pub(super) fn silent() -> Self {
+        Self::new(&|_| ())
+    }
+
+    pub(super) fn add(&self, bytes: u64) {
+        self.bytes.set(self.bytes.get() + bytes);
+        (self.on_read)(self.bytes.get());
+    }
+}
+
+pub(super) struct Metered<'a, R> {
+    inner: R,
+    meter: &'a Meter<'a>,
+}
+
+impl<R: Read> Read for Metered<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.inner.read(buffer).inspect(|bytes| self.meter.add(*bytes as u64))
+    }
+}
+
+impl<R: Seek> Seek for Metered<'_, R> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.inner.seek(to)
+    }
+}

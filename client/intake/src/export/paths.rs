@@ -1,0 +1,118 @@
+//! Finds the file that a table's row names. Programs write such a path as it was on their own computer, so the search gets more
+//! lenient step by step. It never takes a file that lies in another patient's folder than the row says.
+
+use crate::fault::Fault;
+use crate::folders;
+use crate::inventory::{Address, Found, split_last};
+use crate::recognise::{Shape, names};
+use crate::values;
+use std::cmp::Ordering;
+
+/// The files of an export, sorted by their folded paths read backwards, so that those with the same ending stand together.
+#[derive(Default)]
+pub(super) struct Paths(Vec<Listed>);
+
+struct Listed {
+    path: String,
+    root_at: usize,
+    folded: String,
+    /// The index under which it is read, or why it cannot be.
+    outcome: Result<usize, Fault>,
+}
+
+impl Paths {
+    /// `original` gives the index under which a file is read.
+    pub(super) fn of(files: &[Found], original: &dyn Fn(usize) -> usize) -> Self {
+        let listed = |(index, Found { address, .. }): (usize, &Found)| Listed {
+            path: address.path.clone(),
+            root_at: address.root_at,
+            folded: fold(&address.path),
+            outcome: match &files[original(index)] {
+                Found { source: Some(_), .. } => Ok(original(index)),
+                Found { shape: Shape::Refused(fault), .. } => Err(*fault),
+                _ => Err(Fault::NoFile),
+            },
+        };
+        let mut all: Vec<Listed> = files.iter().enumerate().map(listed).collect();
+        all.sort_by(|a, b| backwards(&a.folded, &b.folded));
+        Self(all)
+    }
+
+    /// The index of the file that a row of `table` means by `written`, a path with `/`.
+    pub(super) fn find(&self, table: &Address, written: &str) -> Result<usize, Fault> {
+        let is_absolute = names::is_absolute(written);
+        let as_written = self.at(&join(if is_absolute { "" } else { table.folder() }, written));
+        let goes_up = written.split('/').any(|component| component == "..");
+        match as_written.or_else(|| if goes_up { None } else { self.elsewhere(table, &join("", written)) }) {
+            Some(file) => file.outcome,
+            None if is_absolute || goes_up => Err(Fault::Outside),
+            None => Err(Fault::NoFile),
+        }
+    }
+
+    /// The one file whose path ends as `wanted` does.
+    fn elsewhere(&self, table: &Address, wanted: &str) -> Option<&Listed> {
+        // `1042/a.jpg` for `fotos/1042/a.jpg`.
+        let folded = fold(wanted);
+        if let Some(file) = only(self.ending_in(&folded)) {
+            return Some(file);
+        }
+        // `C:/Sistema/fotos/1042/a.jpg` for the same.
+        let (folder, file_name) = split_last(wanted);
+        let mut endings = folder.match_indices('/').map(|(at, _)| &wanted[at..]);
+        if let Some(file) = endings.find_map(|ending| self.at(&format!("{}{ending}", table.folder()))) {
+            return Some(file);
+        }
+        // The row has other folders than the file, so these must not be a patient's.
+        only(self.ending_in(&fold(&format!("/{file_name}")))).filter(|file| {
+            let below = file.path.strip_prefix(table.folder()).unwrap_or(&file.path[file.root_at..]);
+            !split_last(below).0.split('/').any(folders::may_be_a_patients)
+        })
+    }
+
+    /// The file at exactly this path, or else the one that differs only in letter case and accents.
+    fn at(&self, path: &str) -> Option<&Listed> {
+        let folded = fold(path);
+        let alike = || self.ending_in(&folded).take_while(|file| file.folded == folded);
+        only(alike().filter(|file| file.path == path)).or_else(|| only(alike()))
+    }
+
+    fn ending_in<'a>(&'a self, ending: &str) -> impl Iterator<Item = &'a Listed> + use<'a> {
+        let rest = &self.0[self.0.partition_point(|file| backwards(&file.folded, ending).is_lt())..];
+        rest[..rest.partition_point(|file| file.folded.ends_with(ending))].iter()
+    }
+}
+
+fn backwards(a: &str, b: &str) -> Ordering {
+    a.bytes().rev().cmp(b.bytes().rev())
+}
+
+fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+    items.next().filter(|_| items.next().is_none())
+}
+
+/// The path from the root, without `.` and `..`.
+fn join(folder: &str, relative: &str) -> String {
+    let mut components = Vec::new();
+    for component in folder.split('/').chain(relative.split('/')) {
+        match component {
+            "" | "." => {}
+            ".." => drop(components.pop()),
+            name => components.push(name),
+        }
+    }
+    format!("/{}", components.join("/"))
+}
+
+/// Without letter case and accents, which file systems and archives do not keep reliably.
+fn fold(path: &str) -> String {
+    let mut folded = String::with_capacity(path.len());
+    for c in path.chars() {
+        if c.is_ascii() {
+            folded.push(c.to_ascii_lowercase());
+        } else {
+            folded.push_str(&values::key(c.encode_utf8(&mut [0; 4])));
+        }
+    }
+    folded
+}

@@ -1,0 +1,272 @@
+//! The first reading of an export, which gives every file its verdict.
+//!
+//! ```text
+//! companions ─► tables: their columns ─► tables: the files that their rows name ─► every other file: its reader ─► counts
+//! ```
+//! The rows come before the other files, because a file that a row names is a patient's document, even if it is a table itself.
+
+use super::part::{Listing, Loose, Meter, Opener, Part, Reading};
+use super::tables::{self, Sheet};
+use super::{Export, OpenError, Options, companions};
+use crate::fault::Fault;
+use crate::folders::{self, Folders};
+use crate::inventory::source::fault_of;
+use crate::inventory::{Found, Inventory, UniqueNames, ancestors};
+use crate::item::{Entry, Phase, Who};
+use crate::outline::{Format, Outline, TableKind, Verdict};
+use crate::recognise::{Shape, layouts, names};
+use crate::{LINE_BYTES_MAX, fhir, text, values};
+use std::collections::HashSet;
+use std::ops::ControlFlow;
+
+pub(super) fn run(mut inventory: Inventory<'_>, options: &Options, meter: &Meter<'_>) -> Result<Export, OpenError> {
+    let opener = Opener { limits: &options.limits, meter };
+    companions::mark(&mut inventory.files);
+    let mut sheets: Vec<Vec<Sheet>> =
+        inventory.files.iter_mut().map(|file| tables::survey(file, opener, &options.corrections)).collect();
+    let (paths, listed) = tables::find_listed(&mut inventory, &sheets, opener)?;
+    sheets.resize_with(inventory.files.len(), Vec::new);
+
+    let files = &inventory.files;
+    let mut folders = Folders::of(files);
+    for (index, (file, sheets)) in files.iter().zip(&sheets).enumerate() {
+        if listed.contains(&index) {
+            folders.add_listed(&file.address);
+        } else if is_register(file, sheets) {
+            folders.add_register(&file.address);
+        }
+    }
+    let export = Export {
+        outlines: Vec::new(),
+        parts: Vec::new(),
+        paths,
+        first_parts: Vec::new(),
+        fhir: fhir::Reader::default(),
+        limits: options.limits,
+    };
+    let mut parts = Parts { export, names: UniqueNames::default(), folders, opener };
+    let listed_paths: HashSet<&str> = listed.iter().map(|index| files[*index].address.path.as_str()).collect();
+    for (index, (file, sheets)) in files.iter().zip(sheets).enumerate() {
+        parts.export.first_parts.push(parts.next());
+        if listed.contains(&index) {
+            parts.push_listed(file);
+        } else if ancestors(&file.address.path).any(|archive| listed_paths.contains(archive)) {
+            parts.push_verdict(file, Verdict::Ignored(Fault::SecondView.into()));
+        } else {
+            parts.push_file(file, sheets);
+        }
+    }
+    parts.count();
+    for name in inventory.newcomers() {
+        let part = Part { source: None, reading: Reading::Nothing, modified_ms: 0 };
+        parts.push(outline(&name, Format::Other, unread(Fault::Changed)), part);
+    }
+    Ok(parts.export)
+}
+
+/// Whether a file holds the data of many patients.
+fn is_register(file: &Found, sheets: &[Sheet]) -> bool {
+    let lists_patients =
+        |sheet: &Sheet| sheet.survey.table.as_ref().is_ok_and(|table| table.kind() == TableKind::Patients);
+    sheets.iter().any(lists_patients) || names::has_ending(file.address.file_name(), "ndjson")
+}
+
+/// The parts of an export, while they are added.
+struct Parts<'a> {
+    export: Export,
+    names: UniqueNames,
+    folders: Folders<'a>,
+    opener: Opener<'a>,
+}
+
+impl Parts<'_> {
+    fn push_file(&mut self, file: &Found, sheets: Vec<Sheet>) {
+        let has_table = sheets.iter().any(|sheet| sheet.survey.table.is_ok());
+        let has_columns =
+            sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.columns.len() > 1));
+        let standard = layouts::standard_phase(file.address.file_name());
+        let may_be_fhir = match file.shape {
+            Shape::Json => true,
+            Shape::Text | Shape::Unknown if !has_table => (standard.is_some() && !has_columns) || mentions_fhir(file),
+            _ => false,
+        };
+        if may_be_fhir && self.push_fhir(file, standard) {
+            return;
+        }
+        match file.shape {
+            Shape::Ignored(fault) => self.push_verdict(file, Verdict::Ignored(fault.into())),
+            Shape::DicomDirectory => self.push_verdict(file, Verdict::Ignored(Fault::NoClinicalData.into())),
+            Shape::Archive => self.push_verdict(file, Verdict::Read),
+            Shape::Calendar => {
+                let file_stem = names::split_ending(names::without_gzip(file.address.file_name())).0.to_owned();
+                self.push_reading(
+                    file,
+                    outline(&file.address.name, Format::Calendar, Verdict::Read),
+                    Reading::Calendar { file_stem },
+                );
+            }
+            _ if has_table => self.push_sheets(file, sheets),
+            Shape::Refused(fault) if !matches!(fault, Fault::Empty | Fault::ImageFormat) => {
+                self.push_verdict(file, unread(fault))
+            }
+            _ if self.folders.is_of_viewer(file) => {
+                self.push_verdict(file, Verdict::Ignored(Fault::NoClinicalData.into()))
+            }
+            Shape::Image | Shape::Dicom | Shape::Pdf => self.push_loose(file, self.folders.owners(file)),
+            Shape::Refused(fault) => self.push_verdict(file, unread(fault)),
+            Shape::Json | Shape::Program => self.push_verdict(file, unread(Fault::UnknownFormat)),
+            Shape::Text | Shape::Workbook | Shape::Document(_) | Shape::Unknown => self.push_document(file, sheets),
+        }
+    }
+
+    /// Whether the file is FHIR, or could not be read.
+    fn push_fhir(&mut self, file: &Found, standard: Option<Phase>) -> bool {
+        let Some(source) = &file.source else { return false };
+        let (part, mut outline) = (self.next(), outline(&file.address.name, Format::Fhir, Verdict::Read));
+        let mut first_fault = None;
+        let mut count = |phase: Phase, entry: Entry| {
+            if let Err(problem) = entry.item {
+                first_fault.get_or_insert(Verdict::Unread(problem, entry.place.line));
+            }
+            count_one(&mut outline, phase)
+        };
+        let surveyed = self
+            .opener
+            .text(source)
+            .and_then(|mut text| self.export.fhir.survey(part, standard, &mut text, &mut count));
+        let verdict = match surveyed {
+            Err(failure) => unread(fault_of(failure)),
+            Ok(surveyed) if surveyed.resources > 0 || standard.is_some() => {
+                outline.passed_over = surveyed.passed_over;
+                Verdict::Read
+            }
+            Ok(_) if file.shape == Shape::Json && mentions_fhir(file) => first_fault.unwrap_or(unread(Fault::Empty)),
+            Ok(_) => return false,
+        };
+        if verdict != Verdict::Read {
+            refuse(&mut outline, verdict);
+        }
+        self.push_reading(file, outline, Reading::Fhir(standard));
+        true
+    }
+
+    /// A file that no reader takes is kept as a document if it lies in a patient's folder.
+    fn push_document(&mut self, file: &Found, sheets: Vec<Sheet>) {
+        let owners = self.folders.owners_by_folder(file);
+        let is_table = matches!(file.shape, Shape::Workbook | Shape::Document(Fault::SpreadsheetFormat))
+            || (file.shape == Shape::Text && !names::has_ending(file.address.file_name(), "txt"));
+        let is_understood = sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.kind.is_some()));
+        // A table may be about many patients, so a number is too little to put it into a chart.
+        if !is_understood && (owners.names_a_person || (!is_table && owners.is_convincing)) {
+            return self.push_loose(file, owners.all);
+        }
+        match file.shape {
+            Shape::Document(fault) => self.push_verdict(file, unread(fault)),
+            _ if sheets.is_empty() => self.push_verdict(file, unread(Fault::UnknownFormat)),
+            _ => self.push_sheets(file, sheets),
+        }
+    }
+
+    fn push_sheets(&mut self, file: &Found, sheets: Vec<Sheet>) {
+        for Sheet { name, index, survey } in sheets {
+            let format = match (index, &survey.layout) {
+                (Some(_), _) => Format::Workbook,
+                (None, Some(_)) => Format::Csv,
+                (None, None) => Format::Other,
+            };
+            let (verdict, reading) = match survey.table {
+                Ok(table) => (
+                    Verdict::Read,
+                    Reading::Table(Box::new(Listing { table, sheet: index, address: file.address.clone() })),
+                ),
+                Err(Verdict::Unread(problem, _)) if format == Format::Other && problem.fault == Fault::UnknownTable => {
+                    (unread(Fault::UnknownFormat), Reading::Nothing)
+                }
+                Err(verdict) => (verdict, Reading::Nothing),
+            };
+            self.push_reading(
+                file,
+                Outline { table: survey.layout.map(Box::new), ..outline(&name, format, verdict) },
+                reading,
+            );
+        }
+    }
+
+    fn push_loose(&mut self, file: &Found, owners: Vec<Who>) {
+        if owners.is_empty() {
+            return self.push_verdict(file, unread(Fault::NoOwner));
+        }
+        let loose = Loose {
+            owners,
+            kind: folders::kind(&file.address),
+            is_document: !matches!(file.shape, Shape::Image | Shape::Dicom),
+            name: values::line(names::without_gzip(file.address.file_name()), values::NAME_CHARS_MAX),
+        };
+        let outline = outline(&file.address.name, file.shape.format(), Verdict::Read);
+        self.push_reading(file, outline, Reading::Attachment(Box::new(loose)));
+    }
+
+    /// The row's size and digest are those of the file as it is stored.
+    fn push_listed(&mut self, file: &Found) {
+        let source = file.source.as_ref().map(|source| source.as_stored().clone());
+        let part = Part { source, reading: Reading::Nothing, modified_ms: file.modified_ms };
+        self.push(outline(&file.address.name, file.shape.format(), Verdict::Read), part);
+    }
+
+    fn push_verdict(&mut self, file: &Found, verdict: Verdict) {
+        self.push_reading(file, outline(&file.address.name, file.shape.format(), verdict), Reading::Nothing);
+    }
+
+    fn push_reading(&mut self, file: &Found, outline: Outline, reading: Reading) {
+        self.push(outline, Part { source: file.source.clone(), reading, modified_ms: file.modified_ms });
+    }
+
+    fn push(&mut self, outline: Outline, part: Part) {
+        self.export.outlines.push(Outline { name: self.names.take(&outline.name), ..outline });
+        self.export.parts.push(part);
+    }
+
+    fn next(&self) -> u32 {
+        self.export.parts.len() as u32
+    }
+
+    /// Counts the entries of all parts but FHIR, whose survey has counted them. A row may name any part, so this comes last.
+    fn count(&mut self) {
+        for part in 0..self.next() {
+            if matches!(self.export.parts[part as usize].reading, Reading::Nothing | Reading::Fhir(_)) {
+                continue;
+            }
+            let mut outline = self.export.outlines[part as usize].clone();
+            let outcome =
+                self.export.read_part(part, self.opener.meter, &mut |phase, _| count_one(&mut outline, phase));
+            if let Err((fault, line)) = outcome {
+                refuse(&mut outline, Verdict::Unread(fault.into(), line));
+            }
+            self.export.outlines[part as usize] = outline;
+        }
+    }
+}
+
+/// Whether a resource stands near the beginning of a file. A damaged line of any length that is allowed may come before it.
+fn mentions_fhir(file: &Found) -> bool {
+    let head = file.source.as_ref().and_then(|source| source.head(2 * LINE_BYTES_MAX as u64).ok());
+    head.is_some_and(|head| text::decode(&head).contains("\"resourceType\""))
+}
+
+fn outline(name: &str, format: Format, verdict: Verdict) -> Outline {
+    Outline { name: name.to_owned(), format, verdict, entries: Default::default(), passed_over: 0, table: None }
+}
+
+pub(super) fn unread(fault: Fault) -> Verdict {
+    Verdict::Unread(fault.into(), 0)
+}
+
+fn refuse(outline: &mut Outline, verdict: Verdict) {
+    (outline.verdict, outline.entries) = (verdict, Default::default());
+}
+
+fn count_one(outline: &mut Outline, phase: Phase) -> ControlFlow<()> {
+    let count = &mut outline.entries[phase as usize];
+    *count = count.saturating_add(1);
+    ControlFlow::Continue(())
+}

@@ -1,0 +1,130 @@
+//! Finds the tables of an export, and the files that their rows name.
+
+use super::OpenError;
+use super::part::Opener;
+use super::paths::Paths;
+use super::survey::unread;
+use crate::fault::Fault;
+use crate::inventory::source::{Source, fault_of};
+use crate::inventory::{Found, Inventory, ancestors};
+use crate::outline::{Column, Meaning};
+use crate::recognise::Shape;
+use crate::table::{self, Corrections, FindFile, Survey};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::io;
+use std::ops::ControlFlow;
+
+/// A CSV file, or a sheet of a workbook.
+pub(super) struct Sheet {
+    pub(super) name: String,
+    pub(super) index: Option<usize>,
+    pub(super) survey: Survey,
+}
+
+/// The tables in a file. If it cannot be read, it gets another shape.
+pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
+    let Some(source) = &file.source else { return Vec::new() };
+    let sheets = match file.shape {
+        Shape::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
+        Shape::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
+        _ => return Vec::new(),
+    };
+    sheets.unwrap_or_else(|failure| {
+        file.shape = Shape::Refused(fault_of(failure));
+        Vec::new()
+    })
+}
+
+fn survey_csv(name: &str, source: &Source, opener: Opener<'_>, corrections: &Corrections) -> io::Result<Sheet> {
+    let survey = opener.with_rows(source, None, &mut |rows| table::survey(name, rows, corrections))?;
+    Ok(Sheet { name: name.to_owned(), index: None, survey })
+}
+
+fn survey_workbook(
+    name: &str,
+    source: &Source,
+    opener: Opener<'_>,
+    corrections: &Corrections,
+) -> io::Result<Vec<Sheet>> {
+    let mut workbook = opener.workbook(source)?;
+    let mut sheets = Vec::new();
+    for (index, sheet) in workbook.sheets().into_iter().enumerate() {
+        let name = format!("{name}#{}", sheet.name);
+        let survey = table::survey(&name, &mut workbook.rows(index), corrections);
+        let survey = survey.unwrap_or_else(|failure| Survey { layout: None, table: Err(unread(fault_of(failure))) });
+        sheets.push(Sheet { name, index: Some(index), survey });
+    }
+    Ok(sheets)
+}
+
+/// The indices of the files that rows name. `sheets` has the tables of each file in the inventory.
+pub(super) fn find_listed(
+    inventory: &mut Inventory<'_>,
+    sheets: &[Vec<Sheet>],
+    opener: Opener<'_>,
+) -> Result<(Paths, BTreeSet<usize>), OpenError> {
+    let all = sheets.iter().enumerate().flat_map(|(index, sheets)| sheets.iter().map(move |sheet| (index, sheet)));
+    let mut lists: Vec<(usize, &Sheet)> = all.filter(|(_, sheet)| sheet.names_files()).collect();
+    if lists.is_empty() {
+        return Ok(Default::default());
+    }
+    for (index, sheet) in &lists {
+        add_files_beside(inventory, *index, sheet, opener)?;
+    }
+
+    let paths = Paths::of(&inventory.files, &|index| inventory.original(index));
+    let listed = RefCell::new(BTreeSet::new());
+    // A list that another list names is a document, and names nothing itself. It lies deeper than that one.
+    lists.sort_by_key(|(index, _)| ancestors(&inventory.files[*index].address.path).count());
+    for (index, sheet) in lists {
+        if listed.borrow().contains(&index) {
+            continue;
+        }
+        let file = &inventory.files[index];
+        sheet.visit_paths(file, opener, &|written| {
+            let named = paths.find(&file.address, written)?;
+            if named != index {
+                listed.borrow_mut().insert(named);
+            }
+            Ok(0)
+        });
+    }
+    Ok((paths, listed.into_inner()))
+}
+
+/// If the user named a table without its folder, the files of its rows are not in the inventory yet.
+fn add_files_beside(
+    inventory: &mut Inventory<'_>,
+    index: usize,
+    sheet: &Sheet,
+    opener: Opener<'_>,
+) -> Result<(), OpenError> {
+    let Some(folder) = inventory.folder_of_named_file(index) else { return Ok(()) };
+    let found = RefCell::new(BTreeSet::new());
+    sheet.visit_paths(&inventory.files[index], opener, &|written| {
+        let path = folder.join(written).canonicalize().ok().filter(|path| path.starts_with(&folder) && path.is_file());
+        found.borrow_mut().insert(path.ok_or(Fault::NoFile)?);
+        Ok(0)
+    });
+    found.into_inner().iter().try_for_each(|path| inventory.add_beside(index, &folder, path))
+}
+
+impl Sheet {
+    /// iClinic packs the paths of images into the text of a record, in the column `eventblock_pack`.
+    fn names_files(&self) -> bool {
+        let has_paths = |column: &Column| match column.meaning {
+            Some(Meaning::Text) => column.title.to_ascii_lowercase().contains("pack"),
+            meaning => meaning == Some(Meaning::File),
+        };
+        self.survey.layout.as_ref().is_some_and(|layout| layout.columns.iter().any(has_paths))
+    }
+
+    fn visit_paths(&self, file: &Found, opener: Opener<'_>, visit: FindFile) {
+        let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else { return };
+        // An error here comes again when the rows are counted.
+        let _ = opener.with_rows(source, self.index, &mut |rows| {
+            table.read(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
+        });
+    }
+}

@@ -1,0 +1,79 @@
+//! The words that people use in the names of folders and files, as [`values::key`](crate::values::key) writes them.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+/// What a word is known to be.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Word {
+    /// It says that the number beside it is a patient's.
+    Marker,
+    /// It says what kind of file this is.
+    Kind(&'static str),
+    /// It makes the words around it the name of a clinic.
+    Institution,
+    /// The name after it is a professional's.
+    Title,
+    /// A camera or a CD numbers the folders inside it.
+    Device,
+    Month,
+    /// Any other word that is no name.
+    Ordinary,
+    /// It joins the parts of a name.
+    Particle,
+    /// A frequent given name or surname in Brazil.
+    CommonName,
+}
+
+const WORDS: [(Word, &str); 12] = [
+    (Word::Marker, "paciente pac patient prontuario pront ficha cliente id cod codigo cpf"),
+    (Word::Kind("before"), "antes before pre preop"),
+    (Word::Kind("after"), "depois after pos post posop apos"),
+    (Word::Kind("term"), "termo termos consentimento consentimentos tcle consent consents"),
+    (
+        Word::Kind("exam"),
+        "exame exames exam exams laudo laudos rx raio raios raiox xray radiografia radiografias panoramica periapical tomografia \
+         tomografias ultrassom ressonancia",
+    ),
+    (
+        Word::Institution,
+        "clinica clinic consultorio hospital odonto odontologia laboratorio instituto unidade radiologia ltda",
+    ),
+    (Word::Title, "dr dra doutor doutora dentista"),
+    (Word::Device, "dicom dcim"),
+    (
+        Word::Month,
+        "janeiro fevereiro abril maio junho julho agosto setembro outubro novembro dezembro jan fev abr mai jun jul ago set out nov dez",
+    ),
+    (
+        Word::Ordinary,
+        "pacientes patients prontuarios fichas clientes foto fotos fotografia fotografias photo photos imagem imagens image images img \
+         dsc picture pictures documento documentos documentacao document documents doc docs anexo anexos attachment attachments arquivo \
+         arquivos file files pasta pastas folder folders dados data media midia upload uploads download downloads backup export exports \
+         exportacao import importacao sistema copia copy novo nova novos antigo antiga antigos old new todos outros geral tmp temp test \
+         teste scan scans scanner digitalizado digitalizados digitalizacao whatsapp at cd dvd serie series estudo study lote parte part \
+         consulta consultas sessao visita retorno tratamento avaliacao anamnese evolucao receita receitas atestado orcamento contrato \
+         assinado uso dente frente frontal perfil lateral direita direito esquerda esquerdo superior inferior oclusal intraoral extraoral \
+         sorriso rosto face inicial final durante logo por para com sem em per for each of the and nasc nascimento dn x pdf jpg zip",
+    ),
+    (Word::Particle, "de da do das dos e d"),
+    (
+        Word::CommonName,
+        "maria ana jose joao antonio francisco carlos paulo pedro lucas luiz luis marcos gabriel rafael daniel marcelo bruno eduardo \
+         felipe rodrigo manoel mateus andre fernando fabio leonardo gustavo guilherme leandro tiago ricardo jorge miguel arthur davi \
+         francisca antonia adriana juliana marcia fernanda patricia aline sandra camila amanda bruna jessica leticia julia luciana \
+         vanessa mariana gabriela vera vitoria larissa claudia beatriz luana rita sonia renata helena alice laura carla paula lucia \
+         silva santos oliveira souza sousa rodrigues ferreira alves pereira lima gomes costa ribeiro martins carvalho almeida lopes \
+         soares fernandes vieira barbosa rocha dias andrade moreira nunes marques machado mendes freitas cardoso ramos goncalves \
+         santana teixeira araujo melo barros pinto castro campos moura cavalcante correia batista monteiro moraes miranda prado reis \
+         borges azevedo cunha farias nogueira tavares",
+    ),
+];
+
+static KNOWN: LazyLock<HashMap<&str, Word>> = LazyLock::new(|| {
+    WORDS.iter().flat_map(|(meaning, words)| words.split_whitespace().map(|word| (word, *meaning))).collect()
+});
+
+pub(super) fn find(key: &str) -> Option<Word> {
+    KNOWN.get(key).copied()
+}

@@ -1,0 +1,128 @@
+//! Lists the members of a ZIP archive, and measures a gzip file. A ZIP archive is judged by its directory alone, and
+//! [`Source`] later holds each member to the size that the directory gives it.
+
+use super::source::{Source, fault_of, from_zip};
+use crate::fault::Fault;
+use crate::limits::Limits;
+use crate::recognise::{Shape, names};
+use crate::text;
+use flate2::read::MultiGzDecoder;
+use std::io::{self, BufReader, Read};
+use std::sync::Arc;
+use zip::SUPPORTED_COMPRESSION_METHODS;
+use zip::read::{Config, OwnedZipFileEntry};
+use zip::unstable::read::ZipIterable;
+
+/// The fixed part of the header in front of each member.
+const LOCAL_HEADER_BYTES: u64 = 30;
+/// Linux takes no longer path.
+const PATH_BYTES_MAX: usize = 4_096;
+
+/// A file in a ZIP archive.
+pub(super) struct Member {
+    pub(super) path: String,
+    /// Its bytes, or why they are not read.
+    pub(super) source: Result<Source, Shape>,
+}
+
+/// The entries of a ZIP archive.
+pub(super) struct Directory {
+    archive: Arc<Source>,
+    entries: Vec<OwnedZipFileEntry>,
+}
+
+impl Directory {
+    pub(super) fn read(archive: Source, limits: &Limits) -> Result<Self, Fault> {
+        let damage = |failure| fault_of(from_zip(failure));
+        // The library seeks before each entry, which empties the buffer: it need not hold more than one.
+        let reader = BufReader::with_capacity(512, archive.window().map_err(fault_of)?);
+        // Unlike `ZipArchive`, this knows the number of entries before it reads them, and keeps two of one name.
+        let mut directory = ZipIterable::try_new(reader, Config::default()).map_err(damage)?;
+        if directory.len() > limits.archive_entries_max {
+            return Err(Fault::TooLarge);
+        }
+        let entries = directory.files().map_err(damage)?.map(|entry| entry.map(OwnedZipFileEntry::from));
+        Ok(Self { entries: entries.collect::<Result<_, _>>().map_err(damage)?, archive: Arc::new(archive) })
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.entries.iter().any(|entry| entry.name_raw().eq_ignore_ascii_case(name.as_bytes()))
+    }
+
+    /// The members in the order of their paths. Their sizes are taken from `bytes_left`.
+    pub(super) fn into_members(mut self, bytes_left: &mut u64, limits: &Limits) -> Result<Vec<Member>, Fault> {
+        let bytes = self.entries.iter().fold(0, |sum: u64, entry| sum.saturating_add(entry.size()));
+        *bytes_left = bytes_left.checked_sub(bytes).ok_or(Fault::TooLarge)?;
+        self.entries.sort_by_key(OwnedZipFileEntry::header_start);
+        let has_long_path = self.entries.iter().any(|entry| entry.name_raw().len() > PATH_BYTES_MAX);
+        if has_long_path || self.entries.windows(2).any(|pair| end_of(&pair[0]) > pair[1].header_start()) {
+            return Err(Fault::Damaged);
+        }
+        let files = self.entries.into_iter().filter(|entry| !entry.is_dir());
+        let mut members: Vec<Member> = files.map(|entry| Member::new(&self.archive, entry, limits)).collect();
+        members.sort_by(|a, b| a.path.split('/').cmp(b.path.split('/')));
+        if members.is_empty() { Err(Fault::Empty) } else { Ok(members) }
+    }
+}
+
+/// Where the next member begins at the earliest. Members that share their bytes are a way to build a bomb.
+fn end_of(entry: &OwnedZipFileEntry) -> u64 {
+    entry.header_start().saturating_add(LOCAL_HEADER_BYTES).saturating_add(entry.compressed_size())
+}
+
+impl Member {
+    fn new(archive: &Arc<Source>, entry: OwnedZipFileEntry, limits: &Limits) -> Self {
+        let written = str::from_utf8(entry.name_raw()).map_or_else(|_| text::from_dos(entry.name_raw()), str::to_owned);
+        let written = written.replace('\\', "/");
+        let components: Vec<&str> = written.split('/').filter(|component| !matches!(*component, "" | ".")).collect();
+        let source = if names::is_absolute(&written) || components.contains(&"..") || entry.is_symlink() {
+            Err(Shape::Refused(Fault::Outside))
+        } else if components.iter().rev().skip(1).any(|folder| names::is_clutter_folder(folder)) {
+            Err(Shape::Ignored(Fault::NoClinicalData))
+        } else if components.len() > limits.depth_max {
+            Err(Shape::Refused(Fault::TooLarge))
+        } else if entry.encrypted() {
+            Err(Shape::Refused(Fault::Encrypted))
+        } else if !SUPPORTED_COMPRESSION_METHODS.contains(&entry.compression()) {
+            Err(Shape::Refused(Fault::ArchiveFormat))
+        } else {
+            let memory_bytes_max = limits.memory_bytes_max;
+            Ok(Source::Member { archive: archive.clone(), entry: Arc::new(entry), memory_bytes_max })
+        };
+        Self { path: components.join("/"), source }
+    }
+}
+
+/// The content of a gzip file. Such a file does not state its size, so this expands it once, up to `bytes_left`.
+pub(super) fn gunzip(packed: &Source, bytes_left: &mut u64, limits: &Limits) -> Result<Source, Fault> {
+    let allowed = limits.allowance(packed.bytes()).min(*bytes_left);
+    let mut unpacked = MultiGzDecoder::new(Counted { inner: packed.stream().map_err(fault_of)?, bytes: 0 });
+    let (mut buffer, mut bytes) = (vec![0; 64 << 10], 0);
+    loop {
+        let more = unpacked.read(&mut buffer).map_err(fault_of)? as u64;
+        if more == 0 {
+            return Ok(Source::Gzip {
+                packed: Arc::new(packed.clone()),
+                bytes,
+                memory_bytes_max: limits.memory_bytes_max,
+            });
+        }
+        bytes += more;
+        *bytes_left = bytes_left.saturating_sub(more);
+        // Judging by what was read so far ends a large bomb as early as a small one.
+        if bytes > allowed.min(limits.allowance(unpacked.get_ref().bytes)) {
+            return Err(Fault::TooLarge);
+        }
+    }
+}
+
+struct Counted<R> {
+    inner: R,
+    bytes: u64,
+}
+
+impl<R: Read> Read for Counted<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.inner.read(buffer).inspect(|bytes| self.bytes += *bytes as u64)
+    }
+}

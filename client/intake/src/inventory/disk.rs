@@ -1,0 +1,210 @@
+//! Walks the folders that a user named. It follows no link that it finds there: a link either leads to something that the walk
+//! reaches anyway, or out of the export.
+
+use super::source::{Source, Stamp};
+use super::{Address, Inventory, UniqueNames};
+use crate::export::OpenError;
+use crate::fault::Fault;
+use crate::limits::Limits;
+use crate::recognise::{SAMPLE_BYTES, Shape, layouts, names};
+use std::collections::{HashMap, HashSet};
+use std::ffi::OsString;
+use std::fs::{self, Metadata};
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// What the walk has seen.
+#[derive(Default)]
+pub(super) struct Visited {
+    /// What the user named, without links.
+    roots: Vec<PathBuf>,
+    paths: HashSet<PathBuf>,
+    /// The index of each file in the inventory, by its device and inode.
+    files: HashMap<(u64, u64), usize>,
+    /// The index of each further path of a file, with that file's device and inode.
+    repeats: Vec<(usize, (u64, u64))>,
+    folders: Vec<(PathBuf, Address, Stamp)>,
+}
+
+impl<'a> Inventory<'a> {
+    pub(crate) fn of_paths(paths: &[PathBuf], limits: &'a Limits, on_read: &dyn Fn(u64)) -> Result<Self, OpenError> {
+        let mut inventory = Self::new(limits);
+        let mut roots = Vec::new();
+        for path in paths {
+            let (real, metadata) = open_root(path).map_err(|source| OpenError::Path { path: path.clone(), source })?;
+            inventory.disk.roots.push(real.clone());
+            roots.push((path, real, metadata));
+        }
+        let mut root_names = UniqueNames::default();
+        for (written, real, metadata) in &roots {
+            if inventory.disk.paths.contains(real) {
+                continue;
+            }
+            // A link that the user names keeps its own name and place, beside the other files of its folder.
+            let place = place_of(written).unwrap_or_else(|| real.clone());
+            let path = place.to_string_lossy().trim_end_matches('/').to_owned();
+            let last = super::split_last(&path).1;
+            let is_only_folder = paths.len() == 1 && metadata.is_dir();
+            let name = if is_only_folder { String::new() } else { root_names.take(last) };
+            let address = Address { root_at: path.len() - last.len(), name, path };
+            inventory.visit(real, address, metadata, 0, on_read)?;
+        }
+        Ok(inventory)
+    }
+
+    fn visit(
+        &mut self,
+        path: &Path,
+        address: Address,
+        metadata: &Metadata,
+        depth: usize,
+        on_read: &dyn Fn(u64),
+    ) -> Result<(), OpenError> {
+        if !self.disk.paths.insert(path.to_owned()) {
+            return Ok(());
+        }
+        let stamp = Stamp::of(metadata);
+        if metadata.is_dir() {
+            self.visit_folder(path, address, stamp, depth, on_read)
+        } else if metadata.is_symlink() {
+            self.visit_link(path, address)
+        } else if !metadata.is_file() {
+            self.list(address, Shape::Refused(Fault::NoFile))
+        } else if self.disk.files.contains_key(&stamp.identity) {
+            self.list_repeat(address, &stamp)
+        } else {
+            on_read(metadata.len().min(SAMPLE_BYTES));
+            self.disk.files.insert(stamp.identity, self.files.len());
+            self.add_outermost(address, Source::Disk { path: path.to_owned(), stamp }, &stamp)
+        }
+    }
+
+    fn visit_folder(
+        &mut self,
+        path: &Path,
+        address: Address,
+        stamp: Stamp,
+        depth: usize,
+        on_read: &dyn Fn(u64),
+    ) -> Result<(), OpenError> {
+        if depth > 0 && names::is_clutter_folder(address.file_name()) {
+            return self.list(address, Shape::Ignored(Fault::NoClinicalData));
+        }
+        // These hold a file for each record, which may be millions.
+        if layouts::is_folder_of_views(address.file_name()) && path.parent().is_some_and(is_extract) {
+            return self.list(shown(address), Shape::Ignored(Fault::SecondView));
+        }
+        if depth > self.limits.depth_max {
+            return self.list(address, Shape::Refused(Fault::TooLarge));
+        }
+        let Ok(children) = self.children(path) else {
+            return self.list(shown(address), Shape::Refused(Fault::Unreadable));
+        };
+        if children.len() > self.limits.files_max as usize {
+            return Err(OpenError::TooManyFiles { max: self.limits.files_max });
+        }
+        self.count_one()?;
+        for child in children {
+            let (path, address) = (path.join(&child), address.join(&child.to_string_lossy()));
+            match path.symlink_metadata() {
+                Ok(metadata) => self.visit(&path, address, &metadata, depth + 1, on_read)?,
+                Err(_) => {
+                    self.disk.paths.insert(path);
+                    self.list(address, Shape::Refused(Fault::Unreadable))?;
+                }
+            }
+        }
+        self.disk.folders.push((path.to_owned(), address, stamp));
+        Ok(())
+    }
+
+    /// Sorted. It stops at one more than an export may have.
+    fn children(&self, folder: &Path) -> io::Result<Vec<OsString>> {
+        let entries = fs::read_dir(folder)?.take(self.limits.files_max as usize + 1);
+        let mut children = entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
+        children.sort();
+        Ok(children)
+    }
+
+    fn visit_link(&mut self, path: &Path, address: Address) -> Result<(), OpenError> {
+        let (Ok(target), Ok(metadata)) = (path.canonicalize(), path.metadata()) else {
+            return self.list(address, Shape::Refused(Fault::NoFile));
+        };
+        if self.disk.roots.iter().any(|root| target.starts_with(root)) {
+            self.list_repeat(address, &Stamp::of(&metadata))
+        } else {
+            self.list(address, Shape::Refused(Fault::Outside))
+        }
+    }
+
+    fn list_repeat(&mut self, address: Address, stamp: &Stamp) -> Result<(), OpenError> {
+        self.disk.repeats.push((self.files.len(), stamp.identity));
+        self.list(address, Shape::Ignored(Fault::SecondView))
+    }
+
+    /// The index under which the file at `index` is read: another one if this is a further path to it.
+    pub(crate) fn original(&self, index: usize) -> usize {
+        let repeat = self.disk.repeats.binary_search_by_key(&index, |(repeat, _)| *repeat).ok();
+        repeat.and_then(|at| self.disk.files.get(&self.disk.repeats[at].1)).copied().unwrap_or(index)
+    }
+
+    /// The folder of the file at `index`, if the user named that file itself.
+    pub(crate) fn folder_of_named_file(&self, index: usize) -> Option<PathBuf> {
+        let Source::Disk { path, .. } = self.files[index].source.as_ref()?.as_stored() else { return None };
+        path.parent().filter(|_| self.disk.roots.contains(path)).map(Path::to_owned)
+    }
+
+    /// Adds the file at `path`, which lies below the `folder` of the file at `index`.
+    pub(crate) fn add_beside(&mut self, index: usize, folder: &Path, path: &Path) -> Result<(), OpenError> {
+        let (Ok(below), Ok(metadata)) = (path.strip_prefix(folder), path.metadata()) else { return Ok(()) };
+        let named = &self.files[index].address;
+        let beside = Address { path: named.folder().to_owned(), name: String::new(), root_at: named.root_at };
+        self.visit(path, beside.join(&below.to_string_lossy()), &metadata, 0, &|_| ())
+    }
+
+    /// The names of what has appeared in a folder since it was listed: the export was not finished.
+    pub(crate) fn newcomers(&self) -> Vec<String> {
+        let mut newcomers = Vec::new();
+        for (folder, address, stamp) in &self.disk.folders {
+            if folder.metadata().is_ok_and(|now| Stamp::of(&now) == *stamp) {
+                continue;
+            }
+            for child in self.children(folder).unwrap_or_default() {
+                let name = child.to_string_lossy();
+                if !self.disk.paths.contains(&folder.join(&child)) && !names::is_clutter(&name) {
+                    newcomers.push(address.join(&name).name);
+                }
+            }
+        }
+        newcomers
+    }
+}
+
+fn open_root(path: &Path) -> io::Result<(PathBuf, Metadata)> {
+    let metadata = path.metadata()?;
+    if metadata.is_dir() {
+        fs::read_dir(path)?;
+    } else if !metadata.is_file() {
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is neither a file nor a folder"));
+    }
+    Ok((path.canonicalize()?, metadata))
+}
+
+/// The path without links in its folders.
+fn place_of(written: &Path) -> Option<PathBuf> {
+    let written = std::path::absolute(written).ok()?;
+    Some(written.parent()?.canonicalize().ok()?.join(written.file_name()?))
+}
+
+/// The only folder that a user named has no name below itself.
+fn shown(address: Address) -> Address {
+    if address.name.is_empty() { Address { name: address.file_name().to_owned(), ..address } } else { address }
+}
+
+fn is_extract(folder: &Path) -> bool {
+    layouts::is_extract(&|name| {
+        let path = folder.join(name);
+        let metadata = path.symlink_metadata().ok().filter(Metadata::is_file)?;
+        Some(Source::Disk { path, stamp: Stamp::of(&metadata) })
+    })
+}

@@ -1,0 +1,198 @@
+//! Finds every file of an export: in folders, in ZIP archives and behind gzip. It reads only enough of each to recognise it.
+//! Whatever it does not follow or unpack is listed too, with the reason.
+
+mod archive;
+mod disk;
+pub(crate) mod source;
+
+use crate::export::OpenError;
+use crate::fault::Fault;
+use crate::limits::Limits;
+use crate::recognise::{self, Shape, names};
+use crate::values;
+use source::{Scratch, Source, Stamp, Window, fault_of};
+use std::collections::HashMap;
+use std::fs::File;
+
+/// The longest name of a part, in characters.
+const NAME_CHARS_MAX: usize = 1_000;
+
+/// Where a file is. Both forms have `/` between their components, and treat an archive as a folder.
+#[derive(Clone, Debug)]
+pub(crate) struct Address {
+    /// From the root of the file system, so that files which were named one by one still stand beside each other.
+    pub(crate) path: String,
+    /// Where the file or folder that the user named begins in `path`.
+    pub(crate) root_at: usize,
+    /// For people: [`Outline::name`](crate::Outline::name).
+    pub(crate) name: String,
+}
+
+impl Address {
+    fn join(&self, below: &str) -> Self {
+        let name = if self.name.is_empty() { below.to_owned() } else { format!("{}/{below}", self.name) };
+        Self { path: format!("{}/{below}", self.path), root_at: self.root_at, name }
+    }
+
+    pub(crate) fn folder(&self) -> &str {
+        split_last(&self.path).0
+    }
+
+    pub(crate) fn file_name(&self) -> &str {
+        split_last(&self.path).1
+    }
+}
+
+/// A path's folder and its last component.
+pub(crate) fn split_last(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("", path))
+}
+
+/// The folders around a path, from the innermost one out.
+pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    path.rmatch_indices('/').map(|(end, _)| &path[..end])
+}
+
+/// A file, or a folder that is not entered.
+#[derive(Debug)]
+pub(crate) struct Found {
+    pub(crate) address: Address,
+    /// `None` if its bytes are out of reach.
+    pub(crate) source: Option<Source>,
+    pub(crate) shape: Shape,
+    /// When the file on the disk that holds it was last written.
+    pub(crate) modified_ms: i64,
+}
+
+/// The files of an export, in the order of their paths.
+pub(crate) struct Inventory<'a> {
+    pub(crate) files: Vec<Found>,
+    limits: &'a Limits,
+    /// Files and folders, also those that are not in `files`.
+    count: u32,
+    scratch: Scratch,
+    disk: disk::Visited,
+}
+
+/// The file on the disk that is being unpacked.
+struct Outermost {
+    modified_ms: i64,
+    /// What it may still expand to.
+    bytes_left: u64,
+}
+
+impl<'a> Inventory<'a> {
+    fn new(limits: &'a Limits) -> Self {
+        let scratch = Scratch::new(limits.memory_bytes_max);
+        Self { files: Vec::new(), limits, count: 0, scratch, disk: disk::Visited::default() }
+    }
+
+    pub(crate) fn of_upload(name: &str, file: File, limits: &'a Limits) -> Result<Self, OpenError> {
+        let name = name.rsplit(['/', '\\']).find(|last| !last.is_empty()).unwrap_or("upload");
+        let metadata = file.metadata().map_err(|source| OpenError::Path { path: name.into(), source })?;
+        let (stamp, mut inventory) = (Stamp::of(&metadata), Self::new(limits));
+        let address = Address { path: format!("/{name}"), root_at: 1, name: name.to_owned() };
+        inventory.add_outermost(address, Source::Held(Window::of_file(file, stamp)), &stamp)?;
+        Ok(inventory)
+    }
+
+    fn add_outermost(&mut self, address: Address, source: Source, stamp: &Stamp) -> Result<(), OpenError> {
+        let bytes_left = self.limits.allowance(source.bytes());
+        self.add(address, source, &mut Outermost { modified_ms: stamp.modified_ms(), bytes_left }, 0)
+    }
+
+    /// Lists a file that lies inside `nesting` archives, and its members if it is an archive itself.
+    fn add(
+        &mut self,
+        address: Address,
+        mut source: Source,
+        outer: &mut Outermost,
+        nesting: u8,
+    ) -> Result<(), OpenError> {
+        let mut members = Vec::new();
+        let shape = if names::is_clutter(address.file_name()) {
+            Shape::Ignored(Fault::NoClinicalData)
+        } else if names::is_disc_index(address.file_name()) {
+            Shape::DicomDirectory
+        } else {
+            self.look_into(&mut source, outer, nesting, &mut members).unwrap_or_else(Shape::Refused)
+        };
+        let archive = address.clone();
+        self.push(Found { address, source: Some(source), shape, modified_ms: outer.modified_ms })?;
+        for member in members {
+            match member.source {
+                Ok(source) => self.add(archive.join(&member.path), source, outer, nesting + 1)?,
+                Err(shape) => self.list(archive.join(&member.path), shape)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Recognises a file. `source` becomes the way in which it is read from now on.
+    fn look_into(
+        &mut self,
+        source: &mut Source,
+        outer: &mut Outermost,
+        nesting: u8,
+        members: &mut Vec<archive::Member>,
+    ) -> Result<Shape, Fault> {
+        let mut head = source.head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
+        if recognise::is_gzip(&head) {
+            *source = archive::gunzip(source, &mut outer.bytes_left, self.limits)?;
+            head = source.head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
+        }
+        let shape = recognise::shape(&head, source.bytes());
+        if shape != Shape::Archive {
+            return Ok(shape);
+        }
+        let seekable = match source {
+            Source::Disk { .. } | Source::Held(_) => source.clone(),
+            _ => Source::Held(self.scratch.copy(source).map_err(fault_of)?),
+        };
+        let directory = archive::Directory::read(seekable, self.limits)?;
+        if let Some(shape) = recognise::office_shape(&head, &|name| directory.has(name)) {
+            return Ok(shape);
+        }
+        if nesting > 1 {
+            return Err(Fault::TooLarge);
+        }
+        *members = directory.into_members(&mut outer.bytes_left, self.limits)?;
+        Ok(Shape::Archive)
+    }
+
+    /// Lists something whose bytes are not read.
+    fn list(&mut self, address: Address, shape: Shape) -> Result<(), OpenError> {
+        self.push(Found { address, source: None, shape, modified_ms: 0 })
+    }
+
+    fn push(&mut self, found: Found) -> Result<(), OpenError> {
+        self.count_one()?;
+        self.files.push(found);
+        Ok(())
+    }
+
+    fn count_one(&mut self) -> Result<(), OpenError> {
+        self.count += 1;
+        let max = self.limits.files_max;
+        if self.count > max { Err(OpenError::TooManyFiles { max }) } else { Ok(()) }
+    }
+}
+
+/// Hands out names that are safe to show and differ from each other.
+#[derive(Default)]
+pub(crate) struct UniqueNames {
+    /// How often each was asked for.
+    taken: HashMap<String, u32>,
+}
+
+impl UniqueNames {
+    pub(crate) fn take(&mut self, wanted: &str) -> String {
+        let mut name = values::line(wanted, NAME_CHARS_MAX);
+        while let Some(count) = self.taken.get_mut(&name) {
+            *count += 1;
+            name = format!("{name} ({count})");
+        }
+        self.taken.insert(name.clone(), 1);
+        name
+    }
+}

@@ -1,0 +1,326 @@
+//! The bytes of a file, wherever it lies: on a disk, in a ZIP archive, or behind gzip. No file stays open between two readings.
+//!
+//! Every read from a disk is followed by a look at the file's [`Stamp`], so no byte of a file that has changed is handed out.
+//! An `io::Error` of this module carries its [`Fault`], which [`fault_of`] takes out again.
+
+use crate::fault::Fault;
+use crate::item::{Body, Moment};
+use bytes::Bytes;
+use flate2::Crc;
+use flate2::read::{DeflateDecoder, MultiGzDecoder};
+use jiff::civil::DateTime;
+use std::fs::{File, Metadata};
+use std::io::{self, Read, Seek, SeekFrom};
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::path::PathBuf;
+use std::sync::Arc;
+use zip::read::OwnedZipFileEntry;
+use zip::{CompressionMethod, ZipReadOptions};
+
+/// What any write, replacement or renaming of a file changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Stamp {
+    /// Device and inode.
+    pub(crate) identity: (u64, u64),
+    bytes: u64,
+    modified: (i64, i64),
+    changed: (i64, i64),
+}
+
+impl Stamp {
+    pub(crate) fn of(metadata: &Metadata) -> Self {
+        Self {
+            identity: (metadata.dev(), metadata.ino()),
+            bytes: metadata.len(),
+            modified: (metadata.mtime(), metadata.mtime_nsec()),
+            changed: (metadata.ctime(), metadata.ctime_nsec()),
+        }
+    }
+
+    pub(crate) const fn modified_ms(&self) -> i64 {
+        self.modified.0.saturating_mul(1_000).saturating_add(self.modified.1 / 1_000_000)
+    }
+}
+
+/// How to get at the bytes of a file.
+#[derive(Clone, Debug)]
+pub(crate) enum Source {
+    Disk {
+        path: PathBuf,
+        stamp: Stamp,
+    },
+    /// An upload, or the copy of an archive that lies inside another.
+    Held(Window),
+    Member {
+        archive: Arc<Source>,
+        entry: Arc<OwnedZipFileEntry>,
+        memory_bytes_max: u64,
+    },
+    /// `bytes` is what `packed` was seen to expand to.
+    Gzip {
+        packed: Arc<Source>,
+        bytes: u64,
+        memory_bytes_max: u64,
+    },
+}
+
+impl Source {
+    pub(crate) fn bytes(&self) -> u64 {
+        match self {
+            Self::Disk { stamp, .. } => stamp.bytes,
+            Self::Held(window) => window.bytes,
+            Self::Member { entry, .. } => entry.size(),
+            Self::Gzip { bytes, .. } => *bytes,
+        }
+    }
+
+    /// When the file was last written. A ZIP archive notes that on the clock of the computer that made it.
+    pub(crate) fn modified(&self) -> Option<Moment> {
+        let of_stamp = |stamp: &Stamp| {
+            let until_the_year_9999 = 0..253_370_000_000_000;
+            Some(stamp.modified_ms()).filter(|ms| until_the_year_9999.contains(ms)).map(Moment::Instant)
+        };
+        match self {
+            Self::Disk { stamp, .. } => of_stamp(stamp),
+            Self::Held(window) => match &window.backing {
+                Backing::File(_, Some(stamp)) => of_stamp(stamp),
+                _ => None,
+            },
+            Self::Member { archive, entry, .. } => noted_time(entry).map(Moment::Local).or_else(|| archive.modified()),
+            Self::Gzip { packed, .. } => packed.modified(),
+        }
+    }
+
+    /// The file as it is stored, with its gzip if it has one.
+    pub(crate) fn as_stored(&self) -> &Self {
+        match self {
+            Self::Gzip { packed, .. } => packed,
+            other => other,
+        }
+    }
+
+    /// Its first bytes.
+    pub(crate) fn head(&self, bytes_max: u64) -> io::Result<Vec<u8>> {
+        let mut head = Vec::with_capacity(self.bytes().min(bytes_max) as usize);
+        self.stream()?.take(bytes_max).read_to_end(&mut head)?;
+        Ok(head)
+    }
+
+    /// Its bytes from the first to the last, in little memory.
+    pub(crate) fn stream(&self) -> io::Result<Box<dyn Read>> {
+        let (archive, entry) = match self {
+            Self::Disk { .. } | Self::Held(_) => return Ok(Box::new(self.window()?)),
+            Self::Gzip { packed, bytes, .. } => {
+                return Ok(Box::new(MultiGzDecoder::new(packed.stream()?).take(*bytes)));
+            }
+            Self::Member { archive, entry, .. } => (archive, &**entry),
+        };
+        let is_deflated = match entry.compression() {
+            CompressionMethod::Stored => false,
+            CompressionMethod::Deflated => true,
+            // The library's readers borrow their archive, so a member in a rarer method is unpacked first.
+            _ => return Ok(Box::new(self.window()?)),
+        };
+        let mut archive = archive.window()?;
+        let start = entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(from_zip)?.data_start();
+        archive.seek(SeekFrom::Start(start.ok_or_else(|| error(Fault::Damaged))?))?;
+        let packed = archive.take(entry.compressed_size());
+        Ok(if is_deflated {
+            Box::new(Verified::new(DeflateDecoder::new(packed), entry))
+        } else {
+            Box::new(Verified::new(packed, entry))
+        })
+    }
+
+    /// Its bytes at any offset. What is compressed is unpacked for that.
+    pub(crate) fn window(&self) -> io::Result<Window> {
+        match self {
+            Self::Disk { path, stamp } => {
+                // Opening a pipe that has taken the file's place would wait for ever.
+                if !path.metadata().is_ok_and(|metadata| Stamp::of(&metadata) == *stamp) {
+                    return Err(error(Fault::Changed));
+                }
+                Ok(Window::new(Backing::File(Arc::new(File::open(path)?), Some(*stamp)), 0, stamp.bytes))
+            }
+            Self::Held(window) => Ok(window.clone()),
+            Self::Member { memory_bytes_max, .. } | Self::Gzip { memory_bytes_max, .. } => {
+                Scratch::new(*memory_bytes_max).copy(self)
+            }
+        }
+    }
+
+    fn write_to(&self, out: &mut dyn io::Write) -> io::Result<u64> {
+        let Self::Member { archive, entry, .. } = self else { return io::copy(&mut self.stream()?, out) };
+        let (mut archive, entry) = (archive.window()?, &**entry);
+        let member = entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(from_zip)?;
+        io::copy(&mut Verified::new(member, entry), out)
+    }
+}
+
+fn noted_time(entry: &OwnedZipFileEntry) -> Option<DateTime> {
+    // 1980 is what programs write when they know no time.
+    let at = entry.last_modified().filter(|at| at.year() > 1980)?;
+    let [month, day, hour, minute, second] =
+        [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(u8::cast_signed);
+    DateTime::new(at.year().cast_signed(), month, day, hour, minute, second, 0).ok()
+}
+
+/// A range of an open file or of memory, with a position of its own.
+#[derive(Clone, Debug)]
+pub(crate) struct Window {
+    backing: Backing,
+    start: u64,
+    bytes: u64,
+    position: u64,
+}
+
+#[derive(Clone, Debug)]
+enum Backing {
+    /// A nameless file of our own has no stamp.
+    File(Arc<File>, Option<Stamp>),
+    Memory(Bytes),
+}
+
+impl Window {
+    const fn new(backing: Backing, start: u64, bytes: u64) -> Self {
+        Self { backing, start, bytes, position: 0 }
+    }
+
+    pub(crate) fn of_file(file: File, stamp: Stamp) -> Self {
+        Self::new(Backing::File(Arc::new(file), Some(stamp)), 0, stamp.bytes)
+    }
+
+    pub(crate) fn of_memory(memory: Bytes) -> Self {
+        let bytes = memory.len() as u64;
+        Self::new(Backing::Memory(memory), 0, bytes)
+    }
+
+    pub(crate) const fn length(&self) -> u64 {
+        self.bytes
+    }
+
+    /// Its beginning, to be read from the first byte.
+    pub(crate) fn first(&self, bytes_max: u64) -> Self {
+        Self::new(self.backing.clone(), self.start, self.bytes.min(bytes_max))
+    }
+
+    /// The same bytes for a caller outside this crate. The window must show a whole file.
+    pub(crate) fn into_body(self) -> io::Result<Body> {
+        match self.backing {
+            Backing::Memory(memory) => Ok(Body::Memory(memory)),
+            Backing::File(file, _) if file.metadata()?.len() != self.bytes => Err(error(Fault::Changed)),
+            Backing::File(file, _) => {
+                let mut file = file.try_clone()?;
+                file.rewind().map(|()| Body::File(file))
+            }
+        }
+    }
+}
+
+impl Read for Window {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let wanted = self.bytes.saturating_sub(self.position).min(buffer.len() as u64) as usize;
+        let (buffer, offset) = (&mut buffer[..wanted], self.start + self.position.min(self.bytes));
+        match &self.backing {
+            Backing::Memory(memory) => buffer.copy_from_slice(&memory[offset as usize..][..wanted]),
+            Backing::File(file, stamp) => {
+                let outcome = file.read_exact_at(buffer, offset);
+                if stamp.is_some_and(|stamp| !file.metadata().is_ok_and(|now| Stamp::of(&now) == stamp)) {
+                    return Err(error(Fault::Changed));
+                }
+                outcome?;
+            }
+        }
+        self.position += wanted as u64;
+        Ok(wanted)
+    }
+}
+
+impl Seek for Window {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = match to {
+            SeekFrom::Start(position) => Some(position),
+            SeekFrom::End(distance) => self.bytes.checked_add_signed(distance),
+            SeekFrom::Current(distance) => self.position.checked_add_signed(distance),
+        };
+        self.position = position.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.position)
+    }
+}
+
+/// Room for unpacked copies: memory while it lasts, then one nameless file for all of them.
+pub(crate) struct Scratch {
+    memory_bytes_left: u64,
+    file: Option<Arc<File>>,
+}
+
+impl Scratch {
+    pub(crate) const fn new(memory_bytes_max: u64) -> Self {
+        Self { memory_bytes_left: memory_bytes_max, file: None }
+    }
+
+    pub(crate) fn copy(&mut self, source: &Source) -> io::Result<Window> {
+        if let Some(left) = self.memory_bytes_left.checked_sub(source.bytes()) {
+            let mut memory = Vec::with_capacity(source.bytes() as usize);
+            source.write_to(&mut memory)?;
+            self.memory_bytes_left = left;
+            return Ok(Window::of_memory(memory.into()));
+        }
+        let file = match &self.file {
+            Some(file) => file.clone(),
+            None => self.file.insert(Arc::new(tempfile::tempfile()?)).clone(),
+        };
+        let start = (&*file).seek(SeekFrom::End(0))?;
+        let bytes = source.write_to(&mut &*file)?;
+        Ok(Window::new(Backing::File(file, None), start, bytes))
+    }
+}
+
+/// A member that must have the size and the checksum of its entry. It never expands beyond that size.
+struct Verified<R> {
+    unpacked: R,
+    bytes_left: u64,
+    crc: Crc,
+    crc_wanted: u32,
+}
+
+impl<R> Verified<R> {
+    fn new(unpacked: R, entry: &OwnedZipFileEntry) -> Self {
+        Self { unpacked, bytes_left: entry.size(), crc: Crc::new(), crc_wanted: entry.crc32() }
+    }
+}
+
+impl<R: Read> Read for Verified<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let bytes = self.unpacked.read(buffer)?;
+        self.crc.update(&buffer[..bytes]);
+        self.bytes_left = self.bytes_left.checked_sub(bytes as u64).ok_or_else(|| error(Fault::Damaged))?;
+        let is_damaged = match self.bytes_left {
+            0 => self.crc.sum() != self.crc_wanted,
+            _ => bytes == 0 && !buffer.is_empty(),
+        };
+        if is_damaged { Err(error(Fault::Damaged)) } else { Ok(bytes) }
+    }
+}
+
+/// An error that carries a fault through a reader.
+pub(crate) fn error(fault: Fault) -> io::Error {
+    io::Error::other(fault)
+}
+
+pub(crate) fn from_zip(failure: zip::result::ZipError) -> io::Error {
+    match failure {
+        zip::result::ZipError::Io(failure) => failure,
+        _ => error(Fault::Damaged),
+    }
+}
+
+/// What to tell a person about an error of reading.
+pub(crate) fn fault_of(failure: io::Error) -> Fault {
+    use io::ErrorKind::{InvalidData, InvalidInput, UnexpectedEof};
+    match failure.get_ref().and_then(|inner| inner.downcast_ref::<Fault>()) {
+        Some(fault) => *fault,
+        None if matches!(failure.kind(), InvalidData | InvalidInput | UnexpectedEof) => Fault::Damaged,
+        None => Fault::Unreadable,
+    }
+}

@@ -1,0 +1,44 @@
+//! Reads what other software exported, and turns it into [`Item`]s. It knows nothing of the network, never prints, and blocks.
+//!
+//! ```text
+//! paths ─► inventory ─► recognise ─┬► fhir      NDJSON, arrays, Bundles ─┐
+//!          folders,     by content ├► table     CSV, XLSX; columns      ─┤
+//!          ZIP, gzip               ├► calendar  ICS                     ─┼► Entry: a place, and an item or a problem
+//!                                  └► media     images, DICOM, PDF      ─┘
+//! ```
+//! [`Export::open`] reads every file once, to say what it is and to count its items. [`Export::read`] then reads the files of one
+//! [`Phase`] again, so no file has to fit into memory.
+
+mod calendar;
+mod export;
+mod fault;
+pub mod fhir;
+mod folders;
+mod inventory;
+mod item;
+mod limits;
+mod media;
+mod outline;
+mod recognise;
+mod table;
+mod text;
+pub mod values;
+
+pub use export::{Export, Interrupted, OpenError, Options};
+pub use fault::{Fault, Problem};
+pub use fhir::{PURPOSE_SYSTEM, is_cpf_system, is_fhir_id, read_resource};
+pub use item::*;
+pub use limits::Limits;
+pub use media::examine;
+pub use outline::*;
+pub use table::{Corrections, CorrectionsError, CorrectionsFault, guard_cell};
+
+/// The longest line or single resource that is read, in bytes.
+pub const LINE_BYTES_MAX: usize = 1 << 20;
+/// The largest document of a patient, a record or a consent that a node takes.
+pub const DOCUMENT_BYTES_MAX: usize = 48 << 10;
+/// The largest document of a booking that a node takes.
+pub const APPOINTMENT_DOCUMENT_BYTES_MAX: usize = 16 << 10;
+
+/// Takes the entries of a part, each with the phase in which it is imported.
+pub(crate) type Sink<'a> = &'a mut dyn FnMut(Phase, Entry) -> std::ops::ControlFlow<()>;

@@ -1,0 +1,91 @@
+//! Opens an image or a document, and reads what it says about itself: when it was made, and of whom. It decodes no picture.
+
+mod dicom;
+mod exif;
+#[cfg(test)]
+pub(crate) mod tests;
+
+pub(crate) use dicom::patient_of;
+
+use crate::fault::Fault;
+use crate::inventory::source::{Source, Stamp, Window, fault_of};
+use crate::item::{Content, Moment};
+use crate::recognise::{self, Shape, names};
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::{Offset, TimeZone};
+use sha2::{Digest, Sha256};
+use std::fs::File;
+use std::io::{self, Read};
+
+/// The largest file that a node takes.
+const FILE_BYTES_MAX: u64 = 2 << 30;
+
+/// Reads one file that is meant to be an image. `name` is the last component of its path.
+///
+/// # Errors
+/// [`Fault::NoClinicalData`] for the index of a CD or a file such as `Thumbs.db`, [`Fault::ImageFormat`] for an image that a node
+/// does not take, or why the file cannot be read.
+pub fn examine(name: &str, file: File) -> Result<Content, Fault> {
+    let stamp = Stamp::of(&file.metadata().map_err(fault_of)?);
+    if names::is_clutter(name) || names::is_disc_index(name) {
+        return Err(Fault::NoClinicalData);
+    }
+    match open(&Source::Held(Window::of_file(file, stamp)))? {
+        (Shape::DicomDirectory, _) => Err(Fault::NoClinicalData),
+        (Shape::Refused(Fault::ImageFormat), _) => Err(Fault::ImageFormat),
+        (_, content) => Ok(content),
+    }
+}
+
+/// Reads all of a file.
+pub(crate) fn open(source: &Source) -> Result<(Shape, Content), Fault> {
+    match source.bytes() {
+        0 => Err(Fault::Empty),
+        1..=FILE_BYTES_MAX => read(source).map_err(fault_of),
+        _ => Err(Fault::TooLarge),
+    }
+}
+
+fn read(source: &Source) -> io::Result<(Shape, Content)> {
+    let window = source.window()?;
+    let (bytes, head) = (window.length(), Source::Held(window.clone()).head(recognise::SAMPLE_BYTES)?);
+    let shape = recognise::shape(&head, bytes);
+    let (taken, patient) = match shape {
+        Shape::Image => (exif::taken(&window), None),
+        Shape::Dicom => {
+            let header = dicom::Header::read(window.clone());
+            (header.taken(), header.patient())
+        }
+        _ => (None, None),
+    };
+    // This comes last: it fails if the file has changed, which the readers above take for a file without a date.
+    let sha256 = digest(window.clone())?;
+    let is_image = matches!(shape, Shape::Image | Shape::Dicom | Shape::DicomDirectory);
+    Ok((
+        shape,
+        Content { body: window.into_body()?, bytes, sha256, is_image, taken, modified: source.modified(), patient },
+    ))
+}
+
+fn digest(mut window: Window) -> io::Result<[u8; 32]> {
+    let (mut digest, mut buffer) = (Sha256::new(), vec![0; window.length().min(256 << 10) as usize]);
+    loop {
+        match window.read(&mut buffer)? {
+            0 => return Ok(digest.finalize().into()),
+            bytes => digest.update(&buffer[..bytes]),
+        }
+    }
+}
+
+/// What the clock of a device showed, unless nobody had set it.
+fn plausible(clock: DateTime, offset_minutes: Option<i32>) -> Option<Moment> {
+    let is_factory_setting = clock.day_of_year() == 1 && [1980, 2000].contains(&clock.year());
+    let tomorrow = TimeZone::UTC.to_datetime(Timestamp::now()).date().tomorrow().ok()?;
+    if clock.year() < 1980 || is_factory_setting || clock.date() > tomorrow {
+        return None;
+    }
+    let offset = offset_minutes.filter(|minutes| minutes.abs() <= 14 * 60);
+    let instant = offset.and_then(|minutes| Offset::from_seconds(minutes * 60).ok()?.to_timestamp(clock).ok());
+    Some(instant.map_or(Moment::Local(clock), |instant| Moment::Instant(instant.as_millisecond())))
+}

@@ -1,0 +1,178 @@
+//! Says what a file is, from its first bytes. Only [`names`] and [`layouts`] look at what a file is called.
+
+pub(crate) mod layouts;
+pub(crate) mod names;
+// The node's own tests for TIFF, BMP and DICOM. Depending on their crate would bring a network stack into this one.
+#[path = "../../../core/src/images/signatures.rs"]
+mod signatures;
+mod text;
+
+pub(crate) use text::is_bookkeeping;
+
+use crate::fault::Fault;
+use crate::outline::Format;
+
+/// How much of a file is looked at.
+pub(crate) const SAMPLE_BYTES: u64 = 16 << 10;
+/// How much of it a node looks at.
+const HEAD_BYTES: usize = 132;
+
+/// The SOP class of a CD's index, which shows it under any name.
+const DICOMDIR_CLASS: &[u8] = b"1.2.840.10008.1.3.10";
+
+/// What a file is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Shape {
+    /// FHIR, or other JSON.
+    Json,
+    Calendar,
+    /// Any other text. It may be a table.
+    Text,
+    Workbook,
+    /// In a format that a node takes.
+    Image,
+    Dicom,
+    /// The index of a CD.
+    DicomDirectory,
+    Pdf,
+    /// A ZIP archive. Its members are files of their own.
+    Archive,
+    Program,
+    /// Something that only a chart can keep, as a document. Elsewhere it has this fault.
+    Document(Fault),
+    /// Bytes of no known format.
+    Unknown,
+    /// It is not read, and may hold clinical data.
+    Refused(Fault),
+    /// It is not read, and nothing is missed.
+    Ignored(Fault),
+}
+
+impl Shape {
+    /// Before a reader has seen the file.
+    pub(crate) const fn format(self) -> Format {
+        match self {
+            Self::Calendar => Format::Calendar,
+            Self::Workbook | Self::Document(Fault::SpreadsheetFormat) => Format::Workbook,
+            Self::Image | Self::Refused(Fault::ImageFormat) => Format::Image,
+            Self::Dicom | Self::DicomDirectory => Format::Dicom,
+            Self::Pdf => Format::Pdf,
+            Self::Archive | Self::Refused(Fault::ArchiveFormat) => Format::Archive,
+            _ => Format::Other,
+        }
+    }
+}
+
+/// The shape of a file of `bytes` that begins with `head`.
+pub(crate) fn shape(head: &[u8], bytes: u64) -> Shape {
+    if head.is_empty() {
+        return Shape::Refused(Fault::Empty);
+    }
+    picture(head).or_else(|| binary(head)).unwrap_or_else(|| text::shape(head, bytes <= head.len() as u64))
+}
+
+pub(crate) fn is_gzip(head: &[u8]) -> bool {
+    head.starts_with(b"\x1f\x8b\x08") && !at(head, 128, b"DICM")
+}
+
+/// The shape of a ZIP archive that is one file of an office program. `has` says whether it has a member of this name.
+pub(crate) fn office_shape(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<Shape> {
+    let is_open_document = has("mimetype") && has("content.xml");
+    if has("xl/workbook.xml") {
+        Some(Shape::Workbook)
+    } else if has("xl/workbook.bin") || (is_open_document && contains(head, b"opendocument.spreadsheet")) {
+        Some(Shape::Document(Fault::SpreadsheetFormat))
+    } else if has("[Content_Types].xml") || is_open_document {
+        Some(Shape::Document(Fault::UnknownFormat))
+    } else {
+        has("META-INF/MANIFEST.MF").then_some(Shape::Program)
+    }
+}
+
+/// It agrees with `images::guess` of the client library on what a node takes as an image.
+fn picture(head: &[u8]) -> Option<Shape> {
+    const HEIC_BRANDS: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
+    const OTHER_IMAGES: [&[u8]; 5] = [b"GIF87a", b"GIF89a", b"8BPS\0", b"\0\0\0\x0cjP  ", b"\0\0\0\x0cJXL "];
+    let has_brand = |brands: &[&[u8]]| at(head, 4, b"ftyp") && brands.iter().any(|brand| at(head, 8, brand));
+    // DICOM comes first, because its preamble may be the beginning of another file.
+    if at(head, 128, b"DICM") || signatures::is_dicom_without_preamble(head) {
+        let is_index = contains(&head[..head.len().min(256)], DICOMDIR_CLASS);
+        return Some(if is_index { Shape::DicomDirectory } else { Shape::Dicom });
+    }
+    let is_image = begins(head, &[b"\xff\xd8\xff", b"\x89PNG\r\n\x1a\n"])
+        || (at(head, 0, b"RIFF") && at(head, 8, b"WEBP"))
+        || has_brand(&HEIC_BRANDS)
+        || signatures::is_tiff(head)
+        || signatures::is_bmp(head);
+    if is_image {
+        return Some(Shape::Image);
+    }
+    (begins(head, &OTHER_IMAGES) || has_brand(&[b"avif", b"avis"])).then_some(Shape::Refused(Fault::ImageFormat))
+}
+
+fn binary(head: &[u8]) -> Option<Shape> {
+    const OTHER_ARCHIVES: [&[u8]; 5] =
+        [b"7z\xbc\xaf\x27\x1c", b"Rar!\x1a\x07", b"\xfd7zXZ\0", b"\x28\xb5\x2f\xfd", b"PK\x07\x08"];
+    let is_other_archive = begins(head, &OTHER_ARCHIVES)
+        || is_gzip(head)
+        || (at(head, 0, b"BZh") && at(head, 4, b"1AY&SY"))
+        || is_tar(head);
+    let is_program = begins(head, &[b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe"])
+        || (at(head, 0, b"MZ") && head.iter().take(64).any(|byte| *byte == 0));
+    Some(if begins(head, &[b"PK\x03\x04", b"PK\x05\x06"]) {
+        Shape::Archive
+    } else if head.trim_ascii_start().starts_with(b"%PDF-") || at(head, 0, b"\xef\xbb\xbf%PDF-") {
+        Shape::Pdf
+    } else if at(head, 0, b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
+        Shape::Document(compound_fault(head))
+    } else if is_other_archive {
+        Shape::Refused(Fault::ArchiveFormat)
+    } else if is_database(head) {
+        Shape::Refused(Fault::DatabaseDump)
+    } else if is_program {
+        Shape::Program
+    } else {
+        return None;
+    })
+}
+
+fn is_tar(head: &[u8]) -> bool {
+    at(head, 257, b"ustar\0") || at(head, 257, b"ustar  \0")
+}
+
+/// The container of the old office programs, in which Excel also keeps a workbook that has a password.
+fn compound_fault(head: &[u8]) -> Fault {
+    let has_stream = |name: &str| contains(head, &name.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
+    if has_stream("EncryptedPackage") || has_stream("DataSpaces") {
+        Fault::Encrypted
+    } else if has_stream("Workbook") || contains(head, b"\x09\x08\x10\0\0\x06\x05\0") {
+        Fault::SpreadsheetFormat
+    } else {
+        Fault::UnknownFormat
+    }
+}
+
+fn is_database(head: &[u8]) -> bool {
+    let short = |offset: usize| head.get(offset..)?.first_chunk().copied().map(u16::from_le_bytes);
+    // SQLite, PostgreSQL's dump, SQL Server's backup and Firebird's backup.
+    let has_mark = begins(head, &[b"SQLite format 3\0", b"PGDMP", b"TAPE\0", b"\0\x02\x04"]);
+    let is_access = at(head, 4, b"Standard Jet DB") || at(head, 4, b"Standard ACE DB");
+    // The header page, with the size of a page.
+    let is_firebird = at(head, 0, b"\x01\0") && short(16).is_some_and(|page| page.is_power_of_two() && page >= 1_024);
+    // A version, the date of the last change, and the type of the first field.
+    let is_dbase = matches!(head, [0x03..=0x05 | 0x30..=0x32 | 0x83 | 0x8b | 0xf5, _, 1..=12, 1..=31, ..])
+        && head.get(43).is_some_and(|kind| b"CDFILMNT".contains(kind));
+    has_mark || is_access || is_firebird || is_dbase
+}
+
+fn at(head: &[u8], offset: usize, wanted: &[u8]) -> bool {
+    head.get(offset..).is_some_and(|rest| rest.starts_with(wanted))
+}
+
+fn begins(head: &[u8], marks: &[&[u8]]) -> bool {
+    marks.iter().any(|mark| head.starts_with(mark))
+}
+
+fn contains(head: &[u8], wanted: &[u8]) -> bool {
+    head.windows(wanted.len()).any(|window| window == wanted)
+}
