@@ -1,0 +1,167 @@
+//! Rows of an agenda: bookings and blocks.
+
+use super::charts::Visit;
+use super::fields::{Field, Fields, tidy};
+use super::titles::Detail;
+use super::{cells, document, packed, times};
+use crate::APPOINTMENT_DOCUMENT_BYTES_MAX;
+use crate::fault::{Fault, Problem};
+use crate::item::{Booking, Item, Phase, Status, Who};
+use crate::outline::Meaning;
+use crate::values::{self, SERVICE_CHARS_MAX, key};
+use serde_json::{Value, json};
+
+/// What stands for the patient or the status in a slot that nobody has.
+const FREE: [&str; 7] = ["livre", "vago", "disponivel", "horario livre", "horario vago", "free", "available"];
+/// How the patient or the status of a block begins.
+const BLOCKS: &str =
+    "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
+
+pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
+    let id = fields.take_id(Meaning::Id)?;
+    let mut who = fields.take_who()?.filter(|who| !is_nobody(who));
+    let status = fields.take(Meaning::Status);
+    let status_words = status.as_ref().map(|field| key(&field.text)).unwrap_or_default();
+    // A row with an id, a CPF or a birth date is about a person, whatever their name.
+    let bare_name = who.as_ref().filter(|who| who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty());
+    let name_words = bare_name.map(|who| key(&who.name)).unwrap_or_default();
+    if FREE.contains(&name_words.as_str()) || (who.is_none() && FREE.contains(&status_words.as_str())) {
+        return Ok(());
+    }
+    let is_marked = take_flag(fields, Detail::Plain) || names_block(&status_words) || names_block(&name_words);
+    let mut service = take_service(fields);
+    if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && names_block(&name_words)) {
+        service = tidy(&named.name, SERVICE_CHARS_MAX);
+    }
+    let status = match status.filter(|_| !names_block(&status_words)) {
+        _ if fields.take_is_deleted() => Status::Cancelled,
+        Some(field) => status_of(fields, &field)?,
+        None => Status::Booked,
+    };
+    let is_all_day = take_flag(fields, Detail::AllDay) && who.is_none();
+    let (start, end) = times::take_interval(fields, is_all_day)?;
+    match &mut who {
+        Some(who) => who.phone = take_first_phone(fields),
+        None if service.is_empty() => service = fields.take_line(Meaning::Remarks, SERVICE_CHARS_MAX),
+        None => {}
+    }
+    let mut booking = Booking {
+        id,
+        practitioner: fields.take_practitioner()?,
+        room: fields.take_mention(Meaning::Room),
+        unit: fields.take_mention(Meaning::Unit),
+        patient: who.clone(),
+        start,
+        end,
+        status,
+        service,
+        document: Default::default(),
+    };
+    // Reception reads bookings, so a clinical text goes into the chart instead.
+    let mut visit = if who.is_some() { Visit::take_text(fields) } else { Visit::default() };
+    let has_text = visit.has_content();
+    (visit.authored, visit.author, visit.title) = (Some(start), booking.practitioner.clone(), booking.service.clone());
+    let overflow = write_document(fields, &mut booking)?;
+    fields.give(Phase::Appointments, Ok(Item::Booking(booking)));
+    if let Some((who, text)) = who.as_ref().zip(overflow) {
+        document::attach_text(fields, who, "Agendamento", Some(start), text);
+    }
+    if let Some(who) = who.filter(|_| has_text) {
+        visit.give(fields, who, String::new());
+    }
+    Ok(())
+}
+
+/// Databases write 0 for no patient.
+fn is_nobody(who: &Who) -> bool {
+    who.id == "0" && who.name.is_empty() && who.cpf.is_empty()
+}
+
+fn names_block(words: &str) -> bool {
+    let words = words.strip_prefix("horario ").or_else(|| words.strip_prefix("agenda ")).unwrap_or(words);
+    let first = words.strip_prefix("de ").unwrap_or(words).split(' ').next();
+    BLOCKS.split(' ').any(|word| Some(word) == first)
+}
+
+fn take_flag(fields: &mut Fields, detail: Detail) -> bool {
+    let Some(field) = fields.take_exactly(Meaning::Block, detail) else { return false };
+    cells::flag(&field.text).unwrap_or_else(|| {
+        let is_block = names_block(&key(&field.text));
+        fields.keep(field);
+        is_block
+    })
+}
+
+/// The cells stay in the document, with any further numbers.
+fn take_first_phone(fields: &mut Fields) -> String {
+    let all = fields.take_all(Meaning::Phone);
+    let mut whole = all.iter().filter(|field| !cells::is_rounded(&field.text));
+    let first = whole.find_map(|field| values::phones(&field.text).0.into_iter().next());
+    all.into_iter().for_each(|field| fields.keep(field));
+    first.unwrap_or_default()
+}
+
+/// One line. A cell that says more is kept too.
+fn take_service(fields: &mut Fields) -> String {
+    for detail in [Detail::Plain, Detail::Weak] {
+        let Some(field) = fields.take_exactly(Meaning::Service, detail) else { continue };
+        let service = tidy(&packed::names(&field.text), SERVICE_CHARS_MAX);
+        if service != field.text {
+            fields.keep(field);
+        }
+        if !service.is_empty() {
+            return service;
+        }
+    }
+    String::new()
+}
+
+fn status_of(fields: &Fields, field: &Field) -> Result<Status, Problem> {
+    let words = key(&field.text);
+    // Two letters could mean anything in another program.
+    let is_iclinic =
+        || ["event blocked scheduling", "physician id"].iter().any(|title| fields.table.has_titles(&[title]));
+    let of_program = || match words.replace(' ', "").as_str() {
+        "sc" if is_iclinic() => Some(Status::Booked),
+        "co" if is_iclinic() => Some(Status::Confirmed),
+        "wa" | "at" | "st" if is_iclinic() => Some(Status::Arrived),
+        "cp" | "pa" if is_iclinic() => Some(Status::Closed),
+        "ca" if is_iclinic() => Some(Status::Cancelled),
+        "na" if is_iclinic() => Some(Status::NoShow),
+        "" | "late" | "atrasado" | "waitingforconfirmation" => Some(Status::Booked),
+        "insession" => Some(Status::Arrived),
+        "checkout" => Some(Status::Closed),
+        _ => None,
+    };
+    let status = fields.table.corrections.status(&words).or_else(of_program).or_else(|| values::status(&field.text));
+    status.ok_or(field.problem(Fault::Status))
+}
+
+/// Returns the text that did not fit.
+fn write_document(fields: &mut Fields, booking: &mut Booking) -> Result<Option<String>, Problem> {
+    let mut kept = fields.take_rest(|_| true);
+    let patient = booking.patient.as_ref();
+    // `start` and `end` of FHIR need an offset.
+    kept.add("Início", document::moment_text(booking.start));
+    kept.add("Fim", document::moment_text(booking.end));
+    let others = [&booking.practitioner, &booking.room, &booking.unit].map(|it| document::reference(it.as_ref()));
+    let actors = patient.map(document::subject).into_iter().chain(others);
+    let resource = json!({
+        "resourceType": "Appointment",
+        "status": match booking.status {
+            Status::Booked | Status::Confirmed => "booked",
+            Status::Arrived => "arrived",
+            Status::Closed => "fulfilled",
+            Status::Cancelled => "cancelled",
+            Status::NoShow => "noshow",
+        },
+        "description": booking.service,
+        "participant": actors.map(|actor| json!({ "actor": actor })).collect::<Value>(),
+    });
+    if booking.status == Status::Confirmed {
+        kept.add("Confirmado", "sim".to_owned());
+    }
+    let (document, overflow) = document::with_kept(resource, &kept, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
+    booking.document = document;
+    Ok(overflow)
+}

@@ -1,0 +1,163 @@
+//! The text of one cell, without what the program that saved it has added.
+
+use crate::item::Moment;
+use crate::values::{self, DateOrder};
+use jiff::civil::{DateTime, Time};
+
+/// What a workbook's cell says if it has an error, or a formula without a result.
+pub(super) const ERROR: &str = "#VALUE!";
+const ERRORS: [&str; 12] =
+    [ERROR, "#VALOR!", "#N/A", "#N/D", "#REF!", "#DIV/0!", "#NAME?", "#NOME?", "#NUM!", "#NÚM!", "#NULL!", "#NULO!"];
+/// "NA" is not among them: it is a status of iClinic.
+const NULLS: [&str; 11] = ["null", "(null)", "<null>", "\\N", "n/a", "n/d", "nan", "-", "--", "–", "—"];
+
+fn needs_guard(cell: &str) -> bool {
+    cell.trim_start_matches('\'').trim_start().starts_with(['=', '+', '-', '@'])
+}
+
+/// The cell as it is written into a table. A spreadsheet would run a cell that begins like a formula, also between quotes, so
+/// such a cell gets an apostrophe in front. A cell that only looks guarded gets one too, so the guard can always be taken off.
+#[must_use]
+pub fn guard_cell(cell: &str) -> String {
+    if needs_guard(cell) { format!("'{cell}") } else { cell.to_owned() }
+}
+
+/// The cell as it was before [`guard_cell`].
+pub(super) fn unguard(cell: &str) -> &str {
+    cell.strip_prefix('\'').filter(|rest| needs_guard(rest)).unwrap_or(cell)
+}
+
+/// The value of a cell: trimmed, with `\n` between its lines, and empty if the cell stands for no value.
+pub(super) fn clean(cell: &str) -> String {
+    let cell = unguard(cell.trim()).trim();
+    // Both forms keep a spreadsheet from dropping leading zeros.
+    let as_formula = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
+    let as_text = cell.strip_prefix('\'').filter(|rest| is_digits(rest));
+    let cell = as_formula.or(as_text).unwrap_or(cell).trim();
+    match cell {
+        _ if is_null(cell) => String::new(),
+        _ if cell.contains('\r') => composed(&cell.replace("\r\n", "\n").replace('\r', "\n")),
+        _ => composed(cell),
+    }
+}
+
+pub(super) fn is_null(cell: &str) -> bool {
+    NULLS.iter().any(|null| null.eq_ignore_ascii_case(cell))
+}
+
+pub(super) fn is_error(cell: &str) -> bool {
+    cell.starts_with('#') && (ERRORS.contains(&cell) || cell.starts_with("#####"))
+}
+
+pub(super) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Whether a spreadsheet has rounded a long number to something like `1,23E+10`.
+pub(super) fn is_rounded(cell: &str) -> bool {
+    let Some((mantissa, exponent)) = cell.split_once("E+").or_else(|| cell.split_once("e+")) else { return false };
+    is_digits(exponent) && mantissa.split([',', '.']).all(is_digits)
+}
+
+/// A plain number, with a decimal comma or point.
+pub(super) fn number(cell: &str) -> Option<f64> {
+    cell.split([',', '.']).all(is_digits).then(|| cell.replace(',', ".").parse().ok())?
+}
+
+/// Yes or no, in the words of people and programs.
+pub(super) fn flag(cell: &str) -> Option<bool> {
+    match values::key(cell).as_str() {
+        "sim" | "s" | "yes" | "y" | "true" | "t" | "verdadeiro" | "1" | "x" => Some(true),
+        "nao" | "n" | "no" | "false" | "f" | "falso" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+/// Joins the letters of Portuguese with their accents, which macOS writes apart.
+pub(super) fn composed(text: &str) -> String {
+    const ACCENTS: [(char, &str, &str); 6] = [
+        ('\u{300}', "aeiouAEIOU", "àèìòùÀÈÌÒÙ"),
+        ('\u{301}', "aeiouAEIOU", "áéíóúÁÉÍÓÚ"),
+        ('\u{302}', "aeiouAEIOU", "âêîôûÂÊÎÔÛ"),
+        ('\u{303}', "anoANO", "ãñõÃÑÕ"),
+        ('\u{308}', "aeiouAEIOU", "äëïöüÄËÏÖÜ"),
+        ('\u{327}', "cC", "çÇ"),
+    ];
+    if text.is_ascii() {
+        return text.to_owned();
+    }
+    let join = |letter: char, accent: char| {
+        let (_, plain, accented) = ACCENTS.iter().find(|(known, ..)| *known == accent)?;
+        accented.chars().nth(plain.find(letter)?)
+    };
+    let mut result = String::with_capacity(text.len());
+    for c in text.chars() {
+        let joined = result.chars().next_back().and_then(|letter| join(letter, c));
+        if joined.is_some() {
+            result.pop();
+        }
+        result.push(joined.unwrap_or(c));
+    }
+    result
+}
+
+/// One spelling for the dates, times, numbers and booleans that each program spells in its own way. Other texts stay as they are.
+pub(super) fn canonical(value: &str, order: DateOrder) -> String {
+    let is_one_of = |words: [&str; 2]| words.iter().any(|word| word.eq_ignore_ascii_case(value));
+    match value {
+        _ if is_one_of(["true", "verdadeiro"]) => "sim".to_owned(),
+        _ if is_one_of(["false", "falso"]) => "não".to_owned(),
+        _ => canonical_number(value)
+            .or_else(|| canonical_date(value, order))
+            .or_else(|| canonical_time(value))
+            .unwrap_or_else(|| value.to_owned()),
+    }
+}
+
+fn canonical_number(value: &str) -> Option<String> {
+    let (whole, fraction) = value.rsplit_once([',', '.'])?;
+    let point = value[whole.len()..].chars().next()?;
+    let (sign, whole) = whole.strip_prefix('-').map_or(("", whole), |whole| ("-", whole));
+    // "1.000" may be a thousand, and "01.10" is a code.
+    let is_ambiguous = fraction.len() == 3 || (whole.len() > 1 && whole.starts_with('0')) || whole.contains(point);
+    let whole = whole_number(whole).filter(|_| !is_ambiguous && is_digits(fraction))?;
+    Some(format!("{sign}{whole},{}", fraction.trim_end_matches('0')).trim_end_matches(',').to_owned())
+}
+
+/// The digits of "1042", "1.042" or "1,042".
+pub(super) fn whole_number(text: &str) -> Option<String> {
+    let mut groups = text.split([',', '.', '\u{a0}', '\u{202f}']);
+    let first = groups.next().filter(|first| is_digits(first))?;
+    let may_be_grouped = first.len() <= 3 && !first.starts_with('0');
+    let is_whole = groups.all(|group| may_be_grouped && group.len() == 3 && is_digits(group));
+    is_whole.then(|| text.chars().filter(char::is_ascii_digit).collect())
+}
+
+fn canonical_date(value: &str, order: DateOrder) -> Option<String> {
+    // Without a year of four digits, the century would be a guess.
+    let day = value.split([' ', 'T']).next()?;
+    let parts = || day.split(['/', '-', '.']);
+    if parts().count() != 3 || !parts().all(is_digits) || !parts().any(|part| part.len() == 4) {
+        return None;
+    }
+    match values::moment(value, order)? {
+        Moment::Local(clock) => Some(local_text(clock)),
+        Moment::Instant(_) => None,
+    }
+}
+
+fn canonical_time(value: &str) -> Option<String> {
+    // "1:20" may be a dilution, so only a time with seconds is rewritten.
+    let has_seconds = value.split(':').count() == 3 && value.split(':').all(is_digits);
+    has_seconds.then(|| values::time(value))?.map(time_text)
+}
+
+/// "24/11/2026 14:45", or only the day at midnight.
+pub(super) fn local_text(clock: DateTime) -> String {
+    let day = clock.strftime("%d/%m/%Y");
+    if clock.time() == Time::midnight() { day.to_string() } else { format!("{day} {}", time_text(clock.time())) }
+}
+
+pub(super) fn time_text(time: Time) -> String {
+    time.strftime(if time.second() == 0 { "%H:%M" } else { "%H:%M:%S" }).to_string()
+}

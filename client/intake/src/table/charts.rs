@@ -1,0 +1,171 @@
+//! What rows say for a patient's chart: the text of a visit, and allergies.
+
+use super::document::{self, Kept};
+use super::fields::{Fields, tidy};
+use super::titles::Detail;
+use super::{cells, files, packed, times};
+use crate::DOCUMENT_BYTES_MAX;
+use crate::fault::Problem;
+use crate::item::{Attachment, Item, Location, Mention, Moment, Owner, Phase, Record, Who};
+use crate::outline::Meaning;
+use crate::values::key;
+use jiff::civil::Time;
+use serde_json::json;
+
+const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
+const TITLE_CHARS_MAX: usize = 300;
+/// A cell with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
+const DENIALS: &str =
+    "nao n nega negado negativo nenhuma nenhum sem nada ndn desconhece no none nkda nka denies false falso 0";
+const DENIAL_FILLERS: &str = "alergia alergias alergico alergica a e o de medicamentos medicamentosa medicamentosas conhecida \
+                              conhecidas possui tem ha refere relata consta informado informada sabe paciente known drug allergies";
+
+/// Reads a row of a table of records.
+pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
+    let id = fields.take_id(Meaning::Id)?;
+    let who = fields.take_who()?.ok_or_else(|| fields.missing_patient())?;
+    let mut visit = Visit::take(fields)?;
+    visit.is_deleted = fields.take_is_deleted();
+    let allergies = if visit.is_deleted { Vec::new() } else { take_allergies(fields) };
+    let has_allergy_column = fields.table.headings.iter().any(|heading| heading.meaning() == Some(Meaning::Allergies));
+    if !visit.has_content() && !has_allergy_column {
+        return Err(fields.missing(&[Meaning::Text], "text"));
+    }
+    // In a list of allergies, the other columns describe the reaction. Beside a text, they belong to the visit.
+    let (about, kept) = match visit.has_content() {
+        true => (&Visit::default(), Kept::default()),
+        false => (&visit, fields.take_rest(|_| true)),
+    };
+    let allergies: Vec<Item> = allergies.iter().map(|text| about.allergy(&who, text, &kept)).collect();
+    if visit.has_content() {
+        visit.give(fields, who, id);
+    }
+    allergies.into_iter().for_each(|item| fields.give(Phase::Records, Ok(item)));
+    Ok(())
+}
+
+/// An entry of a chart, before its document is written.
+#[derive(Default)]
+pub(super) struct Visit {
+    pub(super) authored: Option<Moment>,
+    pub(super) author: Option<Mention>,
+    pub(super) title: String,
+    pub(super) remarks: String,
+    pub(super) is_deleted: bool,
+    text: String,
+    /// The paths that a packed text names.
+    images: Vec<String>,
+}
+
+impl Visit {
+    pub(super) fn take(fields: &mut Fields) -> Result<Self, Problem> {
+        let mut titles: Vec<String> = fields.take_all(Meaning::Title).into_iter().map(|field| field.text).collect();
+        titles.extend(fields.take(Meaning::Service).map(|field| packed::names(&field.text)));
+        titles.retain(|title| !title.is_empty());
+        let mut visit = Self::take_text(fields);
+        visit.title = titles.join(" · ");
+        visit.author = fields.take_practitioner()?;
+        visit.authored = times::take_optional(fields);
+        Ok(visit)
+    }
+
+    /// Only the text. Of several columns, each that is no general text has its title.
+    pub(super) fn take_text(fields: &mut Fields) -> Self {
+        let (mut paragraphs, mut images) = (Vec::new(), Vec::new());
+        for field in fields.take_all(Meaning::Text) {
+            let heading = &fields.table.headings[field.column];
+            let text = packed::text(&field.text, &mut images);
+            let is_general = !heading.is(Meaning::Text, Detail::Labelled) && paragraphs.is_empty();
+            if !text.is_empty() {
+                paragraphs.push(if is_general { text } else { format!("{}: {text}", heading.label) });
+            }
+        }
+        Self { text: paragraphs.join("\n\n"), images, ..Self::default() }
+    }
+
+    pub(super) fn has_content(&self) -> bool {
+        !self.text.is_empty() || !self.title.is_empty() || !self.images.is_empty()
+    }
+
+    /// A date alone says that the patient was there.
+    pub(super) fn is_something(&self) -> bool {
+        self.has_content() || self.authored.is_some()
+    }
+
+    /// Gives the record with all values that are left in the row, and the images that it names.
+    pub(super) fn give(self, fields: &mut Fields, who: Who, id: String) {
+        let mut kept = fields.take_rest(|_| true);
+        if let Some(Moment::Local(clock)) = self.authored
+            && clock.time() != Time::midnight()
+        {
+            kept.add("Hora", cells::time_text(clock.time()));
+        }
+        if !self.remarks.is_empty() {
+            kept.add("Cadastro nesta data", self.remarks.clone());
+        }
+        let document = document::to_bytes(json!({
+            "resourceType": "ClinicalImpression",
+            "status": if self.is_deleted { "entered-in-error" } else { "completed" },
+            "subject": document::subject(&who),
+            "date": self.authored.map(document::date_time),
+            "assessor": document::reference(self.author.as_ref()),
+            "code": { "text": self.title },
+            "summary": self.text,
+            "note": kept.notes(),
+        }));
+        if document.len() <= DOCUMENT_BYTES_MAX || self.is_deleted {
+            let (kind, patient) = ("ClinicalImpression".to_owned(), who.clone());
+            let record =
+                Record { id, patient, kind, authored: self.authored, is_entered_in_error: self.is_deleted, document };
+            fields.give(Phase::Records, Ok(Item::Record(record)));
+        } else {
+            document::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
+        }
+        for path in self.images.iter().filter(|_| !self.is_deleted) {
+            let image = files::find(fields.find_file, path).map(|part| {
+                let plain = document::attachment(Owner::Patient(who.clone()), Location::Part(part));
+                Item::Attachment(Attachment { date: self.authored, ..plain })
+            });
+            fields.give(Phase::Images, image.map_err(Problem::from));
+        }
+    }
+
+    /// It has no id, so a changed cell adds a record and never replaces one.
+    pub(super) fn allergy(&self, who: &Who, text: &str, kept: &Kept) -> Item {
+        let document = document::to_bytes(json!({
+            "resourceType": "AllergyIntolerance",
+            "clinicalStatus": { "coding": [{ "system": ALLERGY_STATES, "code": "active" }] },
+            "patient": document::subject(who),
+            "code": { "text": if cells::flag(text) == Some(true) { "Alergia não especificada" } else { text } },
+            "recordedDate": self.authored.map(document::date_time),
+            "recorder": document::reference(self.author.as_ref()),
+            "note": kept.notes(),
+        }));
+        let (id, kind, patient) = (String::new(), "AllergyIntolerance".to_owned(), who.clone());
+        Item::Record(Record { id, patient, kind, authored: self.authored, is_entered_in_error: false, document })
+    }
+
+    fn plain_text(&self, kept: &Kept) -> String {
+        let author =
+            document::reference(self.author.as_ref())["display"].as_str().map(|name| format!("Profissional: {name}"));
+        let head = [tidy(&self.title, TITLE_CHARS_MAX)].into_iter().chain(author).chain(kept.lines());
+        format!("{}\n\n{}", head.collect::<Vec<_>>().join("\n"), self.text).trim().to_owned()
+    }
+}
+
+/// The cells that name an allergy. Denials are only kept.
+pub(super) fn take_allergies(fields: &mut Fields) -> Vec<String> {
+    let (denials, allergies): (Vec<_>, Vec<_>) =
+        fields.take_all(Meaning::Allergies).into_iter().partition(|field| is_denial(&field.text));
+    denials.into_iter().for_each(|field| fields.keep(field));
+    allergies.into_iter().map(|field| field.text).collect()
+}
+
+/// "Nega alergias" is a denial. "Nega, exceto dipirona" is none.
+fn is_denial(text: &str) -> bool {
+    let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
+    let text = key(text);
+    let has_denial = text.split(' ').any(|word| is_among(DENIALS, word));
+    text.is_empty()
+        || (has_denial && text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word)))
+}

@@ -1,0 +1,314 @@
+//! What a person says about tables whose titles are not understood. Every word may be Portuguese or English.
+//!
+//! ```toml
+//! datas = "mes"             # the month comes first
+//! duracao = 40              # minutes of a booking without an end
+//!
+//! ["lista.csv"]             # what stands above the first section holds for every table
+//! tipo = "pacientes"
+//! colunas = { "Fulano" = "nome", "Contato" = "guardar", "#3" = "telefone" }
+//! situacoes = { "3" = "atendido" }
+//! ```
+
+use crate::item::Status;
+use crate::outline::{Column, Meaning, Outline, TableKind};
+use crate::values::{self, DateOrder, key};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::ops::Range;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+const BOOKING_MINUTES: u16 = 30;
+const BOOKING_MINUTES_MAX: u16 = 24 * 60;
+
+/// Overrules what the titles of tables say.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct Corrections {
+    general: Section,
+    /// By the name of a part, or by the end of that name.
+    sections: BTreeMap<String, Section>,
+}
+
+/// The corrections of one table.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub(super) struct Section {
+    pub(super) kind: Option<TableKind>,
+    pub(super) is_ignored: bool,
+    date_order: Option<DateOrder>,
+    minutes: Option<u16>,
+    /// By a title, or by `#N` for the Nth column.
+    columns: Vec<(String, Option<Meaning>)>,
+    /// By the key of the source's word.
+    statuses: BTreeMap<String, Status>,
+}
+
+/// Why a file of corrections is not understood.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("line {line}: {fault}")]
+pub struct CorrectionsError {
+    /// From 1.
+    pub line: u32,
+    /// What is wrong there.
+    pub fault: CorrectionsFault,
+}
+
+/// What can be wrong in a file of corrections.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "each message says it")]
+pub enum CorrectionsFault {
+    #[error("this is not TOML; put names of files, titles and words into double quotes, and name each only once")]
+    Syntax,
+    #[error("the key is not known; write kind, dates, duration, columns or statuses")]
+    UnknownKey,
+    #[error("the kind is not known; write patients, practitioners, agenda, records, files or ignore")]
+    UnknownKind,
+    #[error("the meaning is not known; write one such as name, cpf or birth_date, or keep")]
+    UnknownMeaning,
+    #[error("the status is not known; write booked, confirmed, arrived, fulfilled, cancelled or noshow")]
+    UnknownStatus,
+    #[error("the order of dates is not known; write day or month")]
+    BadDateOrder,
+    #[error("the duration is not a number of minutes from 1 to {BOOKING_MINUTES_MAX}")]
+    BadDuration,
+}
+
+/// A fault, and the bytes of the file that have it.
+type Located = (CorrectionsFault, Range<usize>);
+
+impl Corrections {
+    /// Reads a file of corrections.
+    ///
+    /// # Errors
+    /// The first thing in it that is not understood.
+    pub fn parse(text: &str) -> Result<Self, CorrectionsError> {
+        let text = text.trim_start_matches('\u{feff}');
+        Self::read(text).map_err(|(fault, span)| {
+            let line_ends = text.bytes().take(span.start).filter(|byte| *byte == b'\n').count();
+            CorrectionsError { line: u32::try_from(line_ends + 1).unwrap_or(u32::MAX), fault }
+        })
+    }
+
+    fn read(text: &str) -> Result<Self, Located> {
+        let file =
+            DeTable::parse(text).map_err(|error| (CorrectionsFault::Syntax, error.span().unwrap_or_default()))?;
+        let mut corrections = Self::default();
+        for (name, value) in file.get_ref() {
+            match (corrections.general.set(name.get_ref(), value), value.get_ref().as_table()) {
+                (Err((CorrectionsFault::UnknownKey, _)), Some(settings)) => {
+                    let section = corrections.sections.entry(name.get_ref().to_string()).or_default();
+                    settings.iter().try_for_each(|(name, value)| section.set(name.get_ref(), value))?;
+                }
+                (outcome, _) => outcome?,
+            }
+        }
+        Ok(corrections)
+    }
+
+    /// Says what the rows of a part are.
+    pub fn set_kind(&mut self, part_name: &str, kind: TableKind) {
+        let section = self.sections.entry(part_name.to_owned()).or_default();
+        (section.kind, section.is_ignored) = (Some(kind), false);
+    }
+
+    /// Says what a column of a part holds. The first column has the index 0.
+    pub fn set_meaning(&mut self, part_name: &str, column_index: usize, meaning: Option<Meaning>) {
+        let section = self.sections.entry(part_name.to_owned()).or_default();
+        section.columns.push((format!("#{}", column_index.saturating_add(1)), meaning));
+    }
+
+    /// The sections that name no table, and the titles that gave no column its meaning.
+    pub fn unused(&self, outlines: &[Outline]) -> Vec<String> {
+        let named = self.sections.iter().map(|(name, section)| (Some(name), section));
+        let mut unused = Vec::new();
+        for (name, section) in [(None, &self.general)].into_iter().chain(named) {
+            let parts = || outlines.iter().filter(|outline| name.is_none_or(|name| names_part(name, &outline.name)));
+            if let Some(name) = name.filter(|_| parts().next().is_none()) {
+                unused.push(name.clone());
+                continue;
+            }
+            for (title, meaning) in &section.columns {
+                let tables = parts().filter_map(|outline| outline.table.as_deref());
+                let mut columns = tables.flat_map(|layout| layout.columns.iter().enumerate());
+                if !columns.any(|(at, column)| names_column(title, at, &column.title) && column.meaning == *meaning) {
+                    unused.push(name.map_or_else(|| title.clone(), |name| format!("{name}: {title}")));
+                }
+            }
+        }
+        unused
+    }
+
+    /// How the tables were matched, as a file of corrections to edit.
+    pub fn to_toml(&self, outlines: &[Outline]) -> String {
+        let mut file =
+            String::from("# Corrija o que estiver errado. Uma coluna com \"guardar\" fica apenas no documento.\n");
+        for outline in outlines {
+            if let Some(layout) = &outline.table {
+                // Writing to a string cannot fail.
+                let _ = self.of(&outline.name).write(&mut file, &outline.name, layout.kind, &layout.columns);
+            }
+        }
+        file
+    }
+
+    /// All that holds for one part. A longer name overrules a shorter one.
+    pub(super) fn of(&self, part_name: &str) -> Section {
+        let mut matching: Vec<_> = self.sections.iter().filter(|(name, _)| names_part(name, part_name)).collect();
+        matching.sort_by_key(|(name, _)| name.len());
+        let mut all = self.general.clone();
+        for (_, section) in matching {
+            all.is_ignored = section.is_ignored || (all.is_ignored && section.kind.is_none());
+            all.kind = section.kind.or(all.kind);
+            all.date_order = section.date_order.or(all.date_order);
+            all.minutes = section.minutes.or(all.minutes);
+            all.columns.extend(section.columns.iter().cloned());
+            all.statuses.extend(section.statuses.clone());
+        }
+        all
+    }
+}
+
+/// A section names a part by its path, its file, its workbook or its sheet.
+fn names_part(name: &str, part_name: &str) -> bool {
+    let (name, part) = (name.replace('\\', "/").to_lowercase(), part_name.to_lowercase());
+    let ends_so =
+        |path: &str| path.strip_suffix(&name).is_some_and(|rest| rest.is_empty() || rest.ends_with(['/', '#']));
+    ends_so(&part) || part.rsplit_once('#').is_some_and(|(workbook, _)| ends_so(workbook))
+}
+
+fn names_column(name: &str, at: usize, title: &str) -> bool {
+    match name.strip_prefix('#').and_then(|number| number.parse::<usize>().ok()) {
+        Some(number) => number == at + 1,
+        None => key(name) == key(title),
+    }
+}
+
+impl Section {
+    pub(super) fn date_order(&self) -> DateOrder {
+        self.date_order.unwrap_or_default()
+    }
+
+    /// The length of a booking that has no end.
+    pub(super) fn minutes(&self) -> u16 {
+        self.minutes.unwrap_or(BOOKING_MINUTES)
+    }
+
+    /// `Some(None)` if the column is only to be kept.
+    pub(super) fn meaning(&self, at: usize, title: &str) -> Option<Option<Meaning>> {
+        self.columns.iter().rev().find(|(name, _)| names_column(name, at, title)).map(|(_, meaning)| *meaning)
+    }
+
+    /// Whether a correction has this title.
+    pub(super) fn knows(&self, title: &str) -> bool {
+        self.columns.iter().any(|(name, _)| !name.starts_with('#') && key(name) == key(title))
+    }
+
+    pub(super) fn status(&self, word: &str) -> Option<Status> {
+        self.statuses.get(word).copied()
+    }
+
+    fn set(&mut self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<(), Located> {
+        let word = word_of(value);
+        match (key(name).as_str(), value.get_ref().as_table()) {
+            ("tipo" | "kind", None) if word == "ignorar" || word == "ignore" => self.is_ignored = true,
+            ("tipo" | "kind", None) => {
+                let kind =
+                    TableKind::ALL.into_iter().find(|kind| word == kind.name() || word == kind.portuguese_name());
+                self.kind = Some(kind.ok_or((CorrectionsFault::UnknownKind, value.span()))?);
+            }
+            ("datas" | "dates", None) => {
+                self.date_order = Some(match word.trim_end_matches(" primeiro").trim_end_matches(" first") {
+                    "dia" | "day" => DateOrder::DayFirst,
+                    "mes" | "month" => DateOrder::MonthFirst,
+                    _ => return Err((CorrectionsFault::BadDateOrder, value.span())),
+                });
+            }
+            ("duracao" | "duration", None) => {
+                let minutes = value.get_ref().as_integer().and_then(|number| number.to_string().parse().ok());
+                let minutes = minutes.filter(|minutes| (1..=BOOKING_MINUTES_MAX).contains(minutes));
+                self.minutes = Some(minutes.ok_or((CorrectionsFault::BadDuration, value.span()))?);
+            }
+            ("colunas" | "columns", Some(columns)) => {
+                for (title, value) in columns {
+                    let meaning = match word_of(value).as_str() {
+                        "guardar" | "keep" => None,
+                        word => Some(Meaning::named(word).ok_or((CorrectionsFault::UnknownMeaning, value.span()))?),
+                    };
+                    self.columns.push((title.get_ref().to_string(), meaning));
+                }
+            }
+            ("situacoes" | "statuses", Some(statuses)) => {
+                for (word, value) in statuses {
+                    let status =
+                        values::status(&word_of(value)).ok_or((CorrectionsFault::UnknownStatus, value.span()))?;
+                    self.statuses.insert(key(word.get_ref()), status);
+                }
+            }
+            _ => return Err((CorrectionsFault::UnknownKey, value.span())),
+        }
+        Ok(())
+    }
+
+    fn write(
+        &self,
+        file: &mut String,
+        part_name: &str,
+        kind: Option<TableKind>,
+        columns: &[Column],
+    ) -> std::fmt::Result {
+        let name = quoted(part_name);
+        writeln!(file, "\n[{name}]")?;
+        match kind {
+            _ if self.is_ignored => writeln!(file, "tipo = \"ignorar\"")?,
+            Some(kind) => writeln!(file, "tipo = \"{}\"", kind.portuguese_name())?,
+            None => {
+                writeln!(file, "# tipo = \"pacientes\"  # ou profissionais, agenda, prontuarios, arquivos, ignorar")?
+            }
+        }
+        let order = if self.date_order() == DateOrder::DayFirst { "dia" } else { "mes" };
+        writeln!(file, "datas = \"{order}\"  # o que vem primeiro: dia ou mes")?;
+        if kind == Some(TableKind::Agenda) {
+            writeln!(file, "duracao = {}  # minutos de um agendamento sem fim", self.minutes())?;
+        }
+        writeln!(file, "\n[{name}.colunas]")?;
+        let meanings = kind.map_or(&Meaning::ALL[..], Meaning::of).iter().map(|meaning| meaning.portuguese_name());
+        writeln!(file, "# {}", meanings.collect::<Vec<_>>().join(", "))?;
+        let keys: Vec<String> = columns.iter().map(|column| key(&column.title)).collect();
+        for (at, column) in columns.iter().enumerate() {
+            let is_unique =
+                !column.title.starts_with('#') && keys.iter().filter(|other| **other == keys[at]).count() == 1;
+            let title = if is_unique { column.title.clone() } else { format!("#{}", at + 1) };
+            // As long as the kind is open, the titles keep their say.
+            let comment = if kind.is_none() { "# " } else { "" };
+            let meaning = column.meaning.map_or("guardar", Meaning::portuguese_name);
+            writeln!(file, "{comment}{} = \"{meaning}\"", quoted(&title))?;
+        }
+        if !self.statuses.is_empty() {
+            writeln!(file, "\n[{name}.situacoes]")?;
+        }
+        self.statuses
+            .iter()
+            .try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", quoted(word), status_word(*status)))
+    }
+}
+
+/// The key of a text. Any other value has an empty one.
+fn word_of(value: &Spanned<DeValue<'_>>) -> String {
+    key(value.get_ref().as_str().unwrap_or_default())
+}
+
+/// A JSON string is a TOML string too, except that TOML also escapes DEL.
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string().replace('\u{7f}', "\\u007f")
+}
+
+const fn status_word(status: Status) -> &'static str {
+    match status {
+        Status::Booked => "agendado",
+        Status::Confirmed => "confirmado",
+        Status::Arrived => "chegou",
+        Status::Closed => "atendido",
+        Status::Cancelled => "cancelado",
+        Status::NoShow => "faltou",
+    }
+}

@@ -1,0 +1,311 @@
+//! The rows of a CSV file. The crate `csv` splits a record into values. This module decides where a record ends, because that
+//! crate lets a stray quote take the rest of the file without a word, and does not count lines that end in CR.
+
+use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
+use super::titles;
+use crate::LINE_BYTES_MAX;
+use crate::fault::Fault;
+use std::collections::VecDeque;
+use std::io::{self, BufRead};
+use std::ops::ControlFlow;
+
+/// The first of equally good ones is taken.
+const SEPARATORS: [u8; 4] = [b';', b'\t', b',', b'|'];
+/// The header is among so many lines.
+const SNIFFED_LINES: usize = 50;
+/// The lines behind an open quote are read again. After so many bytes of that, a quote no longer spans lines, so that a file
+/// full of open quotes takes linear time.
+const REREAD_BYTES_MAX: usize = 16 * LINE_BYTES_MAX;
+
+/// The rows of the text that `open` gives: UTF-8 without a byte order mark. Each pass opens it again.
+pub(crate) fn csv<'a>(open: &'a dyn Fn() -> io::Result<Box<dyn BufRead + 'a>>) -> impl Rows + 'a {
+    Csv { open }
+}
+
+struct Csv<'a> {
+    open: &'a dyn Fn() -> io::Result<Box<dyn BufRead + 'a>>,
+}
+
+impl Rows for Csv<'_> {
+    fn origin(&self) -> Origin {
+        Origin::Text
+    }
+
+    fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        let mut records = Records::new(Lines { text: (self.open)()?, ahead: VecDeque::new(), count: 0 })?;
+        while let Some(row) = records.next_row()? {
+            if visit(row).is_break() {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A line without its end.
+#[derive(Default)]
+struct Line {
+    number: u32,
+    bytes: Vec<u8>,
+    is_terminated: bool,
+    /// Why it is no row, whatever it holds.
+    fault: Option<Fault>,
+    /// It follows an open quote, so it may be a piece of that value.
+    is_doubtful: bool,
+}
+
+struct Lines<'a> {
+    text: Box<dyn BufRead + 'a>,
+    /// Lines that were read and put back.
+    ahead: VecDeque<Line>,
+    count: u32,
+}
+
+impl Lines<'_> {
+    fn next_line(&mut self) -> io::Result<Option<Line>> {
+        if let Some(line) = self.ahead.pop_front() {
+            return Ok(Some(line));
+        }
+        self.count = self.count.saturating_add(1);
+        let mut line = Line { number: self.count, ..Line::default() };
+        while !line.is_terminated {
+            let buffer = self.text.fill_buf()?;
+            if buffer.is_empty() {
+                return Ok(Some(line).filter(|line| !line.bytes.is_empty()));
+            }
+            let length = buffer.iter().position(|byte| matches!(byte, b'\r' | b'\n')).unwrap_or(buffer.len());
+            let end = buffer.get(length).copied();
+            if line.bytes.len() + length > LINE_BYTES_MAX {
+                line.fault = Some(Fault::TooLong);
+            }
+            line.bytes.extend(&buffer[..length.min(LINE_BYTES_MAX - line.bytes.len())]);
+            line.is_terminated = end.is_some();
+            self.text.consume(length + usize::from(line.is_terminated));
+            if end == Some(b'\r') && self.text.fill_buf()?.first() == Some(&b'\n') {
+                self.text.consume(1);
+            }
+        }
+        // Files that were joined have a byte order mark in the middle.
+        if line.bytes.starts_with("\u{feff}".as_bytes()) {
+            line.bytes.drain(..3);
+        }
+        Ok(Some(line))
+    }
+
+    fn put_back(&mut self, lines: impl DoubleEndedIterator<Item = Line>) {
+        lines.rev().for_each(|line| self.ahead.push_front(line));
+    }
+}
+
+/// How the header is written.
+#[derive(Clone, Copy)]
+struct Dialect {
+    separator: u8,
+    /// Up to its last title.
+    width: usize,
+    /// A blank follows its separators, as in prose.
+    is_spaced: bool,
+}
+
+impl Dialect {
+    /// Takes the separator that gives a line the most known titles, and failing that the most values.
+    fn sniff(lines: &[Line], declared: Option<u8>) -> Self {
+        let mut best = (0, Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false });
+        for line in lines {
+            let text = String::from_utf8_lossy(&line.bytes);
+            for separator in SEPARATORS.map(|usual| declared.unwrap_or(usual)) {
+                let text = text.trim_end_matches([char::from(separator), ' ']);
+                let cells: Vec<&str> = text.split(char::from(separator)).take(COLUMNS_MAX).collect();
+                let known =
+                    cells.iter().filter(|cell| !cell.contains([';', '\t', '|', ',']) && titles::is_known(cell)).count();
+                if (known, cells.len()) > (best.0, best.1.width) {
+                    let is_spaced = cells.iter().skip(1).all(|cell| cell.starts_with(' '));
+                    best = (known, Self { separator, width: cells.len(), is_spaced });
+                }
+            }
+        }
+        best.1
+    }
+
+    /// How many values a line has if its quotes mean nothing. Punctuation in prose does not count.
+    fn count_values(self, line: &[u8]) -> usize {
+        let is_separator =
+            |at: usize| line[at] == self.separator && (self.is_spaced || line.get(at + 1) != Some(&b' '));
+        1 + (0..line.len()).filter(|at| is_separator(*at)).count()
+    }
+}
+
+/// Where a scan of a record stands.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    BeforeValue,
+    Plain,
+    Quoted,
+    /// Behind a quote that closes the value, unless another one follows.
+    Closing,
+    /// Behind a closing quote and blanks.
+    Closed,
+}
+
+/// Follows the quotes of one record, and copies it without the blanks before its values.
+struct Scan {
+    separator: u8,
+    state: State,
+    record: Vec<u8>,
+    values: usize,
+    /// The quoted value has a separator or a line end in it.
+    spans: bool,
+    /// Such a value ended in the middle of a text, so its closing quote was meant to open another.
+    is_broken: bool,
+}
+
+impl Scan {
+    fn of(line: &[u8], separator: u8) -> Self {
+        let record = Vec::with_capacity(line.len() + 1);
+        let mut scan = Self { separator, state: State::BeforeValue, record, values: 1, spans: false, is_broken: false };
+        scan.feed(line);
+        scan
+    }
+
+    fn feed(&mut self, bytes: &[u8]) {
+        for &byte in bytes {
+            self.state = match (self.state, byte) {
+                (State::Quoted, b'"') => State::Closing,
+                (State::Quoted, _) => {
+                    self.spans |= byte == self.separator || byte == b'\n';
+                    State::Quoted
+                }
+                (_, _) if byte == self.separator => {
+                    (self.values, self.spans) = (self.values + 1, false);
+                    State::BeforeValue
+                }
+                (State::BeforeValue, b' ') => continue,
+                (State::BeforeValue | State::Closing, b'"') => State::Quoted,
+                (State::Closing | State::Closed, b' ') => State::Closed,
+                (State::Closing | State::Closed, _) => {
+                    self.is_broken |= self.spans;
+                    State::Plain
+                }
+                (State::BeforeValue | State::Plain, _) => State::Plain,
+            };
+            self.record.push(byte);
+        }
+    }
+
+    fn is_whole(&self) -> bool {
+        self.state != State::Quoted && !self.is_broken
+    }
+}
+
+struct Records<'a> {
+    lines: Lines<'a>,
+    dialect: Dialect,
+    /// It gets one whole record at a time.
+    splitter: csv::Reader<VecDeque<u8>>,
+    values: csv::ByteRecord,
+    reread_bytes: usize,
+}
+
+impl<'a> Records<'a> {
+    fn new(mut lines: Lines<'a>) -> io::Result<Self> {
+        let (mut first, mut declared) = (Vec::new(), None);
+        while first.len() < SNIFFED_LINES {
+            let Some(line) = lines.next_line()? else { break };
+            let text = line.bytes.strip_prefix(b"\"").unwrap_or(&line.bytes);
+            match text {
+                [b's' | b'S', b'e' | b'E', b'p' | b'P', b'=', separator, ..] if first.is_empty() => {
+                    declared = Some(*separator).filter(|separator| separator.is_ascii() && *separator != b'"');
+                }
+                _ if first.is_empty() && (text.is_empty() || text.starts_with(b"#TYPE ")) => {}
+                _ => first.push(line),
+            }
+        }
+        let dialect = Dialect::sniff(&first, declared);
+        lines.put_back(first.into_iter());
+        let mut builder = csv::ReaderBuilder::new();
+        builder.has_headers(false).flexible(true).delimiter(dialect.separator).terminator(csv::Terminator::Any(b'\n'));
+        // The crate treats the start of its input specially, so a record of ours goes first.
+        let mut splitter = builder.from_reader(VecDeque::from(*b"start\n"));
+        let mut values = csv::ByteRecord::new();
+        splitter.read_byte_record(&mut values)?;
+        Ok(Self { lines, dialect, splitter, values, reread_bytes: 0 })
+    }
+
+    fn next_row(&mut self) -> io::Result<Option<Row>> {
+        let Some(first) = self.lines.next_line()? else { return Ok(None) };
+        if let Some(fault) = first.fault {
+            return Ok(Some(self.refused(&first, fault)));
+        }
+        let mut scan = Scan::of(&first.bytes, self.dialect.separator);
+        let mut further = Vec::new();
+        let bytes_max = if self.reread_bytes < REREAD_BYTES_MAX { LINE_BYTES_MAX } else { 0 };
+        while scan.state == State::Quoted && !scan.is_broken && scan.record.len() < bytes_max {
+            let Some(line) = self.lines.next_line()? else { break };
+            scan.feed(b"\n");
+            scan.feed(&line.bytes);
+            scan.is_broken |= line.fault.is_some();
+            further.push(line);
+        }
+        let is_piece = first.is_doubtful && scan.values < self.dialect.width;
+        if scan.is_whole() && !is_piece && !self.has_swallowed_rows(&first, &further, &scan) {
+            let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
+            return Ok(Some(Row { line: first.number, is_unterminated, ..self.split(scan)? }));
+        }
+        // If a later quote closes this one, nothing tells rows from the lines of a text, so none of them is read.
+        let fault = scan.is_whole().then_some(Fault::OpenQuote);
+        self.reread_bytes += scan.record.len() - scan.record.len().min(first.bytes.len());
+        let doubtful = |line: Line| Line { is_doubtful: true, fault: line.fault.or(fault), ..line };
+        self.lines.put_back(further.into_iter().map(doubtful));
+        Ok(Some(self.refused(&first, Fault::OpenQuote)))
+    }
+
+    /// Whether a record of several lines is more likely several rows, with two stray quotes.
+    fn has_swallowed_rows(&self, first: &Line, further: &[Line], scan: &Scan) -> bool {
+        let width = self.dialect.width;
+        let Some(first_count) = further.first().map(|_| self.dialect.count_values(&first.bytes)) else { return false };
+        let is_row = |line: &Line| {
+            let count = self.dialect.count_values(&line.bytes);
+            count == width || (count > width && count == first_count)
+        };
+        (first_count >= width || scan.values < width) && further.iter().any(is_row)
+    }
+
+    fn split(&mut self, scan: Scan) -> io::Result<Row> {
+        let mut row = self.split_once(scan)?;
+        // Excel opens a file with another separator as one column, and saves each line in quotes.
+        if let [line] = &row.cells[..] {
+            let inner = Scan::of(line.as_bytes(), self.dialect.separator);
+            if inner.values >= self.dialect.width.max(2)
+                && self.dialect.width > 1
+                && inner.is_whole()
+                && !line.contains('\n')
+            {
+                row.cells = self.split_once(inner)?.cells;
+            }
+        }
+        Ok(row)
+    }
+
+    fn split_once(&mut self, scan: Scan) -> io::Result<Row> {
+        if scan.record.is_empty() {
+            return Ok(Row::default());
+        }
+        let fault = match std::str::from_utf8(&scan.record) {
+            Err(error) => Some(Fault::NotUtf8 { at: error.valid_up_to() }),
+            Ok(_) => (scan.values > COLUMNS_MAX).then_some(Fault::ExtraValues),
+        };
+        self.splitter.get_mut().extend(scan.record.iter().chain(b"\n"));
+        self.splitter.read_byte_record(&mut self.values)?;
+        Ok(Row { cells: texts(self.values.iter()), fault, ..Row::default() })
+    }
+
+    /// The line with its quotes as plain characters, for the file of refused rows.
+    fn refused(&self, line: &Line, fault: Fault) -> Row {
+        let cells = texts(line.bytes.split(|byte| *byte == self.dialect.separator));
+        Row { line: line.number, cells, fault: Some(fault), is_unterminated: false }
+    }
+}
+
+fn texts<'a>(values: impl Iterator<Item = &'a [u8]>) -> Vec<String> {
+    values.take(COLUMNS_MAX).map(|value| String::from_utf8_lossy(value).into_owned()).collect()
+}

@@ -1,0 +1,142 @@
+//! The FHIR documents of rows. Their keys are in a fixed order, and they have nothing that is empty.
+
+use super::cells;
+use super::fields::Fields;
+use crate::fault::{Fault, Problem};
+use crate::item::{Attachment, Item, Location, Mention, Moment, Owner, Phase, Who};
+use bytes::Bytes;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+/// The extension that holds a column which FHIR has no field for.
+const COLUMN_URL: &str = "urn:plantao:column";
+pub(super) const CPF_SYSTEM: &str = "https://saude.gov.br/fhir/sid/cpf";
+
+/// Values with the titles of their columns, sorted by title.
+#[derive(Default)]
+pub(super) struct Kept(Vec<(String, String)>);
+
+impl Kept {
+    pub(super) fn add(&mut self, label: &str, value: String) {
+        let pair = (label.to_owned(), value);
+        let at = self.0.partition_point(|other| *other < pair);
+        self.0.insert(at, pair);
+    }
+
+    pub(super) fn lines(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(label, value)| format!("{label}: {value}"))
+    }
+
+    /// Adds the values to a document as its last field. Building them as JSON values would take most of a row's time.
+    pub(super) fn append_to(&self, document: &Bytes) -> Bytes {
+        let Some(open) = document.strip_suffix(b"}").filter(|_| !self.0.is_empty()) else { return document.clone() };
+        let extension = |(label, value): &(String, String)| {
+            let [label, value] = [label, value].map(|text| serde_json::to_string(text).unwrap_or_default());
+            let parts = format!(r#"{{"url":"title","valueString":{label}}},{{"url":"value","valueString":{value}}}"#);
+            format!(r#"{{"url":"{COLUMN_URL}","extension":[{parts}]}}"#)
+        };
+        let extensions = self.0.iter().map(extension).collect::<Vec<_>>().join(",");
+        [open, br#","extension":["#, extensions.as_bytes(), b"]}"].concat().into()
+    }
+
+    /// For a record, whose notes the page shows.
+    pub(super) fn notes(&self) -> Value {
+        self.lines().map(|line| json!({ "text": line })).collect()
+    }
+}
+
+pub(super) fn to_bytes(mut resource: Value) -> Bytes {
+    drop_empty(&mut resource);
+    resource.sort_all_objects();
+    serde_json::to_vec(&resource).unwrap_or_default().into()
+}
+
+/// Removes what is empty from a value, and says whether anything is left.
+fn drop_empty(value: &mut Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::String(text) => !text.is_empty(),
+        Value::Array(all) => {
+            all.retain_mut(drop_empty);
+            !all.is_empty()
+        }
+        Value::Object(fields) => {
+            fields.retain(|_, value| drop_empty(value));
+            !fields.is_empty()
+        }
+        Value::Bool(_) | Value::Number(_) => true,
+    }
+}
+
+/// A resource with the kept values. If they make it too large, they become the text of an attachment instead.
+pub(super) fn with_kept(resource: Value, kept: &Kept, bytes_max: usize) -> Result<(Bytes, Option<String>), Problem> {
+    let bare = to_bytes(resource);
+    let whole = kept.append_to(&bare);
+    if whole.len() <= bytes_max {
+        return Ok((whole, None));
+    }
+    if bare.len() > bytes_max {
+        return Err(Fault::DocumentTooLarge { bytes: bare.len(), max: bytes_max }.into());
+    }
+    Ok((bare, Some(kept.lines().collect::<Vec<_>>().join("\n"))))
+}
+
+/// A file of a patient about which nothing else is known.
+pub(super) fn attachment(owner: Owner, location: Location) -> Attachment {
+    Attachment {
+        id: String::new(),
+        owner,
+        location,
+        kind: String::new(),
+        date: None,
+        bytes: None,
+        sha256: None,
+        is_document: false,
+        visit: String::new(),
+        consent: String::new(),
+        name: String::new(),
+        remarks: String::new(),
+    }
+}
+
+/// Gives a text that is too large for a document as a file of the patient.
+pub(super) fn attach_text(fields: &mut Fields, who: &Who, name: &str, date: Option<Moment>, text: String) {
+    let plain = attachment(Owner::Patient(who.clone()), Location::Inline(text.into()));
+    let attachment = Attachment { date, is_document: true, name: format!("{name}.txt"), ..plain };
+    fields.give(Phase::Images, Ok(Item::Attachment(attachment)));
+}
+
+/// A reference to the patient. It has only the best thing that identifies them, so a corrected name leaves a record unchanged.
+pub(super) fn subject(who: &Who) -> Value {
+    if !who.id.is_empty() {
+        json!({ "identifier": { "value": who.id } })
+    } else if !who.cpf.is_empty() {
+        json!({ "identifier": { "system": CPF_SYSTEM, "value": who.cpf } })
+    } else {
+        json!({ "display": format!("{} {}", who.name, who.birth_date).trim_end() })
+    }
+}
+
+/// A reference to a professional, a room or a unit.
+pub(super) fn reference(mention: Option<&Mention>) -> Value {
+    match mention {
+        Some(Mention::Named { code, name }) if name.is_empty() => json!({ "display": format!("código {code}") }),
+        Some(Mention::Named { code, name }) => json!({ "display": name, "identifier": { "value": code } }),
+        Some(Mention::Id(_)) | None => Value::Null,
+    }
+}
+
+/// A `dateTime` of FHIR. It can have a time only with an offset, which a table rarely gives.
+pub(super) fn date_time(moment: Moment) -> String {
+    match moment {
+        Moment::Local(clock) => clock.date().to_string(),
+        Moment::Instant(_) => moment_text(moment),
+    }
+}
+
+pub(super) fn moment_text(moment: Moment) -> String {
+    match moment {
+        Moment::Local(clock) => cells::local_text(clock),
+        Moment::Instant(ms) => Timestamp::from_millisecond(ms).map(|instant| instant.to_string()).unwrap_or_default(),
+    }
+}

@@ -1,0 +1,292 @@
+//! The values of one row, by meaning. A reader takes the values that it understands, and all others are kept in the document, so
+//! nothing is lost by being forgotten.
+
+use super::document::Kept;
+use super::header::is_code;
+use super::rows::Row;
+use super::titles::Detail;
+use super::{FindFile, Table, cells};
+use crate::fault::{Fault, Problem};
+use crate::item::{Entry, Item, Mention, Moment, Phase, Place, Who};
+use crate::outline::{Meaning, TableKind};
+use crate::values::{self, DateOrder, NAME_CHARS_MAX};
+
+pub(super) const ID_BYTES_MAX: usize = 64;
+
+/// A value that is not empty.
+#[derive(Clone)]
+pub(super) struct Field {
+    pub(super) column: usize,
+    pub(super) text: String,
+}
+
+impl Field {
+    pub(super) fn problem(&self, fault: Fault) -> Problem {
+        Problem { fault, column: u16::try_from(self.column).ok() }
+    }
+}
+
+/// A row while it is read, and the entries that it has given.
+pub(super) struct Fields<'a> {
+    pub(super) table: &'a Table,
+    pub(super) row: &'a Row,
+    pub(super) find_file: FindFile<'a>,
+    place: Place,
+    /// One for each column. A value that was taken is empty.
+    values: Vec<String>,
+    /// They go with the next entry.
+    set_aside: Vec<Problem>,
+    entries: Vec<(Phase, Entry)>,
+}
+
+impl<'a> Fields<'a> {
+    pub(super) fn new(table: &'a Table, row: &'a Row, place: Place, find_file: FindFile<'a>) -> Result<Self, Problem> {
+        if let Some(fault) = row.fault {
+            return Err(fault.into());
+        }
+        let (mut values, mut set_aside) = (Vec::with_capacity(table.headings.len()), Vec::new());
+        for (column, heading) in table.headings.iter().enumerate() {
+            let cell = row.cells.get(column).filter(|_| !heading.is_ours);
+            let mut value = cell.map(|cell| cells::clean(cell)).unwrap_or_default();
+            if cells::is_error(&value) {
+                let problem = Problem { fault: Fault::CellError, column: u16::try_from(column).ok() };
+                match heading.meaning() {
+                    Some(meaning) if is_essential(meaning, table.kind) => return Err(problem),
+                    // An answer that cannot be read is not the same as none.
+                    Some(Meaning::ImageConsent) => {}
+                    _ => value.clear(),
+                }
+                set_aside.push(problem);
+            }
+            values.push(value);
+        }
+        Ok(Self { table, row, find_file, place, values, set_aside, entries: Vec::new() })
+    }
+
+    pub(super) fn date_order(&self) -> DateOrder {
+        self.table.corrections.date_order()
+    }
+
+    fn take_if(&mut self, meaning: Meaning, is_wanted: impl Fn(Detail) -> bool) -> Option<Field> {
+        let fits = |at: &usize| {
+            let sense = self.table.headings[*at].sense;
+            !self.values[*at].is_empty() && sense.is_some_and(|it| it.meaning == meaning && is_wanted(it.detail))
+        };
+        let column = self.table.ranked.iter().copied().find(fits)?;
+        Some(Field { column, text: std::mem::take(&mut self.values[column]) })
+    }
+
+    /// The best value of this meaning.
+    pub(super) fn take(&mut self, meaning: Meaning) -> Option<Field> {
+        self.take_exactly(meaning, Detail::Plain).or_else(|| self.take_exactly(meaning, Detail::Weak))
+    }
+
+    pub(super) fn take_exactly(&mut self, meaning: Meaning, detail: Detail) -> Option<Field> {
+        self.take_if(meaning, |other| other == detail)
+    }
+
+    pub(super) fn take_all(&mut self, meaning: Meaning) -> Vec<Field> {
+        std::iter::from_fn(|| self.take_if(meaning, |_| true)).collect()
+    }
+
+    /// The best value as one line; empty if there is none.
+    pub(super) fn take_line(&mut self, meaning: Meaning, chars_max: usize) -> String {
+        self.take(meaning).map(|field| tidy(&field.text, chars_max)).unwrap_or_default()
+    }
+
+    /// Puts a value back, for the document.
+    pub(super) fn keep(&mut self, field: Field) {
+        self.values[field.column] = field.text;
+    }
+
+    pub(super) fn set_aside(&mut self, field: Field, fault: Fault) {
+        self.set_aside.push(field.problem(fault));
+        self.keep(field);
+    }
+
+    /// The fault, in the column that should have had a value.
+    pub(super) fn missing(&self, meanings: &[Meaning], field: &'static str) -> Problem {
+        let column_of = |meaning: &Meaning| self.table.headings.iter().position(|it| it.meaning() == Some(*meaning));
+        let column = meanings.iter().find_map(column_of).and_then(|at| u16::try_from(at).ok());
+        Problem { fault: Fault::Missing { field }, column }
+    }
+
+    pub(super) fn missing_patient(&self) -> Problem {
+        self.missing(&[Meaning::Name, Meaning::PatientId, Meaning::Cpf], "patient")
+    }
+
+    /// Takes all values that are left and whose meaning is wanted.
+    pub(super) fn take_rest(&mut self, is_wanted: impl Fn(Option<Meaning>) -> bool) -> Kept {
+        let (mut kept, order) = (Kept::default(), self.date_order());
+        for (heading, value) in self.table.headings.iter().zip(&mut self.values) {
+            if value.is_empty() || !is_wanted(heading.meaning()) {
+                continue;
+            }
+            let value = std::mem::take(value);
+            // A year of two digits stays as it is written, because its century would be a guess.
+            let has_full_year = || value.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() >= 4);
+            match (heading.names_date() && has_full_year()).then(|| values::moment(&value, order)).flatten() {
+                Some(Moment::Local(clock)) => kept.add(&heading.label, cells::local_text(clock)),
+                _ => kept.add(&heading.label, cells::canonical(&value, order)),
+            }
+        }
+        kept
+    }
+
+    pub(super) fn take_id(&mut self, meaning: Meaning) -> Result<String, Problem> {
+        self.take(meaning).map_or(Ok(String::new()), |field| self.id_of(&field))
+    }
+
+    pub(super) fn id_of(&self, field: &Field) -> Result<String, Problem> {
+        // A program that took the id for a number writes "12.0" or "1.042". Beside a digest, those are ids of FHIR.
+        let number = cells::whole_number(field.text.strip_suffix(".0").unwrap_or(&field.text));
+        let number = number.filter(|_| !self.table.has_titles(&["sha256"]));
+        let id = values::line(number.as_deref().unwrap_or(&field.text), ID_BYTES_MAX + 1);
+        if id.len() > ID_BYTES_MAX || cells::is_rounded(&id) { Err(field.problem(Fault::BadId)) } else { Ok(id) }
+    }
+
+    /// The full name, also from several columns.
+    pub(super) fn take_name(&mut self) -> String {
+        let mut name = self.take_line(Meaning::Name, NAME_CHARS_MAX);
+        let rest = [Detail::MiddleName, Detail::LastName].map(|detail| self.take_exactly(Meaning::Name, detail));
+        let first = format!(" {} ", values::key(&name));
+        for part in rest.into_iter().flatten() {
+            // "Nome" may be the full name already.
+            if !first.trim().contains(' ') || !first.contains(&format!(" {} ", values::key(&part.text))) {
+                name = format!("{name} {}", part.text);
+            }
+        }
+        tidy(&name, NAME_CHARS_MAX)
+    }
+
+    /// A value that `read` understands. Another one is set aside.
+    pub(super) fn take_checked(&mut self, meaning: Meaning, read: impl Fn(&str) -> Result<String, Fault>) -> String {
+        let Some(field) = self.take(meaning) else { return String::new() };
+        read(&field.text).unwrap_or_else(|fault| {
+            self.set_aside(field, fault);
+            String::new()
+        })
+    }
+
+    pub(super) fn take_birth_date(&mut self) -> String {
+        let order = self.date_order();
+        self.take_checked(Meaning::BirthDate, |text| values::birth_date(text, order))
+    }
+
+    /// The numbers of all columns. A cell that says more than its number is kept too.
+    pub(super) fn take_phones(&mut self) -> Vec<String> {
+        let mut phones = Vec::new();
+        for field in self.take_all(Meaning::Phone) {
+            let is_rounded = cells::is_rounded(&field.text);
+            let (numbers, fault) =
+                if is_rounded { (Vec::new(), Some(Fault::BadPhone)) } else { values::phones(&field.text) };
+            match fault {
+                Some(fault) => self.set_aside(field, fault),
+                None if field.text.contains(char::is_alphabetic) => self.keep(field),
+                None => {}
+            }
+            for number in numbers {
+                if phones.len() < values::PHONES_MAX && !phones.contains(&number) {
+                    phones.push(number);
+                }
+            }
+        }
+        phones
+    }
+
+    /// Whom a row of an agenda, a chart or a list of files is about. `None` if it names nobody.
+    pub(super) fn take_who(&mut self) -> Result<Option<Who>, Problem> {
+        let mut who = Who { id: self.take_id(Meaning::PatientId)?, name: self.take_name(), ..Who::default() };
+        if let Some(chart) = self.take_exactly(Meaning::PatientId, Detail::Chart) {
+            if who.id.is_empty() {
+                who.id = self.id_of(&chart)?;
+                who.alias = chart_alias(&who.id);
+            } else {
+                self.keep(chart);
+            }
+        }
+        let faults_before = self.set_aside.len();
+        who.cpf = self.take_checked(Meaning::Cpf, values::cpf);
+        let has_bad_cpf = self.set_aside.len() > faults_before;
+        who.birth_date = self.take_birth_date();
+        split_name(&mut who);
+        match who.id.is_empty() && who.name.is_empty() && who.cpf.is_empty() {
+            true if has_bad_cpf => Err(self.missing_patient()),
+            true => Ok(None),
+            false => Ok(Some(who)),
+        }
+    }
+
+    pub(super) fn take_mention(&mut self, meaning: Meaning) -> Option<Mention> {
+        let name = self.take_line(meaning, NAME_CHARS_MAX);
+        (!name.is_empty()).then(|| Mention::Named { code: String::new(), name })
+    }
+
+    pub(super) fn take_practitioner(&mut self) -> Result<Option<Mention>, Problem> {
+        let mut code = self.take_id(Meaning::PractitionerId)?;
+        let mut name = self.take_line(Meaning::Practitioner, NAME_CHARS_MAX);
+        if code.is_empty() && cells::is_digits(&name) && name.len() <= ID_BYTES_MAX {
+            code = std::mem::take(&mut name);
+        }
+        Ok((!code.is_empty() || !name.is_empty()).then_some(Mention::Named { code, name }))
+    }
+
+    /// Whether the source has deleted or cancelled the row.
+    pub(super) fn take_is_deleted(&mut self) -> bool {
+        let mut is_deleted = self.take_exactly(Meaning::Status, Detail::Active).is_some_and(|it| it.text != "1");
+        while let Some(field) = self.take_exactly(Meaning::Status, Detail::Deleted) {
+            // Some programs write the day of the deletion.
+            is_deleted |=
+                cells::flag(&field.text).unwrap_or_else(|| values::date(&field.text, self.date_order()).is_some());
+        }
+        is_deleted
+    }
+
+    pub(super) fn give(&mut self, phase: Phase, item: Result<Item, Problem>) {
+        let set_aside = std::mem::take(&mut self.set_aside);
+        self.entries.push((phase, Entry { place: self.place, item, set_aside }));
+    }
+
+    pub(super) fn into_entries(self) -> Vec<(Phase, Entry)> {
+        self.entries
+    }
+}
+
+/// Whether a row would say something else without this value.
+fn is_essential(meaning: Meaning, kind: TableKind) -> bool {
+    use Meaning::*;
+    match meaning {
+        Id | PatientId | Name | Unit | File | Sha256 | ConsentId => true,
+        Cpf | Text => kind != TableKind::Patients,
+        Date | Start | End | Duration | Status | Block | Practitioner | PractitionerId => kind == TableKind::Agenda,
+        _ => false,
+    }
+}
+
+/// One line, with one blank between its words.
+pub(super) fn tidy(text: &str, chars_max: usize) -> String {
+    values::line(&text.split_whitespace().collect::<Vec<_>>().join(" "), chars_max)
+}
+
+/// How other tables refer to a patient by the number of the chart.
+pub(super) fn chart_alias(number: &str) -> String {
+    format!("chart|{number}")
+}
+
+/// A column "Paciente" may hold a CPF, an id, or "12 - Ana Souza".
+fn split_name(who: &mut Who) {
+    if is_code(&who.name) {
+        match values::cpf(&who.name) {
+            Ok(cpf) if who.cpf.is_empty() && who.name.contains('-') => who.cpf = cpf,
+            _ if who.id.is_empty() && who.name.len() <= ID_BYTES_MAX => who.id = who.name.clone(),
+            _ => return,
+        }
+        who.name.clear();
+    } else if let Some((id, name)) = who.name.split_once(" - ")
+        && cells::is_digits(id)
+        && id.len() <= ID_BYTES_MAX
+        && (who.id.is_empty() || who.id == id)
+    {
+        (who.id, who.name) = (id.to_owned(), name.to_owned());
+    }
+}

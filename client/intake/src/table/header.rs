@@ -1,0 +1,239 @@
+//! Finds the header among the first rows, and gives each column its meaning.
+
+use super::cells;
+use super::corrections::Section;
+use super::refused;
+use super::rows::Row;
+use super::titles::{self, Detail, Sense};
+use crate::outline::{Meaning, TableKind};
+use crate::values::{self, key};
+
+const TITLE_CHARS_MAX: usize = 80;
+
+/// A column of a table.
+#[derive(Clone, Debug)]
+pub(super) struct Heading {
+    pub(super) title: String,
+    /// The [`key`] of the title.
+    pub(super) key: String,
+    /// The title in documents.
+    pub(super) label: String,
+    pub(super) sense: Option<Sense>,
+    /// A file of refused rows has added it.
+    pub(super) is_ours: bool,
+}
+
+impl Heading {
+    pub(super) fn new(cell: &str) -> Self {
+        let title = values::line(&cells::clean(cell), TITLE_CHARS_MAX);
+        let is_ours = refused::TITLES.iter().any(|ours| key(ours) == key(&title));
+        Self { key: key(&title), label: titles::label(&title), title, sense: None, is_ours }
+    }
+
+    pub(super) fn meaning(&self) -> Option<Meaning> {
+        self.sense.map(|sense| sense.meaning)
+    }
+
+    /// Whether the title announces dates, as "Data de cadastro" does.
+    pub(super) fn names_date(&self) -> bool {
+        self.key.split(' ').any(|word| matches!(word, "data" | "date" | "dt"))
+    }
+
+    pub(super) fn is(&self, meaning: Meaning, detail: Detail) -> bool {
+        self.sense.is_some_and(|sense| (sense.meaning, sense.detail) == (meaning, detail))
+    }
+}
+
+/// How much a row looks like a header.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Likeness {
+    known: usize,
+    filled: usize,
+}
+
+impl Likeness {
+    pub(super) fn of(row: &Row, corrections: &Section) -> Self {
+        let is_known = |cell: &&str| titles::is_known(cell.trim()) || corrections.knows(cell);
+        let (known, filled) = (row.filled().filter(is_known).count(), row.filled().count());
+        // One familiar word beside a date or a number is a value, or a line like "Data: 24/11/2026".
+        let has_value = row.filled().any(|cell| !cell.contains(char::is_alphabetic));
+        Self { known: if known == 1 && has_value { 0 } else { known }, filled }
+    }
+
+    /// Whether most of its cells are titles.
+    pub(super) fn is_certain(self) -> bool {
+        self.known >= 2 && self.known * 2 > self.filled
+    }
+}
+
+/// The index of the header. Without any known title it is the first of the widest rows.
+pub(super) fn find(rows: &[Row], corrections: &Section) -> Option<usize> {
+    let mut best: Option<(usize, Likeness)> = None;
+    for (at, row) in rows.iter().enumerate() {
+        let likeness = Likeness::of(row, corrections);
+        // In a list of names, "Pacientes" may stand above "Nome".
+        let is_below_title = |above| likeness.known == 1 && likeness.filled == 1 && at == above + 1;
+        if best.is_none_or(|(above, other)| likeness > other || (likeness == other && is_below_title(above))) {
+            best = Some((at, likeness));
+        }
+        if likeness.is_certain() || likeness.known >= 4 {
+            break;
+        }
+    }
+    let (at, likeness) = best?;
+    (likeness.known > 0 || likeness.filled > 1 || corrections.kind.is_some()).then_some(at)
+}
+
+/// Whether the row is the header once more, as reports print it on each page.
+pub(super) fn is_repeated(headings: &[Heading], row: &Row) -> bool {
+    let titled = || headings.iter().enumerate().filter(|(_, heading)| !heading.key.is_empty() && !heading.is_ours);
+    titled().next().is_some()
+        && titled().all(|(at, heading)| row.cells.get(at).is_some_and(|cell| key(cell) == heading.key))
+}
+
+/// The columns with the meanings that they have in a table of one kind.
+pub(super) struct Matching {
+    pub(super) headings: Vec<Heading>,
+}
+
+impl Matching {
+    /// `samples` are the first rows below the header.
+    pub(super) fn new(kind: TableKind, headings: &[Heading], samples: &[Row], corrections: &Section) -> Self {
+        let mut matching = Self { headings: headings.to_vec() };
+        for (at, heading) in matching.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_ours) {
+            heading.sense = sense_of(heading, &values_at(at, samples), kind);
+        }
+        if kind == TableKind::Files {
+            matching.tell_file_name_from_patient();
+        }
+        let corrected = matching.correct(kind, corrections);
+        matching.drop_rivals(&corrected);
+        if kind == TableKind::Patients && !matching.has_visits() {
+            matching.drop_visits(&corrected);
+        }
+        matching
+    }
+
+    pub(super) fn has(&self, meaning: Meaning) -> bool {
+        self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
+    }
+
+    pub(super) fn has_exactly(&self, meaning: Meaning, detail: Detail) -> bool {
+        self.headings.iter().any(|heading| heading.is(meaning, detail))
+    }
+
+    pub(super) fn count(&self, meanings: &[Meaning]) -> usize {
+        meanings.iter().filter(|meaning| self.has(**meaning)).count()
+    }
+
+    pub(super) fn has_patient(&self) -> bool {
+        self.count(&[Meaning::PatientId, Meaning::Name, Meaning::Cpf]) > 0
+    }
+
+    /// Whether a table of patients has a row for each visit.
+    pub(super) fn has_visits(&self) -> bool {
+        self.has_exactly(Meaning::Date, Detail::Plain)
+            || (self.has_exactly(Meaning::Date, Detail::Weak) && self.count(&[Meaning::Service, Meaning::Text]) > 0)
+    }
+
+    /// The values that the samples have in the first column of this meaning.
+    pub(super) fn values(&self, meaning: Meaning, samples: &[Row]) -> Vec<String> {
+        let at = self.headings.iter().position(|heading| heading.meaning() == Some(meaning));
+        at.map(|at| values_at(at, samples)).unwrap_or_default()
+    }
+
+    /// Beside a column that names the patient, a bare "name" is that of the file.
+    fn tell_file_name_from_patient(&mut self) {
+        let is_patients = |heading: &Heading| {
+            matches!(heading.meaning(), Some(Meaning::PatientId | Meaning::Name))
+                && titles::names_patient(&heading.title)
+        };
+        if self.headings.iter().any(is_patients) {
+            for heading in self.headings.iter_mut().filter(|heading| heading.key == "name" || heading.key == "nome") {
+                heading.sense = Some(Sense { meaning: Meaning::FileName, detail: Detail::Plain, rank: 0 });
+            }
+        }
+    }
+
+    /// Applies the corrections, and says for each column whether it has one.
+    fn correct(&mut self, kind: TableKind, corrections: &Section) -> Vec<bool> {
+        let correct = |(at, heading): (usize, &mut Heading)| {
+            let Some(meaning) = corrections.meaning(at, &heading.title).filter(|_| !heading.is_ours) else {
+                return false;
+            };
+            if meaning != heading.meaning() {
+                let meaning = meaning.filter(|meaning| Meaning::of(kind).contains(meaning));
+                heading.sense = meaning.map(|meaning| Sense { meaning, detail: Detail::Plain, rank: 0 });
+            }
+            true
+        };
+        self.headings.iter_mut().enumerate().map(correct).collect()
+    }
+
+    /// In a plain table of patients, "Data" and "Dentista" belong to the registration.
+    fn drop_visits(&mut self, corrected: &[bool]) {
+        use Meaning::*;
+        for (heading, _) in self.headings.iter_mut().zip(corrected).filter(|(_, is_corrected)| !**is_corrected) {
+            if heading.is(Date, Detail::Weak)
+                || matches!(heading.meaning(), Some(Start | Service | Practitioner | PractitionerId))
+            {
+                heading.sense = None;
+            }
+        }
+    }
+
+    /// Leaves each meaning to its best column.
+    fn drop_rivals(&mut self, corrected: &[bool]) {
+        let mut order: Vec<usize> = (0..self.headings.len()).collect();
+        order.sort_by_key(|at| (!corrected[*at], self.headings[*at].sense.map(|sense| sense.rank)));
+        let mut taken = Vec::new();
+        for at in order {
+            let Some(Sense { meaning, detail, .. }) = self.headings[at].sense else { continue };
+            if taken.contains(&(meaning, detail)) {
+                self.headings[at].sense = None;
+            } else if !meaning.is_repeatable() && detail != Detail::Deleted {
+                taken.push((meaning, detail));
+            }
+        }
+    }
+}
+
+/// What the title means. Some titles mean several things, and only the first values tell which.
+fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<Sense> {
+    let most_are = |test: fn(&str) -> bool| values.iter().filter(|value| test(value)).count() * 2 > values.len();
+    let is_cpf = |value: &str| values::cpf(value).is_ok_and(|cpf| !cpf.is_empty());
+    let by_title = titles::sense(&heading.title, kind);
+    let is_bare_patient = titles::PATIENT_WORDS.contains(&heading.key.as_str());
+    let meaning = match by_title.map(|sense| sense.meaning) {
+        _ if (is_bare_patient || heading.key == "documento" || heading.key == "document") && most_are(is_cpf) => {
+            Meaning::Cpf
+        }
+        Some(Meaning::Name) if is_bare_patient && most_are(is_code) => match kind {
+            TableKind::Patients => Meaning::Id,
+            _ => Meaning::PatientId,
+        },
+        // "Prontuário" is the chart's number, or its text.
+        Some(Meaning::PatientId) if heading.key == "prontuario" && most_are(|it| it.split(' ').count() > 2) => {
+            Meaning::Text
+        }
+        // "Contato" may be a person, and "Dia" the day of the week.
+        Some(Meaning::Phone) if by_title?.detail == Detail::Weak && most_are(has_no_digit) => return None,
+        Some(Meaning::Date) if most_are(has_no_digit) => return None,
+        _ => return by_title,
+    };
+    Meaning::of(kind).contains(&meaning).then_some(Sense { meaning, detail: Detail::Plain, rank: usize::MAX })
+}
+
+fn has_no_digit(text: &str) -> bool {
+    !text.contains(|c: char| c.is_ascii_digit())
+}
+
+fn values_at(at: usize, samples: &[Row]) -> Vec<String> {
+    let values = samples.iter().filter_map(|row| row.cells.get(at)).map(|cell| cells::clean(cell));
+    values.filter(|value| !value.is_empty()).collect()
+}
+
+/// Whether a text is an id rather than a name.
+pub(super) fn is_code(text: &str) -> bool {
+    !has_no_digit(text) && !text.contains(' ')
+}

@@ -1,0 +1,214 @@
+//! Tells from its columns what the rows of a table are. The name of the file or sheet decides only between kinds that fit.
+
+use super::corrections::Section;
+use super::header::{Heading, Matching};
+use super::rows::Row;
+use super::titles::{self, Detail};
+use crate::fault::Fault;
+use crate::item::Moment;
+use crate::outline::Meaning::*;
+use crate::outline::TableKind;
+use crate::values::{self, key};
+use jiff::civil::Time;
+
+/// What the name of a file or a sheet suggests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Hint {
+    Kind(TableKind),
+    /// Finances or stock.
+    Trade,
+    /// Another list of names.
+    Other,
+}
+
+/// How the words of a name begin. The first line that fits counts.
+#[rustfmt::skip]
+const HINTS: [(Hint, &str); 7] = [
+    (Hint::Trade, "financ caixa contas pagamento recebimento despesa fatur orcamento estoque produto fornecedor venda comiss bill \
+                   invoice payment stock inventory product supplier budget"),
+    (Hint::Kind(TableKind::Agenda), "agend consultas horario marcac appointment schedul booking calendar"),
+    (Hint::Kind(TableKind::Records), "prontuario evoluc anamnes historico alergia allerg record ehr notes"),
+    (Hint::Kind(TableKind::Files), "anexo arquivos image foto document attachment photo files"),
+    (Hint::Kind(TableKind::Patients), "paciente cliente patient client"),
+    (Hint::Kind(TableKind::Practitioners), "profission medicos dentist practitioner physician doctors provider"),
+    (Hint::Other, "convenio plano procedimentos servicos salas locais unidades usuario funcionario colaborador medicamento \
+                   categoria cidades status users employee staff rooms services insurance"),
+];
+/// Words in the titles of finances and stock. A list of visits may have a price too.
+const PRICE_WORDS: &str = "valor preco amount price";
+const FINANCE_WORDS: &str =
+    "custo saldo vencimento pagamento parcela pago desconto credito debito cost balance payment paid";
+const STOCK_WORDS: &str = "quantidade qtd qtde estoque produto fornecedor sku quantity stock product supplier";
+/// Words in the titles of a list of professionals.
+const COUNCIL_WORDS: &str = "crm cro crp crefito coren conselho especialidade specialty";
+/// Words in the titles of a list of employees.
+const EMPLOYEE_WORDS: &str = "salario cargo admissao salary";
+
+fn hint(part_name: &str) -> Option<Hint> {
+    let file = part_name.rsplit('/').next().unwrap_or_default();
+    // The sheet comes before its workbook.
+    file.rsplit('#').map(key).find_map(|name| {
+        let fits = |starts: &str| starts.split(' ').any(|start| name.split(' ').any(|word| word.starts_with(start)));
+        HINTS.iter().find(|(_, starts)| fits(starts)).map(|(hint, _)| *hint)
+    })
+}
+
+/// The kind of a table, or why it has none: [`Fault::NoClinicalData`] or [`Fault::UnknownTable`].
+pub(super) fn of(
+    part_name: &str,
+    headings: &[Heading],
+    samples: &[Row],
+    corrections: &Section,
+) -> Result<TableKind, Fault> {
+    let [patients, practitioners, agenda, records, files] =
+        TableKind::ALL.map(|kind| Matching::new(kind, headings, samples, corrections));
+    let evidence = Evidence { hint: hint(part_name), headings, samples, patients, agenda, records };
+    if evidence.shows_files(&files) {
+        Ok(TableKind::Files)
+    } else if evidence.shows_agenda() {
+        Ok(TableKind::Agenda)
+    } else if evidence.shows_trade() {
+        Err(if evidence.is_surely_no_chart() { Fault::NoClinicalData } else { Fault::UnknownTable })
+    } else if practitioners.has(Name) && evidence.shows_practitioners() {
+        Ok(TableKind::Practitioners)
+    } else if evidence.shows_records() {
+        Ok(TableKind::Records)
+    } else if evidence.shows_patients() {
+        Ok(TableKind::Patients)
+    } else {
+        Err(Fault::UnknownTable)
+    }
+}
+
+/// The columns, read as each of the kinds.
+struct Evidence<'a> {
+    hint: Option<Hint>,
+    headings: &'a [Heading],
+    samples: &'a [Row],
+    patients: Matching,
+    agenda: Matching,
+    records: Matching,
+}
+
+impl Evidence<'_> {
+    fn is_named(&self, kind: TableKind) -> bool {
+        self.hint == Some(Hint::Kind(kind))
+    }
+
+    fn has_title_with(&self, words: &str) -> bool {
+        self.headings.iter().any(|it| it.key.split(' ').any(|word| words.split(' ').any(|known| known == word)))
+    }
+
+    fn names_patient(&self) -> bool {
+        self.headings.iter().any(|heading| titles::names_patient(&heading.title))
+    }
+
+    /// How many columns there are that only a registration needs.
+    fn contact_count(&self) -> usize {
+        self.patients.count(&[Phone, Email, Address, Sex, SocialName, ImageConsent])
+    }
+
+    fn has_clinical_text(&self) -> bool {
+        self.records.has_exactly(Text, Detail::Plain) || self.records.has_exactly(Text, Detail::Labelled)
+    }
+
+    fn shows_files(&self, files: &Matching) -> bool {
+        let paths = files.values(File, self.samples);
+        let has_paths = self.samples.is_empty() || paths.iter().any(|path| path.contains(['.', '/', '\\']));
+        let is_mainly_other = self.contact_count() > 0 || self.has_clinical_text() || self.agenda.has(Status);
+        let is_listed = files.has(Sha256) || self.is_named(TableKind::Files) || (has_paths && !is_mainly_other);
+        files.has(File) && files.has_patient() && is_listed && self.hint != Some(Hint::Trade)
+    }
+
+    fn shows_agenda(&self) -> bool {
+        let agenda = &self.agenda;
+        let has_clock = |meaning| {
+            agenda.values(meaning, self.samples).iter().any(|value| match values::moment(value, Default::default()) {
+                Some(Moment::Local(clock)) => clock.time() != Time::midnight(),
+                moment => moment.is_some() || value.contains(':') && !value.contains("00:00"),
+            })
+        };
+        let has_time = agenda.has(Start) || has_clock(Date);
+        let planning_count = agenda.count(&[Practitioner, PractitionerId, Room, End, Duration, Block]);
+        match self.hint {
+            _ if !agenda.has_patient() => false,
+            Some(Hint::Kind(TableKind::Agenda)) => has_time || (agenda.has(Date) && !self.has_clinical_text()),
+            _ if !has_time || self.has_clinical_text() => false,
+            Some(Hint::Trade) => false,
+            Some(Hint::Kind(TableKind::Records)) if self.records.has(Text) => false,
+            Some(Hint::Kind(TableKind::Patients) | Hint::Other) => {
+                planning_count > 0 || (agenda.has(Date) && agenda.has(Start) && self.contact_count() == 0)
+            }
+            _ if self.has_trade_title() => planning_count > 0 || agenda.has(Service),
+            // A form's timestamp or a date of entry does not make a list of patients an agenda.
+            _ => planning_count > 0 || (agenda.has(Date) && agenda.has(Start)) || self.contact_count() < 2,
+        }
+    }
+
+    fn has_trade_title(&self) -> bool {
+        [PRICE_WORDS, FINANCE_WORDS, STOCK_WORDS].iter().any(|words| self.has_title_with(words))
+    }
+
+    fn shows_trade(&self) -> bool {
+        let is_clinical = self.has_clinical_text() || self.patients.count(&[BirthDate, Allergies]) > 0;
+        let lists_visits = self.records.count(&[Date, Service]) == 2 && !self.has_title_with(FINANCE_WORDS);
+        match self.hint {
+            _ if is_clinical || !self.has_trade_title() => false,
+            Some(Hint::Trade) => true,
+            Some(Hint::Kind(TableKind::Patients | TableKind::Records | TableKind::Practitioners)) => false,
+            _ => !lists_visits,
+        }
+    }
+
+    /// Whether a table of finances or stock can be left out without a warning.
+    fn is_surely_no_chart(&self) -> bool {
+        let is_about_people = self.names_patient() || self.contact_count() + self.records.count(&[Cpf, Date]) > 0;
+        let is_stock = self.has_title_with(STOCK_WORDS) && !is_about_people;
+        let names_nobody = !self.records.has_patient() && !self.names_patient() && self.contact_count() == 0;
+        self.hint == Some(Hint::Trade) || is_stock || names_nobody
+    }
+
+    fn shows_practitioners(&self) -> bool {
+        let has_only_council = self.has_title_with(COUNCIL_WORDS) && !self.is_named(TableKind::Patients);
+        let is_about_others = self.names_patient()
+            || self.records.has(Date)
+            || (self.patients.has(Name) && self.agenda.has(Practitioner));
+        (self.is_named(TableKind::Practitioners) || has_only_council) && !is_about_others
+    }
+
+    fn shows_records(&self) -> bool {
+        let records = &self.records;
+        let is_chart = self.has_clinical_text() || self.is_named(TableKind::Records);
+        let is_registration =
+            self.contact_count() > 0 || self.is_named(TableKind::Patients) || (records.has(BirthDate) && !is_chart);
+        if !records.has_patient() || (is_registration && self.patients.has(Name)) || self.hint == Some(Hint::Trade) {
+            return false;
+        }
+        let has_content = records.count(&[Text, Service, Allergies]) > 0;
+        let is_dated_entry =
+            records.has(Date) && has_content && (self.names_patient() || records.has(Cpf) || self.hint.is_none());
+        let is_about_known = !self.patients.has(Name) || !records.has(BirthDate);
+        let is_undated_entry = is_about_known
+            && (self.has_clinical_text() || (records.has(Allergies) && !self.patients.has(Name) && !is_registration));
+        is_dated_entry || is_undated_entry || (has_content && self.is_named(TableKind::Records) && is_about_known)
+    }
+
+    fn shows_patients(&self) -> bool {
+        let patients = &self.patients;
+        if !patients.has(Name) {
+            return false;
+        }
+        if self.names_patient() || self.is_named(TableKind::Patients) {
+            return true;
+        }
+        if matches!(self.hint, Some(Hint::Trade | Hint::Other)) || self.has_title_with(EMPLOYEE_WORDS) {
+            return false;
+        }
+        let names = patients.values(Name, self.samples);
+        let is_full_name = |name: &&String| name.contains(' ') && !name.contains(|c: char| c.is_ascii_digit());
+        self.contact_count() + patients.count(&[Cpf, BirthDate, Insurance, Allergies, PatientId, Remarks]) > 0
+            || patients.has_exactly(Name, Detail::LastName)
+            || self.headings.iter().filter(|heading| !heading.is_ours).count() == 1
+            || names.iter().filter(is_full_name).count() * 2 > names.len()
+    }
+}

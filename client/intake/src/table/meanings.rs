@@ -1,0 +1,120 @@
+//! The names of meanings and kinds, and which meanings each kind of table has.
+
+use crate::outline::{Meaning, TableKind};
+use crate::values::key;
+use Meaning::*;
+
+/// In English and in Portuguese, in the order of the enum.
+const NAMES: [(Meaning, &str, &str); 35] = [
+    (Id, "id", "id"),
+    (PatientId, "patient_id", "id_do_paciente"),
+    (Name, "name", "nome"),
+    (SocialName, "social_name", "nome_social"),
+    (Cpf, "cpf", "cpf"),
+    (BirthDate, "birth_date", "nascimento"),
+    (Sex, "sex", "sexo"),
+    (Phone, "phone", "telefone"),
+    (Email, "email", "email"),
+    (Address, "address", "endereco"),
+    (Insurance, "insurance", "convenio"),
+    (Allergies, "allergies", "alergias"),
+    (ImageConsent, "image_consent", "consentimento_de_imagem"),
+    (Unit, "unit", "unidade"),
+    (PractitionerId, "practitioner_id", "id_do_profissional"),
+    (Practitioner, "practitioner", "profissional"),
+    (Room, "room", "sala"),
+    (Date, "date", "data"),
+    (Start, "start", "inicio"),
+    (End, "end", "fim"),
+    (Duration, "duration", "duracao"),
+    (Status, "status", "situacao"),
+    (Service, "service", "servico"),
+    (Block, "block", "bloqueio"),
+    (Title, "title", "titulo"),
+    (Text, "text", "texto"),
+    (Remarks, "remarks", "observacoes"),
+    (File, "file", "arquivo"),
+    (FileKind, "file_kind", "tipo_do_arquivo"),
+    (FileName, "file_name", "nome_do_arquivo"),
+    (MediaType, "media_type", "formato"),
+    (Bytes, "bytes", "bytes"),
+    (Sha256, "sha256", "sha256"),
+    (VisitId, "visit_id", "id_do_agendamento"),
+    (ConsentId, "consent_id", "id_do_consentimento"),
+];
+
+impl Meaning {
+    /// All, in order.
+    pub const ALL: [Self; NAMES.len()] = {
+        let mut all = [Id; NAMES.len()];
+        let mut at = 0;
+        while at < all.len() {
+            all[at] = NAMES[at].0;
+            at += 1;
+        }
+        all
+    };
+
+    /// Its English name, in snake case.
+    pub const fn name(self) -> &'static str {
+        NAMES[self as usize].1
+    }
+
+    pub(super) const fn portuguese_name(self) -> &'static str {
+        NAMES[self as usize].2
+    }
+
+    /// By its name in either language.
+    pub(super) fn named(name: &str) -> Option<Self> {
+        let name = key(name).replace(' ', "_");
+        Self::ALL.into_iter().find(|meaning| meaning.name() == name || meaning.portuguese_name() == name)
+    }
+
+    /// The meanings that a column can have in a table of this kind.
+    #[rustfmt::skip]
+    pub const fn of(kind: TableKind) -> &'static [Self] {
+        match kind {
+            TableKind::Patients => &[
+                Id, PatientId, Name, SocialName, Cpf, BirthDate, Sex, Phone, Email, Address, Insurance, Allergies, ImageConsent,
+                Unit, PractitionerId, Practitioner, Date, Start, Service, Text, Remarks,
+            ],
+            TableKind::Practitioners => &[Id, Name, Unit],
+            TableKind::Agenda => &[
+                Id, PatientId, Name, Cpf, BirthDate, Phone, Insurance, Unit, PractitionerId, Practitioner, Room, Date, Start, End,
+                Duration, Status, Service, Block, Text, Remarks,
+            ],
+            TableKind::Records => &[
+                Id, PatientId, Name, Cpf, BirthDate, Allergies, PractitionerId, Practitioner, Date, Start, Status, Service, Title,
+                Text,
+            ],
+            TableKind::Files => &[
+                Id, PatientId, Name, Cpf, BirthDate, Unit, Date, Start, Remarks, File, FileKind, FileName, MediaType, Bytes, Sha256,
+                VisitId, ConsentId,
+            ],
+        }
+    }
+
+    /// Whether several columns of a table can have it.
+    pub(super) const fn is_repeatable(self) -> bool {
+        matches!(self, Phone | Email | Allergies | Title | Text | Remarks)
+    }
+
+    /// Whether its values may be dates.
+    pub(super) const fn is_dated(self) -> bool {
+        matches!(self, BirthDate | Date | Start | End)
+    }
+}
+
+impl TableKind {
+    /// All, in order.
+    pub const ALL: [Self; 5] = [Self::Patients, Self::Practitioners, Self::Agenda, Self::Records, Self::Files];
+
+    /// Its English name.
+    pub const fn name(self) -> &'static str {
+        ["patients", "practitioners", "agenda", "records", "files"][self as usize]
+    }
+
+    pub(super) const fn portuguese_name(self) -> &'static str {
+        ["pacientes", "profissionais", "agenda", "prontuarios", "arquivos"][self as usize]
+    }
+}

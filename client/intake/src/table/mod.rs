@@ -1,0 +1,156 @@
+//! Tables: CSV files and the sheets of workbooks.
+//!
+//! ```text
+//! delimited ─┐         ┌► survey: header, titles, kind, corrections ─► Table
+//!            ├► rows ──┤
+//! workbook ──┘         └► Table::read: fields ─► people, agenda, charts, files ─► entries
+//! ```
+//! A document is the same, to the byte, whichever program saved the table: the importer takes equal bytes for "unchanged".
+
+mod agenda;
+mod cells;
+mod charts;
+mod corrections;
+mod delimited;
+mod document;
+mod fields;
+mod files;
+mod header;
+mod kind;
+mod meanings;
+mod packed;
+mod people;
+mod refused;
+mod rows;
+mod survey;
+#[cfg(test)]
+mod tests;
+mod times;
+mod titles;
+mod workbook;
+
+pub use cells::guard_cell;
+pub use corrections::{Corrections, CorrectionsError, CorrectionsFault};
+pub(crate) use delimited::csv;
+pub(crate) use rows::Rows;
+pub(crate) use survey::{Survey, survey};
+pub(crate) use workbook::Workbook;
+
+use crate::Sink;
+use crate::fault::Fault;
+use crate::item::{Entry, Phase, Place};
+use crate::outline::{Meaning, TableKind};
+use corrections::Section;
+use fields::Fields;
+use header::Heading;
+use rows::{Origin, Row};
+use std::collections::HashMap;
+use std::io;
+use std::ops::ControlFlow;
+
+/// The days between the two starting points from which spreadsheets count dates.
+const DAYS_FROM_1900_TO_1904: f64 = 1462.0;
+
+/// Gives the part that a path in a row means. The path has `/` between its names.
+pub(crate) type FindFile<'a> = &'a dyn Fn(&str) -> Result<u32, Fault>;
+
+/// A table whose rows can be read.
+#[derive(Clone, Debug)]
+pub(crate) struct Table {
+    kind: TableKind,
+    header_line: u32,
+    headings: Vec<Heading>,
+    /// The columns that have a meaning, in an order that does not depend on where they stand.
+    ranked: Vec<usize>,
+    corrections: Section,
+    /// It is a table of patients with a row for each visit.
+    has_visits: bool,
+}
+
+impl Table {
+    fn new(kind: TableKind, header_line: u32, headings: Vec<Heading>, corrections: Section, has_visits: bool) -> Self {
+        let mut ranked: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
+        ranked.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
+        Self { kind, header_line, headings, ranked, corrections, has_visits }
+    }
+
+    pub(crate) fn kind(&self) -> TableKind {
+        self.kind
+    }
+
+    fn has_titles(&self, keys: &[&str]) -> bool {
+        keys.iter().all(|key| self.headings.iter().any(|heading| heading.key == *key))
+    }
+
+    /// Hands the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
+    pub(crate) fn read(&self, part: u32, rows: &mut dyn Rows, files: FindFile, sink: Sink) -> io::Result<()> {
+        let phase = match self.kind {
+            TableKind::Patients => Phase::Patients,
+            TableKind::Practitioners => Phase::Practitioners,
+            TableKind::Agenda => Phase::Appointments,
+            TableKind::Records => Phase::Records,
+            TableKind::Files => Phase::Images,
+        };
+        let (mut visitors, mut attached) = (people::Visitors::default(), HashMap::new());
+        self.each_row(rows, &mut |row| {
+            let place = Place { part, line: row.line };
+            files::claim(self, &row, files);
+            let entries = Fields::new(self, &row, place, files).and_then(|mut fields| {
+                match self.kind {
+                    TableKind::Patients => people::read_patient(&mut fields, &mut visitors),
+                    TableKind::Practitioners => people::read_practitioner(&mut fields),
+                    TableKind::Agenda => agenda::read(&mut fields),
+                    TableKind::Records => charts::read(&mut fields),
+                    TableKind::Files => files::read(&mut fields, &mut attached),
+                }?;
+                Ok(fields.into_entries())
+            });
+            match entries {
+                Ok(entries) => entries.into_iter().try_for_each(|(phase, entry)| sink(phase, entry)),
+                Err(problem) => sink(phase, Entry { place, item: Err(problem), set_aside: Vec::new() }),
+            }
+        })
+    }
+
+    /// Visits the rows below the header that hold data.
+    fn each_row(&self, rows: &mut dyn Rows, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        let origin = rows.origin();
+        let width = self.headings.iter().rposition(|heading| !heading.title.is_empty()).map_or(0, |last| last + 1);
+        // `None` before the first row.
+        let mut are_rows_full = None;
+        rows.each(&mut |mut row| {
+            if row.line <= self.header_line
+                || row.is_empty()
+                || row.is_footer()
+                || header::is_repeated(&self.headings, &row)
+            {
+                return ControlFlow::Continue(());
+            }
+            let is_full = row.cells.len() >= width;
+            let has_extra = row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty());
+            match origin {
+                Origin::Text if has_extra => row.fault = row.fault.or(Some(Fault::ExtraValues)),
+                // Some programs leave out empty values at the end of a row, but then not only in the last one.
+                Origin::Text if row.is_unterminated && !is_full && are_rows_full == Some(true) => {
+                    row.fault = Some(Fault::Truncated);
+                }
+                Origin::Sheet { counts_from_1904: true, .. } => self.count_days_from_1900(&mut row),
+                _ => {}
+            }
+            are_rows_full = Some(is_full && are_rows_full != Some(false));
+            visit(row)
+        })
+    }
+
+    /// A date in a cell without a date's format is a bare number of days.
+    fn count_days_from_1900(&self, row: &mut Row) {
+        for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
+            let days = cells::number(cell).filter(|days| (2400.0..100_000.0).contains(days));
+            if let Some(days) =
+                days.filter(|_| heading.meaning().is_some_and(Meaning::is_dated) || heading.names_date())
+            {
+                *cell = workbook::number_text(days + DAYS_FROM_1900_TO_1904);
+            }
+        }
+    }
+}

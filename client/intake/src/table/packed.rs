@@ -1,0 +1,119 @@
+//! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
+
+use serde_json::{Map, Value};
+
+/// The bookkeeping of a packed block.
+const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
+const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
+/// Other tags stay: striking a word out changes what a text says, and "<limite>" may be no tag at all.
+const SILENT_TAGS: &str = "b i u em strong span font tbody thead html body";
+#[rustfmt::skip]
+const ENTITIES: [(&str, char); 12] = [
+    ("nbsp", ' '), ("amp", '&'), ("lt", '<'), ("gt", '>'), ("quot", '"'), ("apos", '\''), ("ordm", 'º'), ("ordf", 'ª'), ("deg", '°'),
+    ("micro", 'µ'), ("ndash", '–'), ("mdash", '—'),
+];
+const ACCENTS: [(&str, char); 6] = [
+    ("grave", '\u{300}'),
+    ("acute", '\u{301}'),
+    ("circ", '\u{302}'),
+    ("tilde", '\u{303}'),
+    ("uml", '\u{308}'),
+    ("cedil", '\u{327}'),
+];
+
+fn unpack(cell: &str) -> Option<Value> {
+    let json = cell
+        .strip_prefix("json::")
+        .or_else(|| (cell.starts_with("[{") || cell.starts_with("{\"") || cell == "[]").then_some(cell))?;
+    serde_json::from_str(json).ok()
+}
+
+/// The names in a packed list, or the cell itself.
+pub(super) fn names(cell: &str) -> String {
+    let list = match unpack(cell) {
+        None => return cell.to_owned(),
+        Some(Value::Array(list)) => list,
+        Some(one) => vec![one],
+    };
+    list.iter().filter_map(|one| one["name"].as_str().or(one.as_str())).collect::<Vec<_>>().join(", ")
+}
+
+/// The cell as plain text. The paths of the images that it names are added to `images`.
+pub(super) fn text(cell: &str, images: &mut Vec<String>) -> String {
+    unpack(cell).map_or_else(|| without_html(cell), |value| describe(&value, images))
+}
+
+/// The parser has bounded the depth.
+fn describe(value: &Value, images: &mut Vec<String>) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => without_html(text),
+        Value::Array(all) => lines(all.iter().map(|one| describe(one, images))),
+        Value::Object(block) => describe_block(block, images),
+        other => other.to_string(),
+    }
+}
+
+fn describe_block(block: &Map<String, Value>, images: &mut Vec<String>) -> String {
+    let name = block.get("name").and_then(Value::as_str).filter(|_| block.contains_key("value"));
+    let is_shown = |key: &str| !TECHNICAL.contains(&key) && (key != "name" || name.is_none());
+    let mut fields: Vec<_> = block.iter().filter(|(key, _)| is_shown(key)).collect();
+    fields.sort_by_key(|(key, _)| (*key != "value", *key));
+    lines(fields.into_iter().map(|(key, value)| {
+        images.extend(value.as_str().filter(|path| key == "image" && !path.is_empty()).map(str::to_owned));
+        let text = describe(value, images);
+        match (key.as_str(), name) {
+            _ if text.is_empty() => text,
+            ("value", Some(name)) => format!("{}: {text}", name.trim_end_matches([':', ' '])),
+            ("value" | "block", _) => text,
+            ("image", _) if !value.is_string() => text,
+            _ => format!("{key}: {text}"),
+        }
+    }))
+}
+
+fn lines(parts: impl Iterator<Item = String>) -> String {
+    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
+}
+
+fn without_html(text: &str) -> String {
+    if !["</", "<br", "<BR", "<p>"].iter().any(|mark| text.contains(mark)) {
+        return text.to_owned();
+    }
+    let mut pieces = text.split('<');
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (tag, rest) = piece.split_once('>').unwrap_or_default();
+        let name = tag.trim_start_matches('/').split([' ', '/']).next().unwrap_or_default();
+        let is_among = |names: &str| names.split(' ').any(|known| known.eq_ignore_ascii_case(name));
+        plain.extend(match piece {
+            _ if is_among(BREAKING_TAGS) => ["\n", rest],
+            _ if is_among("td th") => [" ", rest],
+            _ if is_among(SILENT_TAGS) => ["", rest],
+            _ => ["<", piece],
+        });
+    }
+    lines(without_entities(&plain).lines().map(|line| line.trim().to_owned()))
+}
+
+fn without_entities(text: &str) -> String {
+    let mut pieces = text.split('&');
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        match piece.split_once(';').and_then(|(name, rest)| Some((entity(name)?, rest))) {
+            Some((decoded, rest)) => plain.extend([decoded.as_str(), rest]),
+            None => plain.extend(["&", piece]),
+        }
+    }
+    super::cells::composed(&plain)
+}
+
+fn entity(name: &str) -> Option<String> {
+    if let Some(number) = name.strip_prefix('#') {
+        let code = number.strip_prefix(['x', 'X']).map_or_else(|| number.parse(), |hex| u32::from_str_radix(hex, 16));
+        return char::from_u32(code.ok()?).map(String::from);
+    }
+    let (letter, rest) = name.split_at_checked(1)?;
+    let accented = || ACCENTS.iter().find(|(known, _)| *known == rest).map(|(_, accent)| format!("{letter}{accent}"));
+    ENTITIES.iter().find(|(known, _)| *known == name).map(|(_, c)| c.to_string()).or_else(accented)
+}

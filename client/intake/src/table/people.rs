@@ -1,0 +1,254 @@
+//! Rows of patients and of professionals.
+
+use super::document::{self, CPF_SYSTEM, Kept};
+use super::fields::{Fields, ID_BYTES_MAX, chart_alias};
+use super::titles::Detail;
+use super::{cells, charts};
+use crate::DOCUMENT_BYTES_MAX;
+use crate::fault::{Fault, Problem};
+use crate::fhir::PURPOSE_SYSTEM;
+use crate::item::{Answer, Consent, Item, Mention, Moment, Patient, Phase, Practitioner, Purpose, Who};
+use crate::outline::Meaning;
+use crate::values::{self, NAME_CHARS_MAX, key};
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+use std::collections::{HashMap, HashSet};
+
+/// What a table with a row for each visit has given so far, as digests.
+#[derive(Default)]
+pub(super) struct Visitors {
+    /// For each patient, the details in their first row.
+    patients: HashMap<[u8; 16], [u8; 16]>,
+    /// Allergies and consents, which such a table repeats in each row.
+    facts: HashSet<[u8; 16]>,
+}
+
+fn digest(bytes: &[u8]) -> [u8; 16] {
+    let digest = Sha256::digest(bytes);
+    std::array::from_fn(|at| digest[at])
+}
+
+/// Gives the patient, and what the row says for the chart.
+pub(super) fn read_patient(fields: &mut Fields, visitors: &mut Visitors) -> Result<(), Problem> {
+    let mut patient = take_patient(fields)?;
+    let who = Who {
+        id: patient.id.clone(),
+        alias: String::new(),
+        cpf: patient.cpf.clone(),
+        name: patient.name.clone(),
+        birth_date: patient.birth_date.clone(),
+        phone: patient.phones.first().cloned().unwrap_or_default(),
+    };
+    let allergies = charts::take_allergies(fields);
+    let consent = take_consent(fields, &who);
+    let mut visit = charts::Visit::take(fields)?;
+    let resource = patient_resource(fields, &patient);
+    let has_visits = fields.table.has_visits;
+    // In a row of a visit, a column that is not known may be about that visit.
+    let is_visit = has_visits && visit.is_something();
+    let kept = fields.take_rest(|meaning| !is_visit || meaning.is_some_and(is_personal));
+    let (document, overflow) = document::with_kept(resource, &kept, DOCUMENT_BYTES_MAX)?;
+    let details = has_visits.then(|| digest(&document));
+    let first_details = details.and_then(|details| visitors.first_details(&who, details));
+    if first_details.is_none() {
+        patient.document = document;
+        fields.give(Phase::Patients, Ok(Item::Patient(patient)));
+        if let Some(text) = overflow {
+            document::attach_text(fields, &who, "Cadastro", None, text);
+        }
+    } else if first_details != details {
+        visit.remarks = changed_details(&patient, &kept);
+    }
+    let allergies = allergies.iter().map(|text| charts::Visit::default().allergy(&who, text, &Kept::default()));
+    for item in allergies.chain(consent) {
+        if !has_visits || visitors.facts.insert(digest(format!("{item:?}").as_bytes())) {
+            fields.give(Phase::Records, Ok(item));
+        }
+    }
+    if visit.is_something() {
+        visit.give(fields, who, String::new());
+    }
+    Ok(())
+}
+
+impl Visitors {
+    /// The details of an earlier row of this patient. Without one, these become the first.
+    fn first_details(&mut self, who: &Who, details: [u8; 16]) -> Option<[u8; 16]> {
+        let name = key(&who.name);
+        let identity = match (who.id.as_str(), who.cpf.as_str(), who.birth_date.as_str()) {
+            ("", "", "") => format!("{name}\nphone {}", who.phone),
+            ("", cpf, birth_date) => format!("{name}\n{cpf} {birth_date}"),
+            (id, ..) => format!("{name}\nid {id}"),
+        };
+        let identity = digest(identity.as_bytes());
+        let first = self.patients.get(&identity).copied();
+        self.patients.entry(identity).or_insert(details);
+        first
+    }
+}
+
+fn is_personal(meaning: Meaning) -> bool {
+    use Meaning::*;
+    matches!(meaning, PatientId | Cpf | BirthDate | Sex | Phone | Email | Insurance | Allergies | ImageConsent)
+}
+
+/// What a later visit says about the patient, for the record of that visit.
+fn changed_details(patient: &Patient, kept: &Kept) -> String {
+    let own = patient.phones.iter().chain([&patient.email]).filter(|value| !value.is_empty()).cloned();
+    own.chain(kept.lines()).collect::<Vec<_>>().join("; ")
+}
+
+fn take_patient(fields: &mut Fields) -> Result<Patient, Problem> {
+    let (mut name, social_name) = (fields.take_name(), fields.take_line(Meaning::SocialName, NAME_CHARS_MAX));
+    if name.is_empty() {
+        name.clone_from(&social_name);
+    }
+    if !name.contains(char::is_alphabetic) {
+        return Err(fields.missing(&[Meaning::Name], "name"));
+    }
+    let (mut id, mut aliases) = (fields.take_id(Meaning::Id)?, Vec::new());
+    if let Some(chart) = fields.take(Meaning::PatientId) {
+        let number = fields.id_of(&chart)?;
+        // Beside a column of ids, a chart's number in that place could be the id of somebody else.
+        if fields.table.headings.iter().any(|heading| heading.meaning() == Some(Meaning::Id)) {
+            aliases.push(chart_alias(&number));
+            fields.keep(chart);
+        } else {
+            id = number;
+        }
+    }
+    Ok(Patient {
+        id,
+        aliases,
+        name,
+        social_name,
+        cpf: fields.take_checked(Meaning::Cpf, values::cpf),
+        birth_date: fields.take_birth_date(),
+        phones: fields.take_phones(),
+        email: take_email(fields),
+        unit: fields.take_mention(Meaning::Unit),
+        document: Default::default(),
+    })
+}
+
+/// The first address. Further ones are kept.
+fn take_email(fields: &mut Fields) -> String {
+    let mut email = String::new();
+    for field in fields.take_all(Meaning::Email) {
+        match values::email(&field.text) {
+            Err(fault) => fields.set_aside(field, fault),
+            Ok(address) => {
+                if email.is_empty() {
+                    email = address;
+                }
+                if field.text != email {
+                    fields.keep(field);
+                }
+            }
+        }
+    }
+    email
+}
+
+fn patient_resource(fields: &mut Fields, patient: &Patient) -> Value {
+    let filled = |value: &str, part: Value| if value.is_empty() { Value::Null } else { part };
+    let contact = |system, value: &str| filled(value, json!({ "system": system, "value": value }));
+    let phones = patient.phones.iter().map(|phone| contact("phone", phone));
+    json!({
+        "resourceType": "Patient",
+        "identifier": [{ "value": patient.id }, filled(&patient.cpf, json!({ "system": CPF_SYSTEM, "value": patient.cpf }))],
+        "name": [
+            { "use": "official", "text": patient.name },
+            filled(&patient.social_name, json!({ "use": "usual", "text": patient.social_name })),
+        ],
+        "birthDate": patient.birth_date,
+        "gender": take_gender(fields),
+        "telecom": phones.chain([contact("email", &patient.email)]).collect::<Value>(),
+        "address": [{ "text": fields.take(Meaning::Address).map(|field| field.text) }],
+        "managingOrganization": document::reference(patient.unit.as_ref()),
+    })
+}
+
+fn take_gender(fields: &mut Fields) -> Option<&'static str> {
+    let field = fields.take(Meaning::Sex)?;
+    match key(&field.text).as_str() {
+        "f" | "fem" | "feminino" | "female" | "mulher" => Some("female"),
+        "m" | "masc" | "masculino" | "male" | "homem" => Some("male"),
+        _ => {
+            fields.keep(field);
+            None
+        }
+    }
+}
+
+/// What the row says about photographs. A yes without a date proves no consent, so it is only kept.
+fn take_consent(fields: &mut Fields, who: &Who) -> Option<Item> {
+    let field = fields.take(Meaning::ImageConsent)?;
+    let order = fields.date_order();
+    // The cell may be "Sim, em 15/03/2024".
+    let (words, own_date) =
+        field.text.split_at(field.text.find(|c: char| c.is_ascii_digit()).unwrap_or(field.text.len()));
+    let own_date = values::moment(own_date.trim_end_matches([')', '.']), order);
+    let words = key(if own_date.is_some() { words } else { &field.text });
+    let answer = answer_of(words.trim_end_matches(" em").trim_end_matches(" on"));
+    let date_field = fields.take_exactly(Meaning::Date, Detail::Consent);
+    let valid_from = own_date.or_else(|| values::moment(&date_field.as_ref()?.text, order));
+    match date_field {
+        Some(date) if valid_from.is_none() => fields.set_aside(date, Fault::BadDate),
+        Some(date) => fields.keep(date),
+        None => {}
+    }
+    let mut kept = Kept::default();
+    kept.add(&fields.table.headings[field.column].label, cells::canonical(&field.text, order));
+    fields.keep(field);
+    if answer == Answer::Given && valid_from.is_none() {
+        return None;
+    }
+    let id = format!("{}-imagem", who.id);
+    let id = if who.id.is_empty() || id.len() > ID_BYTES_MAX { String::new() } else { id };
+    let document = kept.append_to(&document::to_bytes(consent_resource(who, answer, valid_from)));
+    let purposes = vec![Purpose::ClinicalImages];
+    Some(Item::Consent(Consent { id, patient: who.clone(), answer, purposes, valid_from, valid_until: None, document }))
+}
+
+fn answer_of(words: &str) -> Answer {
+    match (cells::flag(words), words) {
+        (Some(true), _) | (_, "autorizado" | "autorizada" | "autoriza" | "autorizo" | "assinado" | "aceito") => {
+            Answer::Given
+        }
+        (_, "revogado" | "revogada" | "revogou" | "retirado" | "revoked" | "withdrawn") => Answer::Withdrawn,
+        (Some(false), _) | (_, "nao autoriza" | "nao autorizado" | "recusado" | "recusou" | "negado") => {
+            Answer::Doubtful(Fault::ConsentRefused)
+        }
+        _ => Answer::Doubtful(Fault::ConsentUnclear),
+    }
+}
+
+fn consent_resource(who: &Who, answer: Answer, date: Option<Moment>) -> Value {
+    let (status, rule) = match answer {
+        Answer::Given => ("active", "permit"),
+        Answer::Withdrawn => ("inactive", "permit"),
+        Answer::Doubtful(_) => ("rejected", "deny"),
+    };
+    json!({
+        "resourceType": "Consent",
+        "status": status,
+        "patient": document::subject(who),
+        "dateTime": date.map(document::date_time),
+        "provision": { "type": rule, "purpose": [{ "system": PURPOSE_SYSTEM, "code": "clinical-images" }] },
+    })
+}
+
+pub(super) fn read_practitioner(fields: &mut Fields) -> Result<(), Problem> {
+    let (code, name) = (fields.take_id(Meaning::Id)?, fields.take_name());
+    if name.is_empty() {
+        return Err(fields.missing(&[Meaning::Name], "name"));
+    }
+    let unit = fields.take_mention(Meaning::Unit);
+    let resource =
+        json!({ "resourceType": "Practitioner", "identifier": [{ "value": code }], "name": [{ "text": name }] });
+    let (document, _) = document::with_kept(resource, &fields.take_rest(|_| true), DOCUMENT_BYTES_MAX)?;
+    let id = Mention::Named { code, name: name.clone() };
+    fields.give(Phase::Practitioners, Ok(Item::Practitioner(Practitioner { id, name, unit, document })));
+    Ok(())
+}

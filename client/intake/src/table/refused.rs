@@ -1,0 +1,49 @@
+//! Refused rows as a table that a Brazilian spreadsheet opens, to correct and to import again.
+
+use super::rows::Rows;
+use super::{Table, cells};
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::ops::ControlFlow;
+
+/// The columns that are added. When the file comes back, they are ignored.
+pub(super) const TITLES: [&str; 2] = ["Linha original", "Motivo da recusa"];
+
+impl Table {
+    /// Writes the header, and the rows that begin on the given lines, each with its reasons.
+    pub(crate) fn write_refused(
+        &self,
+        rows: &mut dyn Rows,
+        refused: &[(u32, String)],
+        out: &mut dyn Write,
+    ) -> io::Result<()> {
+        let mut reasons: BTreeMap<u32, Vec<&str>> = BTreeMap::new();
+        for (line, reason) in refused {
+            reasons.entry(*line).or_default().push(reason);
+        }
+        out.write_all("\u{feff}".as_bytes())?;
+        let mut builder = csv::WriterBuilder::new();
+        let mut writer = builder.delimiter(b';').terminator(csv::Terminator::CRLF).flexible(true).from_writer(out);
+        let titles: Vec<String> = self.headings.iter().map(|heading| heading.title.clone()).collect();
+        writer.write_record(self.with_reason(&titles, TITLES))?;
+        let mut written = Ok(());
+        self.each_row(rows, &mut |row| {
+            if let Some(mut reasons) = reasons.remove(&row.line) {
+                reasons.dedup();
+                written =
+                    writer.write_record(self.with_reason(&row.cells, [&row.line.to_string(), &reasons.join(" ")]));
+            }
+            if written.is_err() || reasons.is_empty() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        })?;
+        written?;
+        writer.flush()
+    }
+
+    /// Values beyond the header stand behind the added columns, so the row is refused again until somebody mends it.
+    fn with_reason(&self, row: &[String], added: [&str; 2]) -> Vec<String> {
+        let own = (0..self.headings.len()).filter(|at| !self.headings[*at].is_ours);
+        let own = own.map(|at| row.get(at).map_or("", String::as_str));
+        let extra = row.iter().skip(self.headings.len()).map(String::as_str);
+        own.chain(added).chain(extra).map(|cell| cells::guard_cell(cells::unguard(cell))).collect()
+    }
+}

@@ -1,0 +1,74 @@
+//! What a CSV file and a sheet have in common: rows of texts.
+
+use super::cells;
+use crate::fault::Fault;
+use crate::values::key;
+use std::io;
+use std::ops::ControlFlow;
+
+/// Far more than any export has. It bounds the memory of a row.
+pub(super) const COLUMNS_MAX: usize = 1024;
+
+/// The rows of a CSV file or of a sheet.
+pub(crate) trait Rows {
+    fn origin(&self) -> Origin;
+
+    /// Visits the rows from the first one on. It may leave out empty ones.
+    fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()>;
+}
+
+/// Where rows come from.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Origin {
+    Text,
+    Sheet { is_hidden: bool, counts_from_1904: bool },
+}
+
+/// A row as it is written.
+#[derive(Default, Debug)]
+pub(crate) struct Row {
+    /// The line on which it begins, from 1.
+    pub(super) line: u32,
+    pub(super) cells: Vec<String>,
+    /// Why the cells cannot be trusted.
+    pub(super) fault: Option<Fault>,
+    /// The file ends here, without a line end.
+    pub(super) is_unterminated: bool,
+}
+
+/// One of these words makes a row a sum or the foot of a page.
+const FOOTER_WORDS: &str = "total totais totals subtotal soma sum registros records linhas rows row pagina page \
+                            gerado emitido impresso exportado generated printed exported relatorio report";
+/// The other words that such a row may have.
+const FOOTER_FILLERS: &str = "geral grand de do da of em on at as r dia pacientes paciente patients clientes agendamentos \
+                              consultas atendimentos appointments itens items arquivos encontrados affected afetadas";
+
+impl Row {
+    /// The cells that say something.
+    pub(super) fn filled(&self) -> impl Iterator<Item = &str> {
+        self.cells.iter().map(String::as_str).filter(|cell| cell.contains(char::is_alphanumeric))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.filled().all(|cell| cells::is_null(cell.trim())) && self.fault != Some(Fault::TooLong)
+    }
+
+    /// Whether it is a sum, a comment or the foot of a report.
+    pub(super) fn is_footer(&self) -> bool {
+        let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
+        let Some(first) = self.filled().next() else { return false };
+        let is_alone = self.filled().nth(1).is_none();
+        let words = key(first);
+        if !words.split(' ').any(|word| is_among(FOOTER_WORDS, word)) {
+            return is_alone && first.starts_with("# ");
+        }
+        // "Page" is also a surname, so a row with other words must begin like a footer.
+        let begins_so = words.split(' ').next().is_some_and(|word| word != "page" && is_among(FOOTER_WORDS, word));
+        let is_footer_word = |word: &str| {
+            word.bytes().all(|byte| byte.is_ascii_digit())
+                || is_among(FOOTER_WORDS, word)
+                || is_among(FOOTER_FILLERS, word)
+        };
+        (is_alone && begins_so) || self.filled().all(|cell| key(cell).split(' ').all(is_footer_word))
+    }
+}

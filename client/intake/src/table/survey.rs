@@ -1,0 +1,183 @@
+//! The first look at a table: its header, its kind, and whether its dates can be read without a guess.
+
+use super::corrections::{Corrections, Section};
+use super::header::{self, Heading, Likeness, Matching};
+use super::rows::{Origin, Row, Rows};
+use super::{Table, kind, titles};
+use crate::fault::{Fault, Problem};
+use crate::outline::{Column, Layout, Meaning, TableKind, Verdict};
+use crate::values::{self, DateOrder};
+use std::io;
+use std::ops::ControlFlow;
+
+/// The header is among so many rows that are not empty. The rest of them show what the columns hold.
+const FIRST_ROWS: usize = 50;
+
+/// What a table is.
+pub(crate) struct Survey {
+    /// `None` if no header was found, so that a text is probably no table at all.
+    pub(crate) layout: Option<Layout>,
+    pub(crate) table: Result<Table, Verdict>,
+}
+
+/// Reads the first rows, and then all of them. `name` is that of the part's outline.
+pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections) -> io::Result<Survey> {
+    let (corrections, origin) = (corrections.of(name), rows.origin());
+    let mut first = first_rows(rows)?;
+    let is_hidden = matches!(origin, Origin::Sheet { is_hidden: true, .. }) && corrections.kind.is_none();
+    let without_kind = |fault: Fault, line| match fault {
+        _ if corrections.is_ignored => Verdict::Ignored(Fault::NoClinicalData.into()),
+        Fault::NoClinicalData | Fault::SecondView => Verdict::Ignored(fault.into()),
+        Fault::Empty if origin != Origin::Text => Verdict::Ignored(fault.into()),
+        _ => Verdict::Unread(fault.into(), line),
+    };
+    let Some(at) = header::find(&first, &corrections) else {
+        let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
+        return Ok(Survey { layout: None, table: Err(without_kind(fault, 0)) });
+    };
+    let mut samples = first.split_off(at + 1);
+    let header = &first[at];
+    let mut headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();
+    samples.retain(|row| !row.is_footer() && !header::is_repeated(&headings, row));
+    let samples = &samples[..];
+    let kind = match header.fault {
+        Some(fault) => Err(fault),
+        _ if corrections.is_ignored => Err(Fault::NoClinicalData),
+        // `extract` lists the files that were withdrawn, and they must stay out.
+        _ if headings.iter().any(|heading| heading.key == "withdrawn at") => Err(Fault::SecondView),
+        _ => corrections.kind.map_or_else(|| kind::of(name, &headings, samples, &corrections), Ok),
+    };
+    let kind = match kind {
+        Ok(kind) => kind,
+        Err(fault) => {
+            let layout = Some(layout(None, header.line, &headings));
+            return Ok(Survey { layout, table: Err(without_kind(fault, header.line)) });
+        }
+    };
+    let matching = Matching::new(kind, &headings, samples, &corrections);
+    let missing = missing_column(kind, &matching);
+    let has_visits = kind == TableKind::Patients && matching.has_visits();
+    headings = matching.headings;
+    let layout = Some(layout(Some(kind), header.line, &headings));
+    let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
+    let table = match missing {
+        _ if is_hidden => Err(Verdict::Unread(Fault::HiddenSheet.into(), 0)),
+        Some(field) => Err(Verdict::Unread(Fault::Missing { field }.into(), header.line)),
+        None => match check_rows(&mut table, rows)? {
+            Some((problem, line)) => Err(Verdict::Unread(problem, line)),
+            None => Ok(table),
+        },
+    };
+    Ok(Survey { layout, table })
+}
+
+fn first_rows(rows: &mut dyn Rows) -> io::Result<Vec<Row>> {
+    let mut first = Vec::new();
+    rows.each(&mut |row| {
+        if !row.is_empty() {
+            first.push(row);
+        }
+        if first.len() < FIRST_ROWS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    })?;
+    Ok(first)
+}
+
+fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading]) -> Layout {
+    let is_shown = |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_ours);
+    let width = headings.iter().rposition(is_shown).map_or(0, |last| last + 1);
+    let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
+    Layout { kind, header_line, columns: headings[..width].iter().map(column).collect() }
+}
+
+/// What a table of this kind cannot do without.
+fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> {
+    match kind {
+        TableKind::Patients | TableKind::Practitioners => (!matching.has(Meaning::Name)).then_some("name"),
+        _ if !matching.has_patient() && !matching.has(Meaning::Block) => Some("patient"),
+        TableKind::Agenda => (matching.count(&[Meaning::Date, Meaning::Start]) == 0).then_some("date"),
+        TableKind::Records => {
+            (matching.count(&[Meaning::Text, Meaning::Service, Meaning::Allergies]) == 0).then_some("text")
+        }
+        TableKind::Files => (!matching.has(Meaning::File)).then_some("file"),
+    }
+}
+
+/// Reads all rows for what makes the whole table unreadable, and widens it to the values of a sheet that have no title.
+fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Problem, u32)>> {
+    let mut proofs = vec![Proofs::default(); table.headings.len()];
+    let (mut width, mut second_header) = (table.headings.len(), None);
+    table.each_row(rows, &mut |row| {
+        width = width.max(row.cells.len());
+        if is_header(&row, &table.corrections) {
+            second_header = Some(row.line);
+            return ControlFlow::Break(());
+        }
+        if row.fault.is_none() {
+            proofs.iter_mut().zip(&row.cells).for_each(|(proofs, cell)| proofs.add(cell, row.line));
+        }
+        ControlFlow::Continue(())
+    })?;
+    if rows.origin() != Origin::Text {
+        table.headings.resize(width, Heading::new(""));
+    }
+    // The rows of a second table would be read under the titles of the first.
+    let second_table = second_header.map(|line| (Fault::SecondHeader.into(), line));
+    Ok(second_table.or_else(|| doubt_about_dates(table, &proofs)))
+}
+
+fn is_header(row: &Row, corrections: &Section) -> bool {
+    let has_digit = row.cells.iter().any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
+    // "Eva; Médico; Dentista" has two titles too.
+    let begins_with_title = || row.filled().next().is_some_and(titles::is_known);
+    !has_digit && row.filled().nth(1).is_some() && begins_with_title() && Likeness::of(row, corrections).is_certain()
+}
+
+/// The first lines on which a column shows the order of its dates.
+#[derive(Clone, Copy, Default)]
+struct Proofs {
+    day_first: Option<u32>,
+    month_first: Option<u32>,
+    /// One of its dates is another day in the other order.
+    is_ambiguous: bool,
+}
+
+impl Proofs {
+    fn add(&mut self, cell: &str, line: u32) {
+        let cell = cell.trim().trim_start_matches("=\"").trim_end_matches('"');
+        // This look at the first two numbers spares most cells the parser.
+        let mut numbers = cell.split(['/', '-', '.']).map(|number| number.parse::<u8>().ok());
+        let (Some(Some(first)), Some(Some(second))) = (numbers.next(), numbers.next()) else { return };
+        let (proof, order) = match (first > 12, second > 12) {
+            (true, false) => (&mut self.day_first, DateOrder::DayFirst),
+            (false, true) => (&mut self.month_first, DateOrder::MonthFirst),
+            _ => {
+                self.is_ambiguous |= first != second;
+                return;
+            }
+        };
+        if proof.is_none() && values::date_order(cell) == Some(order) {
+            *proof = Some(line);
+        }
+    }
+}
+
+fn doubt_about_dates(table: &Table, proofs: &[Proofs]) -> Option<(Problem, u32)> {
+    let problem = |fault, at: usize, line| Some((Problem { fault, column: u16::try_from(at).ok() }, line));
+    let is_dated = |at: &usize| table.headings[*at].meaning().is_some_and(Meaning::is_dated);
+    let (dated, others): (Vec<usize>, Vec<usize>) = (0..proofs.len()).partition(is_dated);
+    let order = table.corrections.date_order();
+    for &at in &dated {
+        match (proofs[at].day_first, proofs[at].month_first, order) {
+            (Some(_), Some(line), DateOrder::DayFirst) | (Some(line), _, DateOrder::MonthFirst) => {
+                return problem(Fault::MixedDates, at, line);
+            }
+            (None, Some(line), DateOrder::DayFirst) => return problem(Fault::MonthFirst, at, line),
+            _ => {}
+        }
+    }
+    // If the dates that matter prove nothing, a column such as "Data de cadastro" shows how the program writes them.
+    let is_open = dated.iter().any(|at| proofs[*at].is_ambiguous) && proofs.iter().all(|it| it.day_first.is_none());
+    let witness = others.into_iter().find_map(|at| Some((at, proofs[at].month_first?)));
+    let (at, line) = witness.filter(|_| is_open && order == DateOrder::DayFirst)?;
+    problem(Fault::MonthFirst, at, line)
+}

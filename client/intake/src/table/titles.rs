@@ -1,0 +1,187 @@
+//! What the title of a column means. The words are in `titles.txt`.
+
+use crate::outline::{Meaning, TableKind};
+use crate::values::key;
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+/// No title is longer, and a longer text is not worth a look.
+const TITLE_BYTES_MAX: usize = 120;
+/// Words that do not change what a title means: articles, and hints on how to fill the column in.
+const NOISE: &str = "de do da dos o a e s of the em dd mm aa aaaa yyyy hh min minutos com ddd obrigatorio opcional";
+pub(super) const PATIENT_WORDS: [&str; 4] = ["paciente", "patient", "cliente", "client"];
+
+/// Puts a bare "Nome", which may be anybody's, behind every title that names the patient.
+const PERSON_RANK: usize = 10_000;
+
+/// What a title says about its column.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Sense {
+    pub(super) meaning: Meaning,
+    pub(super) detail: Detail,
+    /// Of several columns with one meaning, the lowest comes first.
+    pub(super) rank: usize,
+}
+
+/// What tells columns of one meaning apart.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Detail {
+    Plain,
+    /// The title is too general to show the kind of the table.
+    Weak,
+    MiddleName,
+    LastName,
+    /// The number of the chart, which a program may have beside the patient's id.
+    Chart,
+    /// The date of the consent, not of a visit.
+    Consent,
+    /// The day of the end, beside a column with its time.
+    Day,
+    AllDay,
+    /// A yes means that the row was taken back.
+    Deleted,
+    /// Anything but 1 means that the row was taken back.
+    Active,
+    /// A text that needs its title, such as "Conduta".
+    Labelled,
+}
+
+impl Detail {
+    fn named(name: &str) -> Self {
+        match name {
+            "weak" => Self::Weak,
+            "middle" => Self::MiddleName,
+            "last" => Self::LastName,
+            "chart" => Self::Chart,
+            "consent" => Self::Consent,
+            "day" => Self::Day,
+            "all_day" => Self::AllDay,
+            "deleted" => Self::Deleted,
+            "active" => Self::Active,
+            "labelled" => Self::Labelled,
+            _ => Self::Plain,
+        }
+    }
+}
+
+/// For each spelling, its senses by section of `titles.txt`.
+static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, Sense)>>> = LazyLock::new(|| {
+    let mut vocabulary: HashMap<_, Vec<_>> = HashMap::new();
+    let (mut section, mut rank) = ("", 0);
+    for line in include_str!("titles.txt").lines().filter(|line| !line.starts_with('#')) {
+        let Some((name, titles)) = line.split_once(" = ") else {
+            section = line.trim_matches(['[', ']']);
+            continue;
+        };
+        let (meaning, detail) = name.split_once('/').unwrap_or((name, ""));
+        let meaning = Meaning::named(meaning).expect("titles.txt names only meanings");
+        for title in titles.split(", ") {
+            rank += 1;
+            let rank = if section == "person" { rank + PERSON_RANK } else { rank };
+            for spelling in spellings(title) {
+                vocabulary
+                    .entry(spelling)
+                    .or_default()
+                    .push((section, Sense { meaning, detail: Detail::named(detail), rank }));
+            }
+        }
+    }
+    vocabulary
+});
+
+/// The forms under which a title is looked up: its letters, and its words without noise and abbreviations.
+fn spellings(title: &str) -> [String; 2] {
+    let words = key(title);
+    let full = |word| match word {
+        "dt" => "data",
+        "hr" => "hora",
+        "nasc" => "nascimento",
+        "cod" | "cd" => "codigo",
+        "n" | "no" | "nr" | "nro" | "num" => "numero",
+        "nm" => "nome",
+        "tel" | "fone" => "telefone",
+        "cel" => "celular",
+        "pac" => "paciente",
+        other => other,
+    };
+    let mut essential: Vec<&str> =
+        words.split(' ').filter(|word| !NOISE.split(' ').any(|noise| noise == *word)).map(full).collect();
+    // "id_paciente" and "paciente_id" are the same.
+    essential.sort_unstable();
+    [words.replace(' ', ""), essential.concat()]
+}
+
+/// "DataNascimento" as "Data Nascimento".
+fn without_camel_case(title: &str) -> String {
+    let mut spaced = String::new();
+    for c in title.chars() {
+        if c.is_uppercase() && spaced.ends_with(char::is_lowercase) {
+            spaced.push(' ');
+        }
+        spaced.push(c);
+    }
+    spaced
+}
+
+fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<Sense> {
+    let mut senses = spellings(title)
+        .into_iter()
+        .filter(|spelling| !spelling.is_empty())
+        .filter_map(|it| VOCABULARY.get(&it))
+        .flatten();
+    senses.find(|(section, _)| is_wanted(section)).map(|(_, sense)| *sense)
+}
+
+/// The sense of "Celular do paciente" or "PATIENTNAME".
+fn look_up_personal(title: &str) -> Option<Sense> {
+    let words = key(title);
+    let word = PATIENT_WORDS.iter().find(|word| words.contains(**word))?;
+    let rest = words.replacen(&format!("do{word}"), " ", 1).replacen(word, " ", 1);
+    look_up(&rest, &|section| section == "person").map(|sense| Sense { rank: sense.rank - PERSON_RANK, ..sense })
+}
+
+fn find(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<Sense> {
+    if title.len() > TITLE_BYTES_MAX {
+        return None;
+    }
+    let as_written = |title: &str| look_up(title, is_wanted).or_else(|| look_up_personal(title));
+    // Only a list has numbered columns, such as "Telefone 2". "Nome 2" is somebody else.
+    let numbered = || {
+        let sense = as_written(title.trim_end_matches(|c: char| !c.is_alphabetic()))?;
+        matches!(sense.meaning, Meaning::Phone | Meaning::Email | Meaning::Allergies).then_some(sense)
+    };
+    as_written(title).or_else(|| as_written(&without_camel_case(title))).or_else(numbered)
+}
+
+/// What the title means in a table of this kind.
+pub(super) fn sense(title: &str, kind: TableKind) -> Option<Sense> {
+    let found = find(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
+    found.filter(|sense| Meaning::of(kind).contains(&sense.meaning))
+}
+
+/// Whether the title means something in any kind of table.
+pub(super) fn is_known(title: &str) -> bool {
+    find(title, &|_| true).is_some()
+}
+
+/// Whether the title says that its column is about a patient.
+pub(super) fn names_patient(title: &str) -> bool {
+    let words = key(title);
+    PATIENT_WORDS.iter().any(|word| words.contains(word))
+}
+
+/// The title as documents show it, whatever its letter case was.
+pub(super) fn label(title: &str) -> String {
+    const ACRONYMS: [&str; 10] = ["cpf", "rg", "cep", "uf", "cns", "cid", "crm", "cro", "sus", "ddd"];
+    let mut words: Vec<String> = title.split_whitespace().map(str::to_lowercase).collect();
+    for word in words.iter_mut().filter(|word| ACRONYMS.contains(&word.as_str())) {
+        word.make_ascii_uppercase();
+    }
+    let label = words.join(" ");
+    let mut letters = label.chars();
+    match letters.next() {
+        None => "Sem título".to_owned(),
+        Some(_) if label.contains('_') => label,
+        Some(first) => first.to_uppercase().chain(letters).collect(),
+    }
+}

@@ -1,0 +1,191 @@
+//! The rows of an XLSX workbook. Sheets are streamed; only shared strings and styles are held in memory.
+
+use super::cells;
+use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
+use crate::LINE_BYTES_MAX;
+use crate::fault::Fault;
+use calamine::{DataRef, ExcelDateTime, Reader, SheetType, SheetVisible, Xlsx};
+use std::io::{self, Read, Seek};
+use std::ops::ControlFlow;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use zip::ZipArchive;
+
+/// A workbook has a few members for each sheet, and one for each picture.
+const MEMBERS_MAX: usize = 10_000;
+
+/// An XLSX file whose size is within the limits.
+pub(crate) struct Workbook<R> {
+    xlsx: Xlsx<R>,
+}
+
+/// A sheet of a workbook.
+#[derive(Clone, Debug)]
+pub(crate) struct Sheet {
+    pub(crate) name: String,
+}
+
+impl<R: Read + Seek> Workbook<R> {
+    /// All members together may expand to `bytes_max`, and those that are held in memory to `held_bytes_max`.
+    pub(crate) fn open(mut file: R, bytes_max: u64, held_bytes_max: u64) -> Result<Self, Fault> {
+        check_sizes(&mut file, bytes_max, held_bytes_max)?;
+        file.rewind().map_err(|_| Fault::Unreadable)?;
+        Ok(Self { xlsx: guarded(|| Xlsx::new(file))? })
+    }
+
+    pub(crate) fn sheets(&self) -> Vec<Sheet> {
+        self.xlsx.sheets_metadata().iter().map(|sheet| Sheet { name: sheet.name.clone() }).collect()
+    }
+
+    /// The rows of a sheet, by its index in [`Self::sheets`]. A damaged sheet ends a pass with an error of the kind
+    /// `InvalidData` that holds [`Fault::Damaged`].
+    pub(crate) fn rows(&mut self, sheet: usize) -> impl Rows + '_ {
+        SheetRows { sheet: self.xlsx.sheets_metadata().get(sheet).cloned(), xlsx: &mut self.xlsx }
+    }
+}
+
+/// Calls the library. Its errors and panics both mean that the file is not what it should be.
+fn guarded<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T, Fault> {
+    catch_unwind(AssertUnwindSafe(call)).ok().and_then(Result::ok).ok_or(Fault::Damaged)
+}
+
+/// Checks the declared sizes, which is quick, and then that no member is larger than it declares.
+fn check_sizes(file: impl Read + Seek, bytes_max: u64, held_bytes_max: u64) -> Result<(), Fault> {
+    let mut archive = guarded(|| ZipArchive::new(file))?;
+    if archive.len() > MEMBERS_MAX {
+        return Err(Fault::TooLarge);
+    }
+    let (mut bytes, mut held_bytes) = (0_u64, 0_u64);
+    for index in 0..archive.len() {
+        let member = archive.by_index_raw(index).map_err(|_| Fault::Damaged)?;
+        if member.encrypted() {
+            return Err(Fault::Encrypted);
+        }
+        bytes = bytes.saturating_add(member.size());
+        if is_held(&member.name().map_err(|_| Fault::Damaged)?) {
+            held_bytes = held_bytes.saturating_add(member.size());
+        }
+    }
+    if bytes > bytes_max || held_bytes > held_bytes_max {
+        return Err(Fault::TooLarge);
+    }
+    for index in 0..archive.len() {
+        let member = archive.by_index(index).map_err(|_| Fault::Damaged)?;
+        let (declared, is_xml) = (member.size(), member.name().is_ok_and(|name| name.ends_with(".xml")));
+        check_member(member, declared, is_xml)?;
+    }
+    Ok(())
+}
+
+fn is_held(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    ["sharedstrings.xml", "styles.xml", "workbook.xml", ".rels"].iter().any(|end| name.ends_with(end))
+}
+
+fn check_member(mut member: impl Read, declared: u64, is_xml: bool) -> Result<(), Fault> {
+    let mut buffer = vec![0; 64 << 10];
+    let (mut bytes, mut bytes_without_tag) = (0, 0);
+    loop {
+        let count = member.read(&mut buffer).map_err(|_| Fault::Damaged)?;
+        if count == 0 {
+            return Ok(());
+        }
+        bytes += count as u64;
+        // The library holds the text between two tags in memory.
+        bytes_without_tag = if is_xml && !buffer[..count].contains(&b'<') { bytes_without_tag + count } else { 0 };
+        if bytes > declared || bytes_without_tag > LINE_BYTES_MAX {
+            return Err(Fault::TooLarge);
+        }
+    }
+}
+
+struct SheetRows<'a, R> {
+    xlsx: &'a mut Xlsx<R>,
+    sheet: Option<calamine::Sheet>,
+}
+
+impl<R: Read + Seek> Rows for SheetRows<'_, R> {
+    fn origin(&self) -> Origin {
+        let is_hidden = self.sheet.as_ref().is_some_and(|sheet| sheet.visible != SheetVisible::Visible);
+        Origin::Sheet { is_hidden, counts_from_1904: self.xlsx.has_1904_epoch() }
+    }
+
+    fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        let damaged = |fault| io::Error::new(io::ErrorKind::InvalidData, fault);
+        let sheet = self.sheet.as_ref().ok_or_else(|| damaged(Fault::Damaged))?;
+        if sheet.typ != SheetType::WorkSheet {
+            return Ok(());
+        }
+        let xlsx = &mut *self.xlsx;
+        let mut reader = guarded(move || Xlsx::worksheet_cells_reader(xlsx, &sheet.name)).map_err(damaged)?;
+        let (mut row, mut row_bytes) = (Row::default(), 0);
+        while let Some(cell) = guarded(|| reader.next_cell_with_formula_metadata()).map_err(damaged)? {
+            let (line, column) = (cell.pos.0.saturating_add(1), cell.pos.1 as usize);
+            if line < row.line {
+                return Err(damaged(Fault::Damaged));
+            }
+            if line > row.line {
+                let finished = std::mem::replace(&mut row, Row { line, ..Row::default() });
+                row_bytes = 0;
+                if visit(finished).is_break() {
+                    return Ok(());
+                }
+            }
+            let text = match cell.value {
+                DataRef::Empty if cell.formula.is_some() => cells::ERROR.to_owned(),
+                DataRef::Empty => continue,
+                value => text_of(value),
+            };
+            row_bytes += text.len();
+            if column >= COLUMNS_MAX {
+                row.fault = Some(Fault::ExtraValues);
+            } else if row_bytes > LINE_BYTES_MAX {
+                row.fault = Some(Fault::TooLong);
+            } else {
+                row.cells.resize(row.cells.len().max(column + 1), String::new());
+                row.cells[column] = text;
+            }
+        }
+        let _ = visit(row);
+        Ok(())
+    }
+}
+
+/// The cell as a Brazilian spreadsheet would read it back from a CSV file.
+fn text_of(value: DataRef<'_>) -> String {
+    match value {
+        DataRef::Empty => String::new(),
+        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => text,
+        DataRef::SharedString(text) => text.to_owned(),
+        DataRef::Int(number) => number.to_string(),
+        DataRef::Float(number) => number_text(number),
+        DataRef::Bool(is_so) => if is_so { "VERDADEIRO" } else { "FALSO" }.to_owned(),
+        DataRef::DateTime(moment) => moment_text(moment),
+        DataRef::Error(_) => cells::ERROR.to_owned(),
+    }
+}
+
+/// A spreadsheet shows 15 digits. The others are noise of binary fractions.
+pub(super) fn number_text(number: f64) -> String {
+    let shown = if number.fract() == 0.0 { number } else { format!("{number:.14e}").parse().unwrap_or(number) };
+    shown.to_string().replace('.', ",")
+}
+
+fn moment_text(moment: ExcelDateTime) -> String {
+    let days = moment.as_f64();
+    // 31 December 9999 is day 2,958,465. A larger number is a CPF or a telephone in a cell with the wrong format.
+    if !(0.0..2_958_466.0).contains(&days) {
+        return number_text(days);
+    }
+    let seconds = (days * 86_400.0).round() as u64;
+    let clock = |seconds: u64| format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+    if moment.is_duration() || days <= 1.0 {
+        return clock(seconds);
+    }
+    let (year, month, day, hour, ..) = moment.to_ymd_hms_milli();
+    match seconds % 86_400 {
+        // Rounding must not carry the time past midnight while the day stays.
+        0 if hour == 23 => format!("{year:04}-{month:02}-{day:02} 23:59:59"),
+        0 => format!("{year:04}-{month:02}-{day:02}"),
+        time => format!("{year:04}-{month:02}-{day:02} {}", clock(time)),
+    }
+}
