@@ -6,7 +6,7 @@ const GIB: u64 = 1 << 30;
 /// The bounds of one export.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// Files and folders in all, with the members of archives. Each takes up to 1 KiB of memory.
+    /// Files and folders in all, with the members of archives. Each takes about 1.5 KiB of memory.
     pub files_max: u32,
     /// Folders inside each other, below the one that was named.
     pub depth_max: usize,

@@ -76,7 +76,7 @@ pub struct Export {
 
 impl Export {
     /// Finds and reads the files in `paths`, which are folders, files or archives. `on_read` gets the bytes read so far; a table
-    /// is read twice.
+    /// is read more than once.
     ///
     /// # Errors
     /// One of `paths` cannot be read, or they hold too many files.
@@ -167,7 +167,9 @@ impl Export {
 
     /// Hands all entries of a part to `sink`. A fault comes with its line, or with 0.
     fn read_part(&self, part: u32, meter: &Meter<'_>, sink: crate::Sink<'_>) -> Result<(), (Fault, u32)> {
-        let Part { source: Some(source), reading, .. } = &self.parts[part as usize] else { return Ok(()) };
+        let Part { source: Some(source), reading, .. } = &self.parts[part as usize] else {
+            return Ok(());
+        };
         let opener = Opener { limits: &self.limits, meter };
         let whole_file = |failure| (fault_of(failure), 0);
         match reading {

@@ -89,7 +89,9 @@ impl<'a> Opener<'a> {
         sheet: Option<usize>,
         read: &mut dyn FnMut(&mut dyn Rows) -> io::Result<T>,
     ) -> io::Result<T> {
-        let Some(sheet) = sheet else { return read(&mut table::csv(&|| self.text(source))) };
+        let Some(sheet) = sheet else {
+            return read(&mut table::csv(&|| self.text(source)));
+        };
         let outcome = read(&mut self.workbook(source)?.rows(sheet));
         // The library for workbooks reports every error of reading as damage, also that of a file which has changed.
         outcome.or_else(|failure| source.head(1).and(Err(failure)))

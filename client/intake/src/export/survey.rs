@@ -121,7 +121,9 @@ impl Parts<'_> {
 
     /// Whether the file is FHIR, or could not be read.
     fn push_fhir(&mut self, file: &Found, standard: Option<Phase>) -> bool {
-        let Some(source) = &file.source else { return false };
+        let Some(source) = &file.source else {
+            return false;
+        };
         let (part, mut outline) = (self.next(), outline(&file.address.name, Format::Fhir, Verdict::Read));
         let mut first_fault = None;
         let mut count = |phase: Phase, entry: Entry| {
@@ -154,7 +156,8 @@ impl Parts<'_> {
     fn push_document(&mut self, file: &Found, sheets: Vec<Sheet>) {
         let owners = self.folders.owners_by_folder(file);
         let is_table = matches!(file.shape, Shape::Workbook | Shape::Document(Fault::SpreadsheetFormat))
-            || (file.shape == Shape::Text && !names::has_ending(file.address.file_name(), "txt"));
+            || names::has_ending(file.address.file_name(), "csv")
+            || sheets.iter().any(|sheet| sheet.survey.layout.is_some());
         let is_understood = sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.kind.is_some()));
         // A table may be about many patients, so a number is too little to put it into a chart.
         if !is_understood && (owners.names_a_person || (!is_table && owners.is_convincing)) {

@@ -7,8 +7,8 @@ use super::survey::unread;
 use crate::fault::Fault;
 use crate::inventory::source::{Source, fault_of};
 use crate::inventory::{Found, Inventory, ancestors};
-use crate::outline::{Column, Meaning};
-use crate::recognise::Shape;
+use crate::outline::{Column, Layout, Meaning};
+use crate::recognise::{Shape, names};
 use crate::table::{self, Corrections, FindFile, Survey};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -24,7 +24,9 @@ pub(super) struct Sheet {
 
 /// The tables in a file. If it cannot be read, it gets another shape.
 pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
-    let Some(source) = &file.source else { return Vec::new() };
+    let Some(source) = &file.source else {
+        return Vec::new();
+    };
     let sheets = match file.shape {
         Shape::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
         Shape::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
@@ -38,7 +40,16 @@ pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Correct
 
 fn survey_csv(name: &str, source: &Source, opener: Opener<'_>, corrections: &Corrections) -> io::Result<Sheet> {
     let survey = opener.with_rows(source, None, &mut |rows| table::survey(name, rows, corrections))?;
+    if names::has_ending(name, "txt") && survey.layout.as_ref().is_some_and(is_prose) {
+        let survey = Survey { layout: None, table: Err(unread(Fault::UnknownFormat)) };
+        return Ok(Sheet { name: name.to_owned(), index: None, survey });
+    }
     Ok(Sheet { name: name.to_owned(), index: None, survey })
+}
+
+/// A note that begins with "Paciente, 40 anos" looks like a table of patients, and each further line like a name.
+fn is_prose(layout: &Layout) -> bool {
+    layout.columns.len() <= 3 && layout.columns.iter().filter(|column| column.meaning.is_some()).count() < 2
 }
 
 fn survey_workbook(
@@ -100,7 +111,9 @@ fn add_files_beside(
     sheet: &Sheet,
     opener: Opener<'_>,
 ) -> Result<(), OpenError> {
-    let Some(folder) = inventory.folder_of_named_file(index) else { return Ok(()) };
+    let Some(folder) = inventory.folder_of_named_file(index) else {
+        return Ok(());
+    };
     let found = RefCell::new(BTreeSet::new());
     sheet.visit_paths(&inventory.files[index], opener, &|written| {
         let path = folder.join(written).canonicalize().ok().filter(|path| path.starts_with(&folder) && path.is_file());
@@ -121,7 +134,9 @@ impl Sheet {
     }
 
     fn visit_paths(&self, file: &Found, opener: Opener<'_>, visit: FindFile) {
-        let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else { return };
+        let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else {
+            return;
+        };
         // An error here comes again when the rows are counted.
         let _ = opener.with_rows(source, self.index, &mut |rows| {
             table.read(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))

@@ -22,8 +22,6 @@ pub(crate) struct Folders<'a> {
     of_clinic: HashSet<&'a str>,
     /// They hold a `DICOMDIR`. The device has named everything inside.
     discs: HashSet<&'a str>,
-    /// They hold a `DICOMDIR` or an `autorun.inf`.
-    with_viewer: HashSet<&'a str>,
     /// They hold a program.
     of_programs: HashSet<&'a str>,
     /// The numbers in the names of their files count the files.
@@ -48,9 +46,6 @@ impl<'a> Folders<'a> {
             if *shape == Shape::DicomDirectory {
                 folders.discs.insert(folder);
             }
-            if *shape == Shape::DicomDirectory || file_name.eq_ignore_ascii_case("autorun.inf") {
-                folders.with_viewer.insert(folder);
-            }
             if *shape == Shape::Program {
                 folders.of_programs.insert(folder);
             }
@@ -74,7 +69,9 @@ impl<'a> Folders<'a> {
     /// Whether the file belongs to the program that a CD brings along to show its images.
     pub(crate) fn is_of_viewer(&self, file: &Found) -> bool {
         let path = &file.address.path;
-        let Some(disc) = ancestors(path).find(|folder| self.with_viewer.contains(folder)) else { return false };
+        let Some(disc) = ancestors(path).find(|folder| self.discs.contains(folder)) else {
+            return false;
+        };
         let mut folders_inside = ancestors(path).take_while(|folder| folder.len() > disc.len());
         file.shape == Shape::Program
             || names::is_part_of_program(file.address.file_name())
@@ -191,7 +188,9 @@ fn only_number<'a>(folders: &'a [Label], file: &Label) -> Option<&'a Number> {
     let is_number = |label: &Label| matches!(label, Label::Number(_));
     let is_marked = |label: &Label| matches!(label, Label::Number(number) if number.is_marked);
     let at = folders.iter().position(is_marked).or_else(|| folders.iter().position(is_number))?;
-    let (outer, Label::Number(number), inner) = (&folders[..at], &folders[at], &folders[at + 1..]) else { return None };
+    let (outer, Label::Number(number), inner) = (&folders[..at], &folders[at], &folders[at + 1..]) else {
+        return None;
+    };
     if number.is_marked {
         return Some(number);
     }

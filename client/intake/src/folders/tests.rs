@@ -1,3 +1,7 @@
+//! Whom a path leads to, and whom it must not.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
 use crate::export::tests::{Folder, attachments, open, seeded};
 use crate::media::tests::dicom_of;
 use crate::{Export, Owner, Who};

@@ -1,3 +1,7 @@
+//! Dates and patients of images that the tests put together byte by byte.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
 use super::*;
 use crate::export::tests::seeded;
 use crate::item::Who;

@@ -161,6 +161,7 @@ fn is_database(head: &[u8]) -> bool {
     let is_firebird = at(head, 0, b"\x01\0") && short(16).is_some_and(|page| page.is_power_of_two() && page >= 1_024);
     // A version, the date of the last change, and the type of the first field.
     let is_dbase = matches!(head, [0x03..=0x05 | 0x30..=0x32 | 0x83 | 0x8b | 0xf5, _, 1..=12, 1..=31, ..])
+        && head.get(42) == Some(&0)
         && head.get(43).is_some_and(|kind| b"CDFILMNT".contains(kind));
     has_mark || is_access || is_firebird || is_dbase
 }

@@ -1,3 +1,5 @@
+//! ZIP and gzip, honest and forged.
+
 use super::*;
 use proptest::prelude::*;
 use std::cell::Cell;

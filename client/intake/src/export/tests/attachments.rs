@@ -1,3 +1,5 @@
+//! Files that rows name, and documents in a patient's folder.
+
 use super::*;
 use crate::media::tests::dicom_of;
 use sha2::{Digest, Sha256};
@@ -102,6 +104,20 @@ fn other_documents_go_only_into_a_patients_folder_and_a_table_needs_a_name() {
         export.outlines().iter().map(|outline| outline.entries[Phase::Images as usize] == 1).collect();
     assert_eq!(is_attached, [true, false, true, true, false], "{:?}", verdicts(&export));
     assert!(attachments(&export).iter().flatten().all(|file| file.is_document));
+}
+
+#[test]
+fn a_note_is_a_document_even_if_it_begins_like_a_table() {
+    let folder = Folder::with(&[
+        ("1042/a.txt", "Evolução\nPaciente, 40 anos, relata dor.\nRetorno, data a combinar\n".as_bytes()),
+        ("1042/b.txt", b"Paciente\nrelata dor\nvoltou bem\n"),
+        ("1042/c.txt", b"Nome: Maria Silva\nData: 15/03/2024\nQueixa: dor, febre\n"),
+        ("1042/d.stl", b"solid a\nfacet normal 0 0 1\n"),
+        ("1042/e.mp4", b"\0\0\0\x18ftypmp42\0\0\0\0"),
+        ("outros/pacientes.txt", PATIENTS.as_bytes()),
+    ]);
+    let export = folder.open();
+    assert_eq!((export.count(Phase::Images), export.count(Phase::Patients)), (5, 2), "{:?}", verdicts(&export));
 }
 
 #[test]

@@ -1,3 +1,5 @@
+//! Links, limits, folders that change, and Plantão's own layouts.
+
 use super::*;
 use std::cell::Cell;
 use std::os::unix::fs::{FileExt, symlink};

@@ -1,3 +1,5 @@
+//! What each kind of file is taken for.
+
 use super::*;
 
 fn verdict(name: &str, bytes: &[u8]) -> (Format, String) {

@@ -1,5 +1,7 @@
 //! Whole exports, on a real disk.
 
+#![allow(clippy::unwrap_used, reason = "tests")]
+
 mod archives;
 mod attachments;
 mod folders;
