@@ -8,6 +8,7 @@
 
 mod archive;
 mod disk;
+mod exports;
 mod input;
 mod mutation;
 mod outbox;
@@ -64,7 +65,8 @@ targets! {
     sealed: sealed_frame 512, chunk_frame 512, slot 246, recovery_phrase 128;
     trust: certificate 2048, credentials 4096, revocations 4096, identity_name 256;
     wire: peer_call 2048, tunnel_message 1024, request_form 2048, typed_request 2048, page_token 64;
-    people: node_configuration 2048, contexts 2048, calendar 256, numbers 64, time 64, fhir 4096, image_rows 2048;
+    people: node_configuration 2048, contexts 2048, calendar 256, numbers 64, time 64;
+    exports: fhir 4096, table 2048, ics 2048, upload 8192, corrections 2048;
     pictures: kind_of_image 256, end_of_image 1024, thumbnail 8192;
 }
 

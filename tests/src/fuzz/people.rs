@@ -1,4 +1,4 @@
-//! Texts that people and other programs write: configuration, times, numbers, files for an import.
+//! Texts that people and other programs write: configuration, times and numbers.
 
 use plantao_node::fuzzing;
 
@@ -191,67 +191,5 @@ pub(super) mod time {
         let written = format_rfc3339(ms).unwrap();
         // The last day of the year 9999 is written and not read, as its reader says.
         assert!(parse_rfc3339(&written) == Ok(ms) || ms > TIME_MS_MAX - 86_400_000, "{written}");
-    }
-}
-
-/// Lines of FHIR, as every file of an import in turn.
-pub(super) mod fhir {
-    use plantao_client::import::fhir_again;
-
-    pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let lines = [
-            r#"{"resourceType":"Organization","id":"centro","name":"Clínica Centro"}"#,
-            r#"{"resourceType":"Practitioner","id":"centro-prof-1","name":[{"family":"Silva","given":["Ana"]}]}"#,
-            r#"{"resourceType":"Location","id":"centro-sala-1","name":"Sala 1","managingOrganization":{"reference":"Organization/centro"}}"#,
-            r#"{"resourceType":"Patient","id":"p1","name":[{"text":"Bia Souza"}],"birthDate":"1981-01-25","managingOrganization":{"reference":"Organization/centro"},"telecom":[{"system":"phone","value":"+55 11 91234-5678"}],"identifier":[{"system":"urn:oid:2.16.840.1.113883.13.237","value":"46258753906"}]}"#,
-            r#"{"resourceType":"Observation","id":"o1","subject":{"reference":"Patient/p1"},"effectiveDateTime":"2026-11-24T14:45:00-03:00"}"#,
-            r#"{"resourceType":"Consent","id":"c1","status":"active","dateTime":"2026-01-01","patient":{"reference":"Patient/p1"},"provision":{"period":{"start":"2026-01-01"}},"scope":{"coding":[{"code":"treatment"}]}}"#,
-            r#"{"resourceType":"Appointment","id":"a1","status":"booked","start":"2026-11-24T14:45:00-03:00","end":"2026-11-24T15:15:00-03:00","participant":[{"actor":{"reference":"Patient/p1"}},{"actor":{"reference":"Practitioner/centro-prof-1"}},{"actor":{"reference":"Location/centro-sala-1"}}]}"#,
-        ];
-        let mut seeds: Vec<Vec<u8>> = lines.iter().map(|line| line.as_bytes().to_vec()).collect();
-        seeds.push(lines.join("\n").into_bytes());
-        assert_eq!(fhir_again(seeds.last().unwrap()).len(), lines.len(), "each line of the sample asks for something");
-        seeds
-    }
-
-    pub(crate) fn run(data: &[u8]) {
-        let asked = fhir_again(data);
-        assert_eq!(fhir_again(data), asked, "the same file asks for the same");
-        let lines: Vec<&[u8]> = data.split(|byte| *byte == b'\n').collect();
-        for (id, document) in asked {
-            assert_eq!(id.len(), 16);
-            assert!(lines.contains(&document.as_slice()), "a document is its line, byte for byte");
-            assert!(document.len() <= 48 << 10 && std::str::from_utf8(&document).is_ok());
-        }
-    }
-}
-
-/// `images.csv`.
-pub(super) mod image_rows {
-    use plantao_client::import::image_rows_again;
-    use std::collections::BTreeSet;
-    use std::path::{Component, Path};
-
-    pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let head = "path,patient_id,kind,content_type,bytes,sha256,taken_at,name";
-        let digest = "ab".repeat(32);
-        let row =
-            |path: &str| format!("{path},p1,before,image/jpeg,9,{digest},2026-11-24T14:45:00-03:00,\"a, \"\"b\"\"\"");
-        vec![
-            format!("{head}\n{}\n{}\n", row("a/b.jpg"), row("c.jpg")).into(),
-            format!("\u{feff}{head}\n{}", row("../x")).into(),
-        ]
-    }
-
-    pub(crate) fn run(data: &[u8]) {
-        let Some(rows) = image_rows_again(data) else { return };
-        let mut paths = BTreeSet::new();
-        for (path, _, bytes) in &rows {
-            assert!(paths.insert(path), "one file twice");
-            assert!(*bytes > 0);
-            let inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
-            assert!(inside && !path.starts_with('/') && !path.contains('\\'), "{path:?} leads out of the directory");
-        }
-        assert_eq!(image_rows_again(data), Some(rows), "the same table gives the same images");
     }
 }

@@ -174,7 +174,8 @@ struct Rule {
 
 impl Rule {
     fn read(text: &str, first: &When, header: &Header) -> Option<Self> {
-        let text = text.to_ascii_uppercase();
+        // The library cuts the names of days at fixed bytes, and panics inside a longer character.
+        let text = text.is_ascii().then(|| text.to_ascii_uppercase())?;
         let (mut kept, mut count, mut until) = (Vec::new(), STEPS_MAX, DateTime::MAX);
         for part in text.split(';').filter(|part| !part.is_empty()) {
             match part.split_once('=')? {
