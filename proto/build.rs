@@ -36,6 +36,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/files.proto",
     "plantao/public/v1/history.proto",
     "plantao/public/v1/images.proto",
+    "plantao/public/v1/imports.proto",
     "plantao/public/v1/outbox.proto",
     "plantao/public/v1/page.proto",
     "plantao/public/v1/patients.proto",

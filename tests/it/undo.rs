@@ -18,12 +18,17 @@ const REPAIR: &str = "rede/integration/reparo";
 
 /// The tool with these words, as somebody who works there.
 fn tool(world: &World, who: &str, words: &[&str]) -> Output {
+    command(world, who, words).output().unwrap()
+}
+
+pub(crate) fn command(world: &World, who: &str, words: &[&str]) -> Command {
     let (certificate, key) = world.network.credentials(who);
     let endpoints = ["centro", "jardins"].map(|name| world.network.node(name).public()).join(",");
     let mut tool = Command::new(TOOL);
     tool.env_clear().env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ENDPOINTS", endpoints);
     tool.env("PLANTAO_CA", world.network.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
-    tool.args(words).args(["--no-input", "--timeout", "60"]).output().unwrap()
+    tool.args(words).args(["--no-input", "--timeout", "60"]);
+    tool
 }
 
 fn json(world: &World, who: &str, code: i32, words: &[&str]) -> Value {

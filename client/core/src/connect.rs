@@ -6,6 +6,7 @@
 use crate::config::{Context, ContextFault};
 use crate::detour::Detours;
 use crate::identity::Slug;
+use crate::id::Id;
 use crate::network_clock::NetworkClock;
 use crate::retry::RetryPolicy;
 use crate::services::Acting;
@@ -14,7 +15,7 @@ use crate::transport::{
     self, ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
     Target, TlsVersions,
 };
-use plantao_proto::provisional;
+use plantao_proto::{imports, provisional};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -189,6 +190,8 @@ pub struct Cluster {
     /// Names the person of each call.
     person: Option<Arc<MetadataMap>>,
     accepts_provisional: bool,
+    /// The import that its writes belong to.
+    import: Option<Id>,
 }
 
 impl fmt::Debug for Cluster {
@@ -271,6 +274,7 @@ impl Cluster {
             lane: 0,
             person: None,
             accepts_provisional: false,
+            import: None,
         })
     }
 
@@ -318,6 +322,7 @@ impl Cluster {
             lane: nth / count,
             person: self.person.clone(),
             accepts_provisional: self.accepts_provisional,
+            import: self.import,
         }
     }
 
@@ -350,6 +355,7 @@ impl Cluster {
             lane: 0,
             person: None,
             accepts_provisional: false,
+            import: None,
         })
     }
 
@@ -379,10 +385,19 @@ impl Cluster {
         self.accepts_provisional
     }
 
+    /// The same connections, with each write marked as part of an import. Such writes are never provisional.
+    #[must_use]
+    pub fn importing(&self, import: Id) -> Self {
+        Self { import: Some(import), accepts_provisional: false, ..self.clone() }
+    }
+
     pub(crate) fn request<M>(&self, message: M) -> tonic::Request<M> {
         let mut metadata = self.person.as_deref().cloned().unwrap_or_default();
         if self.accepts_provisional {
             metadata.insert(provisional::KEY, MetadataValue::from_static(provisional::OPT_IN));
+        }
+        if let Some(import) = self.import.and_then(|import| import.to_string().parse().ok()) {
+            metadata.insert(imports::KEY, import);
         }
         tonic::Request::from_parts(metadata, tonic::Extensions::default(), message)
     }

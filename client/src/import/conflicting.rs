@@ -1,17 +1,20 @@
 //! Bookings that must all be refused: a check that the cluster books nobody twice.
 
-use super::fhir::{Ask, Known};
-use super::labels::Labels;
-use super::lines::{Content, Lines};
-use super::{CONCURRENCY, ISSUES_MAX, Issue, IssueKind, Phase, call_issue, fault_issue, open};
+use super::bookings::Agenda;
+use super::intake::Phase;
+use super::ledger::Ledger;
+use super::network::{Network, concurrently};
+use super::run::{Halt, Run};
+use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, Issue, IssueKind};
 use crate::connect::Cluster;
 use crate::error::{CODE_SLOT_TAKEN, Error};
+use crate::services::{LINEARIZABLE, Written};
 use futures_util::future::BoxFuture;
-use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_proto::public::v1;
 use serde::Serialize;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
 /// What became of bookings that must be refused.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
@@ -45,6 +48,27 @@ impl ConflictReport {
             self.issues.push(issue);
         }
     }
+
+    fn count(&mut self, file: &str, line: u64, booked: Result<Written, Error>) {
+        match booked {
+            Ok(_) => {
+                self.accepted += 1;
+                let why = "the booking was accepted, though it overlaps another";
+                let help = "stop booking and look at the digests of the nodes: a promise is broken";
+                self.issue(Issue::new(file, line, IssueKind::Failed, why, help));
+            }
+            Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.held.is_some() => {
+                self.refused += 1;
+                match refusal.held.map(|held| held.kind) {
+                    Some(v1::ResourceKind::Practitioner) => self.practitioner += 1,
+                    Some(v1::ResourceKind::Room) => self.room += 1,
+                    Some(v1::ResourceKind::Patient) => self.patient += 1,
+                    Some(v1::ResourceKind::Unspecified) | None => {}
+                }
+            }
+            Err(error) => self.issue(Issue::of_call(file, line, &error)),
+        }
+    }
 }
 
 /// Submits each booking of `file` and expects a refusal that names what is held and by which booking. Rooms,
@@ -66,67 +90,44 @@ pub fn submit_conflicting_of<'a>(
     source: Option<&'a str>,
 ) -> BoxFuture<'a, io::Result<ConflictReport>> {
     Box::pin(async move {
-        let name = file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-        let mut lines = Lines::new(open(file).await?);
-        let mut report = ConflictReport::default();
-        let mut known = Known { labels: Labels::of_source(source.map(str::to_owned)), ..Known::default() };
-        let labels = open(file).await?;
-        let found = async {
-            known.look_up(cluster, Phase::Appointments).await?;
-            known.labels.learn_from(cluster, labels).await
-        };
-        if let Err(error) = Box::pin(found).await {
-            report.issue(call_issue(&name, 0, &error));
-            return Ok(report);
-        }
-        let mut sending = FuturesUnordered::new();
-        let mut at_end = false;
-        loop {
-            while !at_end && sending.len() < CONCURRENCY {
-                let Some(line) = lines.next().await? else {
-                    at_end = true;
-                    break;
-                };
-                let asked = match &line.content {
-                    Content::TooLong => Err(super::Fault::TooLong),
-                    Content::Bytes(bytes) if bytes.iter().all(u8::is_ascii_whitespace) => continue,
-                    Content::Bytes(bytes) => known.appointment(bytes, line.terminated),
-                };
-                report.submitted += 1;
-                match asked {
-                    Ok(Ask::Book(request)) => {
-                        sending.push(async move { (line.number, cluster.book(request).await) });
-                    }
-                    // The reader of bookings gives nothing else.
-                    Ok(_) => report.otherwise += 1,
-                    Err(fault) => {
-                        report.otherwise += 1;
-                        report.issue(fault_issue(&name, line.number, fault));
-                    }
+        let export = super::open(file).await.map_err(|error| match error {
+            ImportError::Directory { source, .. } => source,
+            error => io::Error::other(error),
+        })?;
+        let mut report = ConflictReport { submitted: export.count(Phase::Appointments), ..ConflictReport::default() };
+        // Only the bookings themselves are sent; nothing is registered for them.
+        let options = ImportOptions { source: source.map(str::to_owned), is_dry_run: true, ..ImportOptions::default() };
+        match Network::connect(cluster, options, LINEARIZABLE, 0).await {
+            Ok(network) => {
+                let mut run = Run::new(&network, Arc::clone(&export), Ledger::new(export, &|_| {}));
+                if let Err(Halt::Call(error)) = Box::pin(run.submit(&mut report)).await {
+                    report.issue(Issue::of_call("", 0, &error));
                 }
+                run.ledger.close().issues.into_iter().for_each(|issue| report.issue(issue));
             }
-            let Some((number, booked)) = sending.next().await else { return Ok(report) };
-            match booked {
-                Ok(_) => {
-                    report.accepted += 1;
-                    let why = "the booking was accepted, though it overlaps another";
-                    let help = "stop booking and look at the digests of the nodes: a promise is broken";
-                    report.issue(Issue::new(&name, number, IssueKind::Failed, why, help));
-                }
-                Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.held.is_some() => {
-                    report.refused += 1;
-                    match refusal.held.map(|held| held.kind) {
-                        Some(v1::ResourceKind::Practitioner) => report.practitioner += 1,
-                        Some(v1::ResourceKind::Room) => report.room += 1,
-                        Some(v1::ResourceKind::Patient) => report.patient += 1,
-                        Some(v1::ResourceKind::Unspecified) | None => {}
-                    }
-                }
-                Err(error) => {
-                    report.otherwise += 1;
-                    report.issue(call_issue(&name, number, &error));
-                }
-            }
+            Err(error) => report.issue(Issue::of_call("", 0, &error)),
         }
+        report.otherwise = report.submitted - report.refused - report.accepted;
+        Ok(report)
     })
+}
+
+impl Run<'_> {
+    async fn submit(&mut self, report: &mut ConflictReport) -> Result<(), Halt> {
+        self.load_directory().await?;
+        let (cluster, mut agenda) = (&self.network.cluster, Agenda::default());
+        let mut batches = self.begin(Phase::Appointments);
+        while let Some(items) = self.next(&mut batches).await? {
+            let candidates = self.booking_candidates(&mut agenda, items).await?;
+            let book = candidates.iter().map(|one| {
+                let v1::Booking { patient_id, slot, .. } = one.query.booking.clone().unwrap_or_default();
+                let (appointment_id, document) = (one.id.to_wire(), one.item.clone());
+                cluster.book(v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() })
+            });
+            for (one, booked) in candidates.iter().zip(concurrently(book.collect(), CONCURRENCY).await) {
+                report.count(self.ledger.file(one.place), one.place.line.into(), booked);
+            }
+        }
+        Ok(())
+    }
 }

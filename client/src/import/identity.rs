@@ -1,122 +1,32 @@
-//! Whether a patient whom the network has under an id is the one of the file. Two sources may both number their patients from
-//! 1: the id alone says nothing.
-//!
-//! ```text
-//! register ─► new ──────────────────────────────────────────────► new
-//!          ─► there, with this very content ────────────────────► unchanged
-//!          ─► there otherwise ─► read it ─► the same person ────► different; what refers to them goes on
-//!                                        ─► perhaps, or another ► held back, and all that refers to them
-//! ```
+//! Whether two descriptions are of one person. The functions are pure. Each leans to "perhaps": a patient who waits for a
+//! decision costs a minute, and a record in a stranger's chart can cost a life.
 
-use crate::connect::Cluster;
-use crate::error::Error;
-use crate::services::{LINEARIZABLE, Written};
-use crate::words;
+use super::Person;
+use super::intake::Who;
+use super::intake::values::key;
+use super::labels::short;
 use plantao_proto::public::v1;
-use std::collections::hash_map::DefaultHasher;
-use std::hash::{Hash, Hasher};
-
-/// The number of "another object has this id".
-pub(super) const CODE_EXISTS: u32 = 1202;
-/// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
-const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
-
-/// What became of a patient's line.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Registered {
-    New,
-    Unchanged,
-    /// The same person, of whom the network has other data in these fields.
-    Different(Vec<&'static str>),
-    /// Under this id the network has somebody who may be another person. `agrees` where something speaks for the same one.
-    Unproven {
-        agrees: bool,
-        fields: Vec<&'static str>,
-    },
-}
 
 /// How much of two persons agrees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Agreement {
-    /// The CPF, or first name and birth date.
+pub(super) enum Agreement {
     Same,
-    /// First name or birth date alone, or both under different CPFs.
+    /// A person has to decide.
     Perhaps,
+    /// Nothing speaks for one person.
     Other,
 }
 
-/// Asks the network for the patient's place, and who is there if it is taken. Nothing that is there changes.
-pub(super) async fn register(cluster: &Cluster, request: v1::RegisterPatientRequest) -> Result<Registered, Error> {
-    let unit_id = request.unit_id.clone();
-    let patient_id = request.patient_id.clone();
-    let ours = request.demographics.clone().unwrap_or_default();
-    match register_at_any_level(cluster, request).await {
-        Ok(written) if written.changed => return Ok(Registered::New),
-        Ok(written) if written.kept_content == v1::KeptContent::Same => return Ok(Registered::Unchanged),
-        Ok(_) => {}
-        Err(Error::Refused(refusal)) if refusal.code == CODE_EXISTS => {}
-        Err(error) => return Err(error),
-    }
-    let of_version = |version| {
-        let request = v1::GetPatientRequest { read: Some(LINEARIZABLE), patient_id: patient_id.clone(), version };
-        async move {
-            let patient = cluster.get_patient(request).await?.patient;
-            patient.ok_or(Error::Protocol("the patient is missing in the answer"))
-        }
-    };
-    let current = of_version(0).await?;
-    let theirs = current.demographics.unwrap_or_default();
-    let mut fields = differences(&ours, &theirs);
-    if current.unit_id != unit_id {
-        fields.push("managingOrganization");
-    }
-    let mut agreement = agree(&ours, &theirs);
-    // Somebody may have corrected name and birth date since the chart was begun with this line.
-    if agreement != Agreement::Same && current.version > 1 && !contradict(&cpf(&ours), &cpf(&theirs)) {
-        let first = of_version(1).await?.demographics.unwrap_or_default();
-        if agree(&ours, &first) == Agreement::Same {
-            agreement = Agreement::Same;
-        }
-    }
-    Ok(match agreement {
-        // Of nodes that do not compare.
-        Agreement::Same if fields.is_empty() => Registered::Unchanged,
-        Agreement::Same => Registered::Different(fields),
-        Agreement::Perhaps => Registered::Unproven { agrees: true, fields },
-        Agreement::Other => Registered::Unproven { agrees: false, fields },
-    })
-}
-
-/// A network below format level 5 has no social names. It gets the patient without one; the document still has it.
-async fn register_at_any_level(cluster: &Cluster, mut request: v1::RegisterPatientRequest) -> Result<Written, Error> {
-    let written = cluster.register_patient(request.clone()).await;
-    let is_too_old = written.as_ref().err().and_then(Error::code).is_some_and(|code| CODES_TOO_OLD.contains(&code));
-    if is_too_old && request.demographics.as_mut().and_then(|who| who.social_name.take()).is_some() {
-        return cluster.register_patient(request).await;
-    }
-    written
-}
-
-fn cpf(who: &v1::Demographics) -> String {
-    digits(&who.cpf)
-}
-
-fn digits(text: &str) -> String {
-    text.chars().filter(char::is_ascii_digit).collect()
-}
-
-fn contradict(one: &str, other: &str) -> bool {
-    !one.is_empty() && !other.is_empty() && one != other
-}
-
-fn agree(ours: &v1::Demographics, theirs: &v1::Demographics) -> Agreement {
-    let (our_cpf, their_cpf) = (cpf(ours), cpf(theirs));
-    if !our_cpf.is_empty() && our_cpf == their_cpf {
-        return Agreement::Same;
-    }
+/// Of two patients with the same id. They are one if two of CPF, first name and birth date agree.
+pub(super) fn under_one_id(ours: &v1::Demographics, theirs: &v1::Demographics) -> Agreement {
     let name = same_first_name(&ours.name, &theirs.name);
-    let birth = !ours.birth_date.is_empty() && ours.birth_date == theirs.birth_date;
-    let contradicted = contradict(&our_cpf, &their_cpf);
+    let birth = agree(&ours.birth_date, &theirs.birth_date);
+    if agree(&ours.cpf, &theirs.cpf) {
+        // A child may be registered with a parent's CPF.
+        let is_confirmed = birth || (name && !contradict(&ours.birth_date, &theirs.birth_date));
+        return if is_confirmed { Agreement::Same } else { Agreement::Perhaps };
+    }
+    let contradicted = contradict(&ours.cpf, &theirs.cpf);
     match (name, birth) {
         (true, true) if !contradicted => Agreement::Same,
         (false, false) => Agreement::Other,
@@ -125,12 +35,45 @@ fn agree(ours: &v1::Demographics, theirs: &v1::Demographics) -> Agreement {
     }
 }
 
+/// Of two patients with the same CPF and different ids. Twins share a birth date, and a son may have his father's name.
+pub(super) fn under_one_cpf(ours: &v1::Demographics, theirs: &v1::Demographics) -> Agreement {
+    let name = same_first_name(&ours.name, &theirs.name);
+    let is_born_apart = contradict(&ours.birth_date, &theirs.birth_date);
+    match name {
+        true if agree(&ours.birth_date, &theirs.birth_date) => Agreement::Same,
+        true if !is_born_apart && same_name(&ours.name, &theirs.name) => Agreement::Same,
+        false if is_born_apart => Agreement::Other,
+        _ => Agreement::Perhaps,
+    }
+}
+
+/// Whether an update of the same id may take `ours` for a correction of `theirs`. With the same CPF, either the first name or the
+/// birth date may change. Without one, the whole name must agree, and the birth date is missing or was mistyped. A source that is
+/// known by its name may correct any birth date.
+pub(super) fn is_correction(ours: &v1::Demographics, theirs: &v1::Demographics, is_known_source: bool) -> bool {
+    if agree(&ours.cpf, &theirs.cpf) {
+        return same_first_name(&ours.name, &theirs.name) || !contradict(&ours.birth_date, &theirs.birth_date);
+    }
+    let parts = ours.birth_date.split_once('-').zip(theirs.birth_date.split_once('-'));
+    let is_near = parts.is_none_or(|(ours, theirs)| ours.0 == theirs.0 || ours.1 == theirs.1);
+    same_name(&ours.name, &theirs.name) && !contradict(&ours.cpf, &theirs.cpf) && (is_near || is_known_source)
+}
+
+fn agree(one: &str, other: &str) -> bool {
+    !one.is_empty() && one == other
+}
+
+pub(super) fn contradict(one: &str, other: &str) -> bool {
+    !one.is_empty() && !other.is_empty() && one != other
+}
+
 /// What differs, as FHIR calls it. A document that the network does not have says nothing.
-fn differences(ours: &v1::Demographics, theirs: &v1::Demographics) -> Vec<&'static str> {
-    let phones = |who: &v1::Demographics| who.phones.iter().map(|phone| digits(phone)).collect::<Vec<_>>();
+pub(super) fn differences(ours: &v1::Demographics, theirs: &v1::Demographics) -> Vec<&'static str> {
+    let digits = |phone: &String| phone.chars().filter(char::is_ascii_digit).collect::<String>();
+    let phones = |who: &v1::Demographics| who.phones.iter().map(digits).collect::<Vec<_>>();
     let all = [
         ("name", ours.name != theirs.name),
-        ("identifier (CPF)", cpf(ours) != cpf(theirs)),
+        ("identifier (CPF)", ours.cpf != theirs.cpf),
         ("birthDate", ours.birth_date != theirs.birth_date),
         ("telecom", phones(ours) != phones(theirs) || ours.email != theirs.email),
     ];
@@ -141,23 +84,35 @@ fn differences(ours: &v1::Demographics, theirs: &v1::Demographics) -> Vec<&'stat
     fields
 }
 
-/// As [`words::fold`], with one blank between words.
-pub(super) fn fold(text: &str) -> String {
-    words::fold(text).split_whitespace().collect::<Vec<_>>().join(" ")
+pub(super) fn person(who: &v1::Demographics) -> Person {
+    Person {
+        name: who.name.clone(),
+        birth_date: who.birth_date.clone(),
+        cpf: who.cpf.clone(),
+        phones: who.phones.clone(),
+    }
 }
 
-fn first_name(name: &str) -> String {
+/// The words of a name, without case and accents.
+fn words(name: &str) -> Vec<String> {
     // UTF-8 that somebody read as Latin-1: `JoÃ£o`.
     let bytes: Option<Vec<u8>> = name.chars().map(|c| u8::try_from(u32::from(c)).ok()).collect();
     let mended = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-    let folded = fold(mended.as_deref().unwrap_or(name));
-    folded.split(' ').next().unwrap_or_default().to_owned()
+    crate::words::fold(mended.as_deref().unwrap_or(name)).split_whitespace().map(str::to_owned).collect()
 }
 
 fn same_first_name(one: &str, other: &str) -> bool {
+    words(one).first().zip(words(other).first()).is_some_and(|(one, other)| same_word(one, other))
+}
+
+pub(super) fn same_name(one: &str, other: &str) -> bool {
+    let (one, other) = (words(one), words(other));
+    !one.is_empty() && one.len() == other.len() && one.iter().zip(&other).all(|(one, other)| same_word(one, other))
+}
+
+fn same_word(one: &str, other: &str) -> bool {
     const LOST: char = char::REPLACEMENT_CHARACTER;
-    let (one, other) = (first_name(one), first_name(other));
-    let (broken, whole) = if one.contains(LOST) { (&one, &other) } else { (&other, &one) };
+    let (broken, whole) = if one.contains(LOST) { (one, other) } else { (other, one) };
     // An earlier export may have lost its accents: `Jo�o`.
     match (broken.split_once(LOST), broken.rsplit_once(LOST)) {
         (Some((before, _)), Some((_, after))) => {
@@ -168,45 +123,69 @@ fn same_first_name(one: &str, other: &str) -> bool {
                 && whole.ends_with(after)
                 && (chars - marks / 2..=chars).contains(&whole.chars().count())
         }
-        _ => !one.is_empty() && one == other,
+        _ => one == other,
     }
 }
 
-/// As much of a person as two lines of one file are compared by: hashes, so that a million of them fit.
-#[derive(Clone, Copy)]
+/// As much of a person as references are checked against, small enough for a million of them. 0 means unknown.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Persona {
-    cpf: Option<u64>,
-    named: Option<u64>,
-    document: u64,
+    pub(super) cpf: u64,
+    pub(super) birth: u32,
+    /// Hashes of the first words of the civil and the social name.
+    first_names: [u32; 2],
+}
+
+fn hash(word: &str) -> u32 {
+    if word.is_empty() { 0 } else { u32::from_be_bytes(short(&[word.as_bytes()])).max(1) }
+}
+
+fn number<T: std::str::FromStr + Default>(text: &str) -> T {
+    text.replace('-', "").parse().unwrap_or_default()
 }
 
 impl Persona {
+    pub(super) fn new(names: [&str; 2], cpf: &str, birth_date: &str) -> Self {
+        let first_names = names.map(|name| hash(key(name).split(' ').next().unwrap_or_default()));
+        Self { cpf: number(cpf), birth: number(birth_date), first_names }
+    }
+
     pub(super) fn of(who: &v1::Demographics) -> Self {
-        let hash = |parts: &[&[u8]]| {
-            let mut hasher = DefaultHasher::new();
-            parts.hash(&mut hasher);
-            hasher.finish()
-        };
-        let cpf = cpf(who);
-        let first = first_name(&who.name);
-        Self {
-            cpf: (!cpf.is_empty()).then(|| hash(&[cpf.as_bytes()])),
-            named: (!who.birth_date.is_empty()).then(|| hash(&[first.as_bytes(), who.birth_date.as_bytes()])),
-            document: hash(&[&who.document]),
+        Self::new([&who.name, who.social_name.as_deref().unwrap_or_default()], &who.cpf, &who.birth_date)
+    }
+
+    /// Whether two lines with one id are of one person.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        let name = self.first_names[0] == other.first_names[0];
+        match (self.cpf, other.cpf) {
+            (0, _) | (_, 0) => name && self.birth != 0 && self.birth == other.birth,
+            (one, two) => one == two && (name || self.birth == other.birth),
         }
     }
 
-    pub(super) fn is_same(&self, other: &Self) -> bool {
-        self.document == other.document
-            || match (self.cpf, other.cpf) {
-                (Some(one), Some(other)) => one == other,
-                _ => self.named.is_some() && self.named == other.named,
-            }
+    /// Whether the two have the same first name, and no different birth dates.
+    pub(super) fn resembles(&self, other: &Self) -> bool {
+        self.first_names[0] == other.first_names[0]
+            && (self.birth == other.birth || self.birth == 0 || other.birth == 0)
+    }
+
+    pub(super) fn is_born_on(&self, date: &str) -> bool {
+        self.birth != 0 && self.birth == number::<u32>(date)
+    }
+
+    /// Whether a reference says something that is not true of this person. The first name may stand anywhere in its name,
+    /// because some programs begin with the family name.
+    pub(super) fn contradicts(&self, who: &Who) -> bool {
+        let differs = |ours: u64, theirs: u64| ours != 0 && theirs != 0 && ours != theirs;
+        let has_first_name =
+            || key(&who.name).split(' ').any(|word| !word.is_empty() && self.first_names.contains(&hash(word)));
+        differs(self.cpf, number(&who.cpf))
+            || differs(self.birth.into(), number(&who.birth_date))
+            || !(who.name.is_empty() || has_first_name())
     }
 }
 
 #[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
 
@@ -215,33 +194,54 @@ mod tests {
     }
 
     #[test]
-    fn the_cpf_or_first_name_and_birth_date_make_a_person() {
-        let maria = who("Maria  José da Silva", "529.982.247-25", "1980-02-29");
-        for (same, why) in [
-            (who("Souza", "52998224725", ""), "the CPF alone"),
-            (who("MARIA JOSE SOUZA", "", "1980-02-29"), "first name and birth date"),
-            (who(" María", "", "1980-02-29"), "accents and blanks aside"),
+    fn two_of_cpf_first_name_and_birth_date_make_a_person() {
+        let maria = who("Maria  José da Silva", "52998224725", "1980-02-29");
+        for (other, agreement, why) in [
+            (who("Maria", "52998224725", ""), Agreement::Same, "CPF and first name"),
+            (who("Mria", "52998224725", "1980-02-29"), Agreement::Same, "CPF and birth date"),
+            (who("Souza", "52998224725", ""), Agreement::Perhaps, "a CPF is not enough"),
+            (who("MARIA JOSE SOUZA", "", "1980-02-29"), Agreement::Same, "first name and birth date"),
+            (who(" María", "", "1980-02-29"), Agreement::Same, "accents and blanks aside"),
+            (who("Maria José da Silva", "", ""), Agreement::Perhaps, "a name is not enough"),
+            (who("Marta", "", "1980-02-29"), Agreement::Perhaps, "a birth date is not enough"),
+            (who("Maria José da Silva", "11144477735", "1980-02-29"), Agreement::Perhaps, "two CPFs"),
+            (who("Theo da Silva", "52998224725", "2019-05-04"), Agreement::Perhaps, "her child, with her CPF"),
+            (who("João", "11144477735", "1990-01-01"), Agreement::Other, "nothing"),
+            (who("Maria", "11144477735", "1990-01-01"), Agreement::Other, "a first name under another CPF"),
         ] {
-            assert_eq!(agree(&maria, &same), Agreement::Same, "{why}");
-            assert_eq!(agree(&same, &maria), Agreement::Same, "{why}");
+            assert_eq!([under_one_id(&maria, &other), under_one_id(&other, &maria)], [agreement; 2], "{why}");
         }
-        for (unsure, why) in [
-            (who("Maria José da Silva", "", ""), "a name is not enough"),
-            (who("Marta", "", "1980-02-29"), "a birth date is not enough"),
-            (who("Maria José da Silva", "11144477735", "1980-02-29"), "the CPFs contradict each other"),
+        assert_eq!(under_one_id(&who("", "", ""), &who("", "", "")), Agreement::Other);
+    }
+
+    #[test]
+    fn one_cpf_in_a_family_does_not_make_one_person() {
+        let jose = who("José Lima", "52998224725", "1970-01-01");
+        for (name, born, agreement) in [
+            ("JOSE DE LIMA", "1970-01-01", Agreement::Same),
+            ("Jose Lima", "", Agreement::Same),
+            ("José Lima Filho", "", Agreement::Perhaps),
+            ("José Lima", "1999-09-09", Agreement::Perhaps),
+            ("João Lima", "1970-01-01", Agreement::Perhaps),
+            ("Ana Lima", "2015-03-03", Agreement::Other),
         ] {
-            assert_eq!(agree(&maria, &unsure), Agreement::Perhaps, "{why}");
+            assert_eq!(under_one_cpf(&jose, &who(name, "52998224725", born)), agreement, "{name} {born}");
         }
-        for other in [who("João", "11144477735", "1990-01-01"), who("Maria", "11144477735", "1990-01-01")] {
-            assert_eq!(agree(&maria, &other), Agreement::Other);
-        }
-        assert_eq!(agree(&who("", "", ""), &who("", "", "")), Agreement::Other);
+    }
+
+    #[test]
+    fn a_mistyped_birth_date_is_a_correction_and_a_namesake_is_not() {
+        let stored = who("Jo\u{fffd}o Concei\u{fffd}\u{fffd}o", "", "1985-03-15");
+        let corrected = |name, born| is_correction(&who(name, "", born), &stored, false);
+        assert!(corrected("João Conceição", "1985-05-13") && corrected("João Conceição", "1958-03-15"));
+        assert!(!corrected("João Conceição", "1961-11-02") && !corrected("João Pereira", "1985-05-13"));
+        assert!(is_correction(&who("João Conceição", "", "1961-11-02"), &stored, true));
     }
 
     #[test]
     fn accents_that_an_export_lost_do_not_make_another_person() {
         for (broken, whole) in [("Jo\u{fffd}o Concei\u{fffd}\u{fffd}o", "João Conceição"), ("JoÃ£o", "João")] {
-            assert!(same_first_name(broken, whole) && same_first_name(whole, broken), "{broken}");
+            assert!(same_name(broken, whole) && same_name(whole, broken), "{broken}");
         }
         for (one, other) in [("Jo\u{fffd}o", "Joaquim"), ("\u{fffd}", "Ana"), ("Ana", "Anabela"), ("", "")] {
             assert!(!same_first_name(one, other), "{one} {other}");
@@ -249,12 +249,12 @@ mod tests {
     }
 
     #[test]
-    fn two_lines_of_one_id_are_one_person_only_if_they_agree() {
-        let of = |name, cpf, birth| Persona::of(&who(name, cpf, birth));
-        let ana = of("Ana Lima", "", "1990-01-01");
-        assert!(ana.is_same(&of("ANA Souza", "", "1990-01-01")));
-        assert!(!ana.is_same(&Persona { document: 1, ..of("Ana Lima", "", "1990-01-02") }));
-        let with = |cpf| Persona { document: 2, ..of("Ana", cpf, "1990-01-01") };
-        assert!(!Persona { document: 3, ..with("52998224725") }.is_same(&with("11144477735")));
+    fn a_reference_must_not_contradict_its_patient() {
+        let ana = Persona::of(&who("Ana Lima", "52998224725", "1990-01-01"));
+        let says = |name: &str, cpf: &str, born: &str| {
+            ana.contradicts(&Who { name: name.into(), cpf: cpf.into(), birth_date: born.into(), ..Who::default() })
+        };
+        assert!(!says("", "", "") && !says("LIMA, Ana", "52998224725", "1990-01-01"));
+        assert!(says("Rui Lima", "", "") && says("Ana", "11144477735", "") && says("Ana", "", "1990-01-02"));
     }
 }

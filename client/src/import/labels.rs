@@ -1,24 +1,13 @@
 //! Ids of what a source calls by labels of its own. Those of patients come from the network, which derives them with a secret
 //! key; the others are public hashes. With a source's name before them, labels of two sources never meet.
 
-use super::fhir;
-use super::lines::{Content, Lines};
-use crate::connect::Cluster;
-use crate::error::Error;
 use crate::id::{Id, LabelKind, id_of};
-use crate::services::LINEARIZABLE;
-use std::collections::{HashMap, HashSet};
-use std::io;
-use tokio::io::AsyncBufRead;
+use sha2::{Digest, Sha256};
+use std::fmt::Write as _;
 
-/// Labels that are asked for at once.
-const BATCH: usize = 500;
-
-/// What labels mean.
 #[derive(Clone, Default)]
 pub(super) struct Labels {
     source: Option<String>,
-    patients: HashMap<String, Id>,
 }
 
 /// A UUID names the same thing everywhere; a label only where it comes from.
@@ -28,62 +17,49 @@ pub(super) fn is_uuid(text: &str) -> bool {
 
 impl Labels {
     pub(super) fn of_source(source: Option<String>) -> Self {
-        Self { source, patients: HashMap::new() }
+        Self { source }
     }
 
-    /// Of a record, a consent or a booking.
+    /// The id of a record, a consent, a booking or a file.
     pub(super) fn own(&self, kind: LabelKind, text: &str) -> Id {
         id_of(kind, &self.named(text))
     }
 
-    /// Of a patient. A label that was never asked for has its public hash, as in networks of earlier versions.
-    pub(super) fn patient(&self, text: &str) -> Id {
-        self.patients.get(text).copied().unwrap_or_else(|| self.own(LabelKind::Patient, text))
-    }
-
-    fn named(&self, text: &str) -> String {
+    /// The label as the network knows it.
+    pub(super) fn named(&self, text: &str) -> String {
         match &self.source {
             Some(source) if !is_uuid(text) => format!("{source}:{text}"),
             _ => text.to_owned(),
         }
     }
+}
 
-    /// Asks the network for the labels that are new here.
-    pub(super) async fn learn(
-        &mut self,
-        cluster: &Cluster,
-        texts: impl IntoIterator<Item = String>,
-    ) -> Result<(), Error> {
-        let new: HashSet<String> =
-            texts.into_iter().filter(|text| !is_uuid(text) && !self.patients.contains_key(text)).collect();
-        if new.is_empty() {
-            return Ok(());
-        }
-        let new: Vec<String> = new.into_iter().collect();
-        let named: Vec<String> = new.iter().map(|text| self.named(text)).collect();
-        let ids = cluster.patient_ids(&named, LINEARIZABLE).await?;
-        self.patients.extend(new.into_iter().zip(ids));
-        Ok(())
+/// SHA-256 of parts that cannot run into each other.
+pub(super) fn digest(parts: &[&[u8]]) -> [u8; 32] {
+    let mut hasher = Sha256::new();
+    for part in parts {
+        hasher.update((part.len() as u64).to_be_bytes());
+        hasher.update(part);
     }
+    hasher.finalize().into()
+}
 
-    /// Asks for every patient whom the lines of a file are about. What cannot be read is told when the file is imported.
-    pub(super) async fn learn_from<R: AsyncBufRead + Unpin>(
-        &mut self,
-        cluster: &Cluster,
-        reader: R,
-    ) -> Result<(), Error> {
-        let mut lines = Lines::new(reader);
-        let mut texts = HashSet::new();
-        loop {
-            let line: io::Result<_> = lines.next().await;
-            let Ok(Some(line)) = line else { return self.learn(cluster, texts).await };
-            if let Content::Bytes(bytes) = &line.content {
-                let found = fhir::patients_named(bytes).into_iter();
-                texts.extend(found.filter(|text| !is_uuid(text) && !self.patients.contains_key(text)));
-            }
-            if texts.len() >= BATCH {
-                self.learn(cluster, std::mem::take(&mut texts)).await?;
-            }
-        }
-    }
+/// A label for something that has none, from what it consists of. Such a label may reveal its parts to somebody who can guess
+/// them, so its id must be a secret one.
+pub(super) fn derived(kind: &str, parts: &[&[u8]]) -> String {
+    digest(parts)[..16].iter().fold(format!("{kind}#"), |mut label, byte| {
+        let _ = write!(label, "{byte:02x}");
+        label
+    })
+}
+
+/// The first `N` bytes of [`digest`], for tables in memory.
+pub(super) fn short<const N: usize>(parts: &[&[u8]]) -> [u8; N] {
+    let digest = digest(parts);
+    std::array::from_fn(|at| digest[at])
+}
+
+/// Of a document, as `CompareItems` takes it.
+pub(super) fn sha256(document: &[u8]) -> bytes::Bytes {
+    bytes::Bytes::copy_from_slice(&Sha256::digest(document))
 }

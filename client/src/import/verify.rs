@@ -1,23 +1,27 @@
-//! Reads imported documents back and compares them with the files, byte for byte.
+//! Reads imported records, consents and files back, and compares them with the source by SHA-256. A dry run finds their ids.
 
-use super::fhir::{Ask, Known};
-use super::labels::Labels;
-use super::lines::{Content, Lines};
-use super::{
-    CONCURRENCY, Fault, ISSUES_MAX, ImportError, Issue, IssueKind, OnProgress, Phase, Progress, UNANSWERED_MAX,
-    call_issue, check, fault_issue, open,
-};
+use super::intake::{Export, Phase, Place};
+use super::ledger::{Kind, Ledger};
+use super::network::{Network, concurrently};
+use super::run::{Halt, Run};
+use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, Importer, Issue, IssueKind, OnProgress};
 use crate::connect::Cluster;
 use crate::error::Error;
-use bytes::Bytes;
+use crate::id::Id;
+use crate::images::ReadError;
+use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_proto::public::v1;
 use serde::Serialize;
-use std::collections::HashSet;
-use std::io;
+use sha2::{Digest, Sha256};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Instant;
+
+/// Files at a time.
+const FILES_AT_ONCE: usize = 4;
+/// Versions of a record that are tried, the newest first and then the first. Staff may have amended it since the import.
+const VERSIONS_MAX: usize = 16;
 
 /// What was read back.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
@@ -50,44 +54,174 @@ impl ReadBackReport {
         self.expected > 0 && self.identical == self.expected
     }
 
-    pub(super) fn issue(&mut self, issue: Issue) {
+    fn issue(&mut self, issue: Issue) {
         if self.issues.len() < ISSUES_MAX {
             self.issues.push(issue);
         }
     }
 
-    /// It was asked for and not given.
-    pub(super) fn unread(&mut self, file: &str, line: u64, error: &Error) {
-        match error {
-            Error::NotFound(_) => self.missing += 1,
-            _ => self.failed += 1,
+    fn count(&mut self, file: &str, item: &Expected, is_identical: Result<bool, Error>) {
+        let line = item.place.line.into();
+        match is_identical {
+            Ok(true) => {
+                self.identical += 1;
+                self.consents += u64::from(item.kind == Kind::Consent);
+                self.bytes += item.bytes;
+            }
+            Ok(false) => {
+                self.different += 1;
+                let why = "the node has other content than the file";
+                let issue = Issue::new(file, line, IssueKind::Failed, why, "compare the two");
+                self.issue(Issue { code: Some(9074), other: Some(item.id.to_string()), ..issue });
+            }
+            Err(error) => {
+                *if matches!(error, Error::NotFound(_)) { &mut self.missing } else { &mut self.failed } += 1;
+                self.issue(Issue::of_call(file, line, &error));
+            }
         }
-        self.issue(call_issue(file, line, error));
     }
 }
 
-async fn fetch(cluster: &Cluster, read: v1::ReadOptions, ask: &Ask) -> Result<Option<Bytes>, Error> {
-    match ask {
-        Ask::Record(request) => {
-            let record_id = request.record_id.clone();
-            // The first version is what was imported; amendments since then are none of its business.
-            let request = v1::GetRecordRequest { read: Some(read), record_id, version: 1 };
-            Ok(Some(cluster.get_record(request).await?.document))
+/// What the network should have.
+pub(super) struct Expected {
+    kind: Kind,
+    place: Place,
+    id: Id,
+    /// The current one; 0 if the node does not say.
+    version: u32,
+    sha256: [u8; 32],
+    bytes: u64,
+}
+
+impl Expected {
+    pub(super) fn of(kind: Kind, place: Place, finding: &v1::ItemFinding, sha256: &[u8], bytes: u64) -> Option<Self> {
+        let (id, sha256) = (Id::from_wire(&finding.id).ok()?, sha256.try_into().ok()?);
+        Some(Self { kind, place, id, version: finding.version, sha256, bytes })
+    }
+
+    async fn is_identical(&self, network: &Network) -> Result<bool, Error> {
+        let (cluster, read, id) = (&network.cluster, Some(network.read), self.id.to_wire());
+        let fits = |document: &[u8]| Sha256::digest(document)[..] == self.sha256;
+        match self.kind {
+            Kind::Record => {
+                for version in (2..=self.version).rev().take(VERSIONS_MAX).chain([1]) {
+                    let request = v1::GetRecordRequest { read, record_id: id.clone(), version };
+                    if fits(&cluster.get_record(request).await?.document) {
+                        return Ok(true);
+                    }
+                }
+                Ok(false)
+            }
+            Kind::Consent => {
+                let consent = cluster.get_consent(v1::GetConsentRequest { read, consent_id: id }).await?.consent;
+                Ok(consent.is_some_and(|consent| fits(&consent.document)))
+            }
+            _ => {
+                let mut hasher = Sha256::new();
+                let hash = |piece: bytes::Bytes| {
+                    hasher.update(&piece);
+                    Ok(())
+                };
+                let request = v1::ReadImageRequest {
+                    read,
+                    image_id: id,
+                    variant: v1::ImageVariant::Original.into(),
+                    ..Default::default()
+                };
+                match cluster.read_image(request, hash).await {
+                    Ok(_) => Ok(hasher.finalize()[..] == self.sha256),
+                    Err(ReadError::OtherDigest | ReadError::Sink(_)) => Ok(false),
+                    Err(ReadError::Call(error)) => Err(error),
+                }
+            }
         }
-        Ask::Consent(request) => {
-            let consent_id = request.consent_id.clone();
-            let request = v1::GetConsentRequest { read: Some(read), consent_id };
-            Ok(cluster.get_consent(request).await?.consent.map(|consent| consent.document))
-        }
-        _ => Ok(None),
     }
 }
 
-/// Reads every record and consent of `directory` through `cluster` (give it [`Cluster::only`] of the node to prove) and
-/// compares. Each read is audited, as any other.
+impl Importer {
+    /// Reads every record and consent of an export back, and then every file. Give the importer [`Cluster::only`] of the node to
+    /// prove, and the options of the import. Each read is audited, as any other.
+    ///
+    /// # Errors
+    /// When there is nothing to begin with; what is missing or different is in the reports.
+    pub fn read_back<'a>(
+        &'a self,
+        export: Arc<Export>,
+        read: v1::ReadOptions,
+        on_progress: OnProgress<'a>,
+    ) -> BoxFuture<'a, Result<[ReadBackReport; 2], ImportError>> {
+        Box::pin(async move {
+            let records = self.read_phase(Arc::clone(&export), Phase::Records, read, on_progress).await?;
+            Ok([records, self.read_phase(export, Phase::Images, read, on_progress).await?])
+        })
+    }
+
+    async fn read_phase(
+        &self,
+        export: Arc<Export>,
+        phase: Phase,
+        read: v1::ReadOptions,
+        on_progress: OnProgress<'_>,
+    ) -> Result<ReadBackReport, ImportError> {
+        let (started, mut report) = (Instant::now(), ReadBackReport::default());
+        if export.count(phase) == 0 {
+            return Ok(report);
+        }
+        let options = ImportOptions { is_dry_run: true, ..self.options.clone() };
+        let network = match Network::connect(&self.cluster, options, read, 0).await {
+            Ok(network) => network,
+            Err(error) => {
+                return Ok(ReadBackReport {
+                    failed: 1,
+                    issues: vec![Issue::of_call(phase.file(), 0, &error)],
+                    ..report
+                });
+            }
+        };
+        let mut run = Run::new(&network, Arc::clone(&export), Ledger::new(Arc::clone(&export), &|_| {}));
+        if let Err(halt) = Box::pin(run.list_expected(phase)).await {
+            run.halt(halt)?;
+        }
+        if let Some(why) = run.ledger.report.stopped.take() {
+            report.failed += 1;
+            let issue = Issue::new(phase.file(), 0, IssueKind::Failed, why, "try again");
+            report.issue(Issue { code: run.ledger.report.stopped_code, ..issue });
+        }
+        let expected = run.expected.take().unwrap_or_default();
+        report.expected = expected.len() as u64 + report.failed;
+        report.skipped = export.count(phase).saturating_sub(report.expected);
+        let mut ledger = Ledger::new(export, on_progress);
+        ledger.begin(phase);
+        let width = if phase == Phase::Images { FILES_AT_ONCE } else { CONCURRENCY };
+        for batch in expected.chunks(width * 8) {
+            let jobs = batch.iter().map(|item| network.ask(item.is_identical(&network).boxed()).boxed()).collect();
+            for (item, answer) in batch.iter().zip(concurrently(jobs, width).await) {
+                match answer {
+                    Ok(is_identical) => report.count(ledger.file(item.place), item, Ok(is_identical)),
+                    Err(super::ledger::Trouble::Call(error)) => report.count(ledger.file(item.place), item, Err(error)),
+                    Err(_) => report.failed += 1,
+                }
+            }
+            ledger.advance(batch.len());
+        }
+        ledger.advance(usize::try_from(report.skipped).unwrap_or(0));
+        report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        Ok(report)
+    }
+}
+
+impl Run<'_> {
+    async fn list_expected(&mut self, phase: Phase) -> Result<(), Halt> {
+        self.expected = Some(Vec::new());
+        self.people_and_places().await?;
+        if phase == Phase::Images { self.attachments().await } else { self.records().await }
+    }
+}
+
+/// Reads every record and consent of `directory` back: see [`Importer::read_back`].
 ///
 /// # Errors
-/// When there is nothing to begin with; what is missing or different is in the report.
+/// As there.
 pub async fn read_back(
     cluster: &Cluster,
     directory: &Path,
@@ -97,7 +231,7 @@ pub async fn read_back(
     read_back_of(cluster, directory, None, read, on_progress).await
 }
 
-/// As [`read_back`], of what was imported as the source `name` ([`super::Importer::of_source`]).
+/// As [`read_back`], of what was imported as the source `name`.
 ///
 /// # Errors
 /// As there.
@@ -109,120 +243,39 @@ pub fn read_back_of<'a>(
     on_progress: OnProgress<'a>,
 ) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
     Box::pin(async move {
-        check(directory).await?;
-        let known = Known { labels: Labels::of_source(name.map(str::to_owned)), ..Known::default() };
-        let started = Instant::now();
-        let phase = Phase::Records;
-        let mut report = ReadBackReport::default();
-        if let Err(error) = Box::pin(compare(cluster, directory, known, read, on_progress, &mut report)).await {
-            report.failed += 1;
-            let why = format!("the files cannot be read: {error}");
-            report.issue(Issue::new(phase.file(), 0, IssueKind::Failed, why, "look at the files and their rights"));
-        }
-        report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        Ok(report)
+        of_source(cluster, name).read_phase(super::open(directory).await?, Phase::Records, read, on_progress).await
     })
 }
 
-/// Units and patients as the files have them, without asking the cluster that is to be proven.
-async fn known_from(cluster: &Cluster, directory: &Path, mut known: Known) -> io::Result<Known> {
-    for phase in [Phase::Organizations, Phase::Patients] {
-        let reader = match open(&directory.join(phase.file())).await {
-            Ok(reader) => reader,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            Err(error) => return Err(error),
-        };
-        if phase == Phase::Patients {
-            // Where the cluster does not say, ids are the public hashes, and what is not found is told.
-            let _ = known.labels.learn_from(cluster, open(&directory.join(phase.file())).await?).await;
-        }
-        let mut lines = Lines::new(reader);
-        while let Some(line) = lines.next().await? {
-            if let Content::Bytes(bytes) = line.content {
-                // What an import would pass over, this does too.
-                if let Ok(Ask::Patient(request)) = known.ask(phase, &bytes, line.terminated) {
-                    known.accept(&request.patient_id, &request.unit_id);
-                }
-            }
-        }
-    }
-    Ok(known)
-}
-
-async fn compare(
+/// As [`read_back`], of images and documents.
+///
+/// # Errors
+/// As there.
+pub async fn read_back_images(
     cluster: &Cluster,
     directory: &Path,
-    known: Known,
     read: v1::ReadOptions,
     on_progress: OnProgress<'_>,
-    report: &mut ReadBackReport,
-) -> io::Result<()> {
-    let phase = Phase::Records;
-    let mut known = known_from(cluster, directory, known).await?;
-    if known.patients.is_empty() {
-        let _ = known.labels.learn_from(cluster, open(&directory.join(phase.file())).await?).await;
-        // Imported without the patients' file: only the cluster knows them.
-        if let Err(error) = known.look_up(cluster, phase).await {
-            report.issue(call_issue(phase.file(), 0, &error));
-        }
-    }
-    let path = directory.join(phase.file());
-    let total = super::lines::count(open(&path).await?).await?;
-    let mut lines = Lines::new(open(&path).await?);
-    let started = Instant::now();
-    let mut seen: HashSet<Vec<u8>> = HashSet::new();
-    let mut reading = FuturesUnordered::new();
-    let mut at_end = false;
-    let mut unanswered = 0;
-    let mut done = 0;
-    loop {
-        while !at_end && reading.len() < CONCURRENCY && unanswered < UNANSWERED_MAX {
-            let Some(line) = lines.next().await? else {
-                at_end = true;
-                break;
-            };
-            let bytes = match line.content {
-                Content::Bytes(bytes) if bytes.iter().all(u8::is_ascii_whitespace) => continue,
-                Content::Bytes(bytes) => bytes,
-                Content::TooLong => {
-                    report.skipped += 1;
-                    report.issue(fault_issue(phase.file(), line.number, Fault::TooLong));
-                    continue;
-                }
-            };
-            match known.ask(phase, &bytes, line.terminated) {
-                Ok(ask) if seen.insert(ask.object_id().to_vec()) => {
-                    report.expected += 1;
-                    reading.push(async move {
-                        let found = fetch(cluster, read, &ask).await;
-                        (line.number, matches!(ask, Ask::Consent(_)), bytes, found)
-                    });
-                }
-                Ok(_) => report.skipped += 1,
-                Err(fault) => {
-                    report.skipped += 1;
-                    report.issue(fault_issue(phase.file(), line.number, fault));
-                }
-            }
-        }
-        let Some((number, consent, expected, found)) = reading.next().await else { return Ok(()) };
-        done += 1;
-        // A node that is gone would cost every further line a minute.
-        unanswered = if matches!(found, Err(Error::Unavailable(_))) { unanswered + 1 } else { 0 };
-        match found {
-            Ok(Some(document)) if document == expected => {
-                report.identical += 1;
-                report.consents += u64::from(consent);
-                report.bytes += expected.len() as u64;
-            }
-            Ok(_) => {
-                report.different += 1;
-                let why = "the document on the node is not the one in the file";
-                let help = "compare the two; an amended consent differs on purpose";
-                report.issue(Issue::new(phase.file(), number, IssueKind::Failed, why, help));
-            }
-            Err(error) => report.unread(phase.file(), number, &error),
-        }
-        on_progress(Progress::since(started, phase, done, total));
-    }
+) -> Result<ReadBackReport, ImportError> {
+    read_back_images_of(cluster, directory, None, read, on_progress).await
+}
+
+/// As [`read_back_images`], of what was imported as the source `name`.
+///
+/// # Errors
+/// As there.
+pub fn read_back_images_of<'a>(
+    cluster: &'a Cluster,
+    directory: &'a Path,
+    name: Option<&'a str>,
+    read: v1::ReadOptions,
+    on_progress: OnProgress<'a>,
+) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
+    Box::pin(async move {
+        of_source(cluster, name).read_phase(super::open(directory).await?, Phase::Images, read, on_progress).await
+    })
+}
+
+fn of_source(cluster: &Cluster, name: Option<&str>) -> Importer {
+    Importer::new(cluster).of_source(name.map(str::to_owned))
 }

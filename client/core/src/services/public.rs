@@ -13,6 +13,7 @@ use plantao_proto::public::v1::directory_service_client::DirectoryServiceClient;
 use plantao_proto::public::v1::file_service_client::FileServiceClient;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
+use plantao_proto::public::v1::import_service_client::ImportServiceClient;
 use plantao_proto::public::v1::outbox_service_client::OutboxServiceClient;
 use plantao_proto::public::v1::page_service_client::PageServiceClient;
 use plantao_proto::public::v1::patient_service_client::PatientServiceClient;
@@ -75,6 +76,14 @@ macro_rules! reads {
 }
 
 writes! {
+    /// Announces an import, or reports its end.
+    note_import(ImportServiceClient, NoteImportRequest);
+    /// Makes a booking as a source has it. Only for [`Cluster::importing`].
+    put_appointment(ImportServiceClient, PutAppointmentRequest);
+    /// Takes an imported item out of use, and frees its id. Only for [`Cluster::importing`].
+    retract_item(ImportServiceClient, RetractItemRequest);
+    /// Notes that a patient's photographs need a consent.
+    note_objection(ImportServiceClient, NoteObjectionRequest);
     /// Registers a unit.
     register_unit(DirectoryServiceClient, RegisterUnitRequest);
     /// Registers a professional.
@@ -214,6 +223,12 @@ reads! {
     find_silent_units(OutboxServiceClient, FindSilentUnitsRequest) -> v1::FindSilentUnitsResponse;
     /// One page of the items that wait for a person; audited with content.
     list_pending(OutboxServiceClient, ListPendingRequest) -> v1::ListPendingResponse;
+    /// What the network has for the items of a source.
+    compare_items(ImportServiceClient, CompareItemsRequest) -> v1::CompareItemsResponse;
+    /// One page of imports, the newest first.
+    list_imports(ImportServiceClient, ListImportsRequest) -> v1::ListImportsResponse;
+    /// Undoes one part of an import. It is retried like a read, because a repetition is harmless.
+    undo_import(ImportServiceClient, UndoImportRequest) -> v1::UndoImportResponse;
     /// Whose session this is.
     get_session(SessionServiceClient, GetSessionRequest) -> v1::GetSessionResponse;
 }

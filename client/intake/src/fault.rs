@@ -1,0 +1,271 @@
+//! What can be wrong with a file, a row or a value. No text of the file is ever repeated, because it may name a person.
+//! Each fault has a number, under which `text/src/codes/import.txt` has its Portuguese.
+
+/// Why something is not imported, or not all of it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "each message says it")]
+pub enum Fault {
+    #[error("the line is longer than {} bytes", crate::LINE_BYTES_MAX)]
+    TooLong,
+    #[error("the line is not UTF-8 from byte {at} on")]
+    NotUtf8 { at: usize },
+    #[error("the file ends in the middle of this line")]
+    Truncated,
+    #[error("the line is not JSON: it goes wrong at column {column}")]
+    NotJson { column: usize },
+    #[error("the line is no FHIR resource: it has no resourceType")]
+    NotFhir,
+    #[error("a resource of this kind is no patient record")]
+    NotARecord,
+    #[error("the resource has not the shape of FHIR R4 at column {column}")]
+    Shape { column: usize },
+    #[error("{field} is missing")]
+    Missing { field: &'static str },
+    #[error("the id is not 1 to 64 letters, digits, hyphens and dots")]
+    BadId,
+    #[error("the id was seen before, on line {first}")]
+    Duplicate { first: u64 },
+    #[error("{field} has a control character or one that reverses the direction of text")]
+    Control { field: &'static str },
+    #[error("{field} is not a date and time of the years 1900 to 9999")]
+    BadTime { field: &'static str },
+    #[error("{field} refers to something that is neither in these files nor in the cluster")]
+    UnknownReference { field: &'static str },
+    #[error("the status is not one that is imported")]
+    Status,
+    #[error("the document has {bytes} bytes, {max} are allowed")]
+    DocumentTooLarge { bytes: usize, max: usize },
+    #[error("this is a refusal, a directive or a consent with exceptions, not a plain consent: nothing was granted")]
+    ConsentRefused,
+    #[error("the purpose of this consent is not understood: nothing was granted")]
+    ConsentUnclear,
+    #[error("the source marks it as entered in error: it was not imported")]
+    EnteredInError,
+    #[error("this is no CPF, so it was set aside")]
+    BadCpf,
+    #[error("this is no telephone number, so it was set aside")]
+    BadPhone,
+    #[error("this is no complete birth date, so it was set aside")]
+    BadBirthDate,
+    #[error("this is no e-mail address, so it was set aside")]
+    BadEmail,
+    #[error("several patients have this CPF, so it identifies nobody and was set aside")]
+    SharedCpf,
+    #[error("this is no date, so the item went in without one")]
+    BadDate,
+    #[error("the image has no date of a camera, so it has the date of its file")]
+    NoCameraDate,
+    #[error("the column has dates with the day first and dates with the month first")]
+    MixedDates,
+    #[error("a double quote opens here and never closes")]
+    OpenQuote,
+    #[error("the row has more values than the table has columns")]
+    ExtraValues,
+    #[error("the columns do not show whether this is a table of patients, bookings, records or files")]
+    UnknownTable,
+    #[error("the cell has an error, or a formula without a stored result")]
+    CellError,
+    #[error("the column has dates with the month first")]
+    MonthFirst,
+    #[error("the sheet is hidden")]
+    HiddenSheet,
+    #[error("a second table with other columns begins here")]
+    SecondHeader,
+    #[error("the file cannot be read")]
+    Unreadable,
+    #[error("the file is empty, as a failed export leaves it")]
+    Empty,
+    #[error("the format of the file is not known")]
+    UnknownFormat,
+    #[error("the file is a database or its dump")]
+    DatabaseDump,
+    #[error("images of this format are not taken")]
+    ImageFormat,
+    #[error("the file is damaged or incomplete")]
+    Damaged,
+    #[error("the file is protected by a password")]
+    Encrypted,
+    #[error("the file has too many entries, or expands to more bytes than an import takes")]
+    TooLarge,
+    #[error("the path leads out of the folder or the archive")]
+    Outside,
+    #[error("the file is not there, is no plain file, or cannot be read")]
+    NoFile,
+    #[error("the file does not have the size or the SHA-256 of the row")]
+    OtherFile,
+    #[error("the file changed while it was read")]
+    Changed,
+    #[error("the file holds no data of patients")]
+    NoClinicalData,
+    #[error("the file repeats data of other files, or lists data that must stay out")]
+    SecondView,
+    #[error("no folder, file name or table says whose file this is")]
+    NoOwner,
+    #[error("the spreadsheet is an XLS or ODS file, or a web page that only has the name of one")]
+    SpreadsheetFormat,
+    #[error("archives of this format are not unpacked")]
+    ArchiveFormat,
+    #[error("held back: the patient it belongs to was not imported, or may be another person than the network has")]
+    OfHeldPatient,
+    #[error("held back: the files have no good line for the patient, and the id alone does not say who it is")]
+    PatientNotListed,
+    #[error("held back: several patients fit, or only a name says who it is")]
+    AmbiguousPatient,
+    #[error("held back: the name, the birth date or the CPF here is not that of the patient whom the number or the folder means")]
+    OtherPatient,
+    #[error("nothing says which unit this belongs to")]
+    NoUnit,
+    #[error("the booking overlaps another booking of this source")]
+    Overlap,
+    #[error("the source changed this, and so did staff in Plantão; their version stays")]
+    ChangedByStaff,
+    #[error("the source has withdrawn or limited this consent, but in the network it is still valid")]
+    ConsentStaysValid,
+    #[error("the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image")]
+    ImagesRefused,
+    #[error("the network's format level is too low for this")]
+    OldNetwork,
+    #[error("this identity may not write that in this unit")]
+    Denied,
+    #[error("the line says that this registration was merged into another one, which was not imported with it")]
+    MergedIntoMissing,
+    #[error("the line says that two registrations are one person; the network had both already, apart, and kept them so")]
+    KeptApart,
+    #[error("the network has no unit of this name")]
+    UnknownUnit,
+    #[error("the network has no unit of this name, so the row went to the chosen unit")]
+    OtherUnit,
+    #[error("the network lacks this professional or room, and this identity may not register one")]
+    MayNotRegisterPlaces,
+    #[error("the network has this id for another patient, so the item went in under an id of its own")]
+    IdTaken,
+    #[error("the source has withdrawn this consent: nothing was granted")]
+    ConsentWithdrawn,
+    #[error("the source has this consent as valid, but the network has revoked it, and no import takes a revocation back")]
+    ConsentStaysRevoked,
+    #[error("the booking does not end after its start, or lasts more than 24 hours")]
+    BadLength,
+    #[error("the patient has another booking at this time")]
+    PatientOverlap,
+    #[error("a booking or a block that is not of this source holds the professional or the room")]
+    SlotTaken,
+    #[error("the row has no patient, so it is a block; it is over, or beyond the next 300 of its professional, and was left out")]
+    BlockLeftOut,
+    #[error("the network has another file under this id; a file is never replaced")]
+    FileDiffers,
+    #[error("a decision names this patient, but the files have none with this id or on this line")]
+    NobodyToDecide,
+}
+
+impl Fault {
+    /// The number in `PLT-nnnn`.
+    pub const fn number(&self) -> u32 {
+        self.entry().0
+    }
+
+    /// What to do about it.
+    pub const fn help(&self) -> &'static str {
+        self.entry().1
+    }
+
+    /// Whether it is the patient who is in doubt, and not the line.
+    pub const fn is_held_back(&self) -> bool {
+        matches!(self, Self::OfHeldPatient | Self::PatientNotListed | Self::AmbiguousPatient | Self::OtherPatient)
+    }
+
+    #[rustfmt::skip]
+    const fn entry(&self) -> (u32, &'static str) {
+        match self {
+            Self::TooLong => (9201, "write one resource a line; what is larger belongs into an attachment"),
+            Self::NotUtf8 { .. } => (9202, "export the file as UTF-8"),
+            Self::Truncated => (9203, "copy or export the file again: its end is missing"),
+            Self::NotJson { .. } => (9204, "export the file again, or correct it at this place"),
+            Self::NotFhir => (9205, "export FHIR R4 resources"),
+            Self::NotARecord => (9206, "leave it out, or enter it by hand"),
+            Self::Shape { .. } => (9207, "compare the resource with FHIR R4 at this place"),
+            Self::Missing { .. } => (9208, "fill it in, and import again"),
+            Self::BadId => (9209, "correct the id"),
+            Self::Duplicate { .. } => (9210, "keep one of the two; the first was taken"),
+            Self::Control { .. } => (9211, "remove the character at the source"),
+            Self::BadTime { .. } => (9212, "write it as 24/11/2026 14:45, or as 2026-11-24T14:45:00-03:00"),
+            Self::UnknownReference { .. } => (9213, "import the file that it is in too, or correct the reference"),
+            Self::Status => (9214, "write booked, confirmed, arrived, fulfilled, cancelled or noshow, or enter it by hand"),
+            Self::DocumentTooLarge { .. } => (9215, "split the document, or keep its attachment apart"),
+            Self::ConsentRefused => (9075, "enter by hand what it allows; if the network has a consent that it takes back: plantao consent revoke"),
+            Self::ConsentUnclear => (9216, "read it, and enter by hand what it allows: plantao consent grant"),
+            Self::EnteredInError => (9076, "if an earlier import brought it, import with --update, which withdraws it"),
+            Self::BadCpf => (9220, "correct it in the source and import with --update, or correct it on the page"),
+            Self::BadPhone => (9221, "write the area code and the number, and import with --update"),
+            Self::BadBirthDate => (9222, "write it as 25/01/1981, and import with --update"),
+            Self::BadEmail => (9223, "correct it, and import with --update"),
+            Self::SharedCpf => (9224, "leave the CPF only with its owner, and import with --update"),
+            Self::BadDate => (9225, "write it as 24/11/2026, and import with --update"),
+            Self::NoCameraDate => (9226, "to give it another date, list it in a table of files"),
+            Self::MixedDates => (9230, "write all of them with the day first, as in 24/11/2026"),
+            Self::OpenQuote => (9231, "close or remove the quote, or save the table again from the spreadsheet"),
+            Self::ExtraValues => (9232, "put a value that contains the separator into double quotes"),
+            Self::UnknownTable => (9233, "give the columns titles such as Nome, Data and Hora, or match them with --columns"),
+            Self::CellError => (9234, "open the workbook, correct the cell, and save it again"),
+            Self::MonthFirst => (9235, "write them with the day first, or put dates = \"month\" into the file of --columns"),
+            Self::HiddenSheet => (9236, "unhide it to import it, or delete it"),
+            Self::SecondHeader => (9237, "put each table into a file or a sheet of its own"),
+            Self::Unreadable => (9240, "check that it exists, and its permissions"),
+            Self::Empty => (9241, "export it again, or remove it"),
+            Self::UnknownFormat => (9242, "export the data as CSV, XLSX or FHIR, or remove the file"),
+            Self::DatabaseDump => (9243, "export its tables as CSV"),
+            Self::ImageFormat => (9244, "convert it to JPEG or PNG"),
+            Self::Damaged => (9245, "copy or export it again"),
+            Self::Encrypted => (9246, "save it without the password"),
+            Self::TooLarge => (9247, "unpack or split it, and import the parts"),
+            Self::Outside => (9248, "put the file into the folder, and use a path relative to it"),
+            Self::NoFile => (9249, "copy the file to where the row says, and import again"),
+            Self::OtherFile => (9250, "copy the file again: it is not the one of the row"),
+            Self::Changed => (9251, "wait until the export has finished, and import again"),
+            Self::NoClinicalData => (9252, "nothing"),
+            Self::SecondView => (9253, "nothing"),
+            Self::NoOwner => (9254, "put it into a folder with the patient's number, CPF or name, or list it in a table of files"),
+            Self::SpreadsheetFormat => (9255, "open it in Excel or LibreOffice, and save it as XLSX or CSV"),
+            Self::ArchiveFormat => (9256, "unpack it, and import the folder"),
+            Self::OfHeldPatient => (9072, "settle the patient's line first, then import again"),
+            Self::PatientNotListed => (9073, "export the patient too, or correct their line, then import again"),
+            Self::AmbiguousPatient => (9260, "add the patient's number, CPF or birth date, or import it together with the table of patients"),
+            Self::OtherPatient => (9261, "correct the number, or move the file to the right patient"),
+            Self::NoUnit => (9262, "name the unit with --unit"),
+            Self::Overlap => (9263, "correct the time, or import it as an encaixe with --encaixe"),
+            Self::ChangedByStaff => (9264, "compare the two, and correct by hand what is wrong"),
+            Self::ConsentStaysValid => (9265, "import with --update, or use plantao consent revoke"),
+            Self::ImagesRefused => (9266, "leave the image out, or grant a new consent for clinical images and import again"),
+            Self::OldNetwork => (9267, "finish the upgrade with plantao upgrade finalize, and import again"),
+            Self::MergedIntoMissing => (9126, "export the other patient too, and merge the two: plantao patient merge"),
+            Self::KeptApart => (9127, "if they are one person, merge them: plantao patient merge"),
+            Self::UnknownUnit => (9270, "correct the name, register the unit, or name the right one with --unit"),
+            Self::OtherUnit => (9271, "if it belongs to another unit, undo the import, correct the name and import again"),
+            Self::MayNotRegisterPlaces => (9272, "let a manager register it or import the agenda"),
+            Self::IdTaken => (9273, "give each program a name with --source; if the earlier item is in the wrong chart, withdraw it"),
+            Self::ConsentWithdrawn => (9274, "nothing; if the patient agrees again, grant a new consent"),
+            Self::ConsentStaysRevoked => (9275, "ask the patient, and grant a new consent if they agree"),
+            Self::BadLength => (9276, "correct its start or its end"),
+            Self::PatientOverlap => (9277, "correct the time, or join the two bookings into one"),
+            Self::SlotTaken => (9278, "move one of the two, or make an encaixe on the page"),
+            Self::BlockLeftOut => (9279, "nothing; a later import brings the blocks that are near then"),
+            Self::FileDiffers => (9280, "give the new file another id or date, and withdraw the old one if it is wrong"),
+            Self::NobodyToDecide => (9281, "copy the key from the report, and import the same paths as then"),
+            Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration"),
+        }
+    }
+}
+
+/// A fault, and in a table the column that has it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Problem {
+    /// What is wrong.
+    pub fault: Fault,
+    /// The index in [`Layout::columns`](crate::Layout::columns).
+    pub column: Option<u16>,
+}
+
+impl From<Fault> for Problem {
+    fn from(fault: Fault) -> Self {
+        Self { fault, column: None }
+    }
+}

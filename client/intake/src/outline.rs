@@ -1,0 +1,128 @@
+//! What a first reading found out about a file. It holds no value of any row.
+
+use crate::fault::Problem;
+use crate::item::Phase;
+use serde::Serialize;
+
+/// One *part* of an export: a file, a member of an archive, or a sheet of a workbook.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Outline {
+    /// Its path below the folder that was named: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
+    pub name: String,
+    /// What its content shows it to be.
+    pub format: Format,
+    /// Whether it is read.
+    pub verdict: Verdict,
+    /// Its entries, by [`Phase`].
+    pub entries: [u32; Phase::ALL.len()],
+    /// FHIR resources that are about no patient, such as a `Provenance`. They are no entries.
+    pub passed_over: u32,
+    /// Only of a table, also one that is not read.
+    pub table: Option<Box<Layout>>,
+}
+
+/// The format of a part.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "names of formats")]
+pub enum Format {
+    Fhir,
+    Csv,
+    Workbook,
+    Calendar,
+    Image,
+    Dicom,
+    Pdf,
+    Archive,
+    Other,
+}
+
+/// What happens to a part.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Verdict {
+    /// Its entries are imported, or a row of a table attaches it.
+    Read,
+    /// It is not read, and holds nothing that is missed: a `README`, a `Thumbs.db`, a second view of the same data.
+    Ignored(Problem),
+    /// It is not read, and may hold clinical data. The number is the line that shows the problem, or 0.
+    Unread(Problem, u32),
+}
+
+/// How the columns of a table were matched.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Layout {
+    /// What its rows are; `None` if the columns do not show it.
+    pub kind: Option<TableKind>,
+    /// The line with the columns' titles.
+    pub header_line: u32,
+    /// From left to right.
+    pub columns: Vec<Column>,
+}
+
+/// What the rows of a table are.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum TableKind {
+    Patients,
+    Practitioners,
+    Agenda,
+    Records,
+    Files,
+}
+
+/// A column of a table.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Column {
+    /// As the file writes it, without control characters, cut to 80 characters.
+    pub title: String,
+    /// `None`: its values are only kept in each row's document.
+    pub meaning: Option<Meaning>,
+}
+
+/// What a column holds. Several columns may be [`Self::Phone`] or [`Self::Text`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Meaning {
+    /// The row's own id. In a table of patients it is the patient's.
+    Id,
+    PatientId,
+    /// The patient's, except in a table of professionals.
+    Name,
+    SocialName,
+    Cpf,
+    BirthDate,
+    Sex,
+    Phone,
+    Email,
+    Address,
+    Insurance,
+    /// In a table of patients, it becomes a record that the chart shows first.
+    Allergies,
+    /// In a table of patients: whether the patient allows photographs.
+    ImageConsent,
+    Unit,
+    PractitionerId,
+    Practitioner,
+    Room,
+    Date,
+    Start,
+    End,
+    Duration,
+    Status,
+    Service,
+    /// Whether the row of an agenda is a block.
+    Block,
+    Title,
+    Text,
+    Remarks,
+    File,
+    FileKind,
+    FileName,
+    MediaType,
+    Bytes,
+    Sha256,
+    VisitId,
+    ConsentId,
+}

@@ -1,0 +1,286 @@
+//! The phase of the agenda. A booking whose slot is free is written at once. One that meets another waits for the end of the
+//! phase, because a later line may move or cancel the other; [`super::overlaps`] then decides.
+
+use super::CONCURRENCY;
+use super::blocks::Block;
+use super::charts::Need;
+use super::identify::{Candidate, Identified};
+use super::intake::{self, Fault, Item, Phase, Place, Status};
+use super::labels::short;
+use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::network::{Network, concurrently, id_from};
+use super::overlaps::Occupancy;
+use super::run::{Halt, Run};
+use crate::id::{Id, LabelKind, id_for_label};
+use bytes::Bytes;
+use futures_util::FutureExt;
+use plantao_proto::imports::ENCAIXE_REASON;
+use plantao_proto::public::v1::{self, AppointmentState};
+use std::collections::HashMap;
+
+/// Bookings that wait for the end of the phase. With more, they are decided earlier.
+const WAITING_MAX: usize = 20_000;
+/// The longest booking that a node takes.
+pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
+
+/// A booking with its document.
+pub(super) type Wanted = Identified<Bytes>;
+
+/// What the phase remembers between its batches.
+#[derive(Default)]
+pub(super) struct Agenda {
+    /// Slots that this import has given out, and that the network's last answers do not show.
+    pub(super) occupancy: Occupancy,
+    pub(super) waiting: Vec<Wanted>,
+    pub(super) blocks: Vec<Block>,
+    /// How many rows without an id had the same patient, professional and start: one may be cancelled, and the next booked.
+    alike: HashMap<[u8; 12], u16>,
+}
+
+impl Wanted {
+    pub(super) fn booking(&self) -> v1::Booking {
+        self.query.booking.clone().unwrap_or_default()
+    }
+
+    pub(super) fn slot(&self) -> v1::Slot {
+        self.booking().slot.unwrap_or_default()
+    }
+
+    pub(super) fn holds_slot(&self) -> bool {
+        !matches!(self.booking().state(), AppointmentState::Cancelled | AppointmentState::NoShow)
+    }
+
+    /// Whether it comes to hold a slot that it does not have.
+    pub(super) fn needs_slot(&self) -> bool {
+        self.holds_slot() && (self.finding.slot != Some(self.slot()) || !self.finding.holders.is_empty())
+    }
+}
+
+impl Run<'_> {
+    pub(super) async fn bookings(&mut self) -> Result<(), Halt> {
+        let mut agenda = Agenda::default();
+        let mut batches = self.begin(Phase::Appointments);
+        while let Some(items) = self.next(&mut batches).await? {
+            let candidates = self.booking_candidates(&mut agenda, items).await?;
+            let mut wanted = self.identify(candidates).await?;
+            for one in &mut wanted {
+                if let Err(trouble) = self.cancel_displaced(&mut agenda, one).await {
+                    self.ledger.remark(one.place, trouble);
+                }
+            }
+            self.place_free(&mut agenda, wanted).await?;
+            if agenda.waiting.len() >= WAITING_MAX {
+                Box::pin(self.settle_overlaps(&mut agenda)).await?;
+            }
+        }
+        Box::pin(self.settle_overlaps(&mut agenda)).await?;
+        Box::pin(self.blocks(agenda.blocks)).await
+    }
+
+    /// The bookings of a batch. Its blocks go to the agenda.
+    pub(super) async fn booking_candidates(
+        &mut self,
+        agenda: &mut Agenda,
+        items: Vec<(Place, Item)>,
+    ) -> Result<Vec<Candidate<Bytes>>, Halt> {
+        let bookings = items
+            .into_iter()
+            .filter_map(|(place, item)| if let Item::Booking(booking) = item { Some((place, booking)) } else { None });
+        let bookings: Vec<(Place, intake::Booking)> = bookings.collect();
+        self.learn_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
+        let mut candidates = Vec::new();
+        for (place, booking) in bookings {
+            let drafted = match booking.patient {
+                Some(_) => {
+                    self.booking_candidate(agenda, place, booking).await.map(|candidate| candidates.push(candidate))
+                }
+                None => self.note_block(&mut agenda.blocks, place, booking).await,
+            };
+            if let Err(trouble) = drafted {
+                self.ledger.count(Kind::Booking, place, Err(trouble));
+            }
+        }
+        Ok(candidates)
+    }
+
+    async fn booking_candidate(
+        &mut self,
+        agenda: &mut Agenda,
+        place: Place,
+        booking: intake::Booking,
+    ) -> Result<Candidate<Bytes>, Trouble> {
+        let state = state(booking.status);
+        if state != AppointmentState::Booked && !self.network.can.keeps_imports {
+            return Err(Fault::OldNetwork.into());
+        }
+        let unit = self.unit_of_booking(place, &booking)?;
+        // A row that cannot go in must not leave a patient behind, so the patient is only registered for a whole one.
+        let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
+        if !(1..=LENGTH_MS_MAX).contains(&(self.instant(clock, booking.end) - self.instant(clock, booking.start))) {
+            return Err(Fault::BadLength.into());
+        }
+        if let Some(unit) = unit.filter(|_| booking.practitioner.is_none()) {
+            self.practitioner_of(unit, None).await?;
+        }
+        let chart = self.chart_of(place, &booking.patient.unwrap_or_default(), Need::Booking(unit)).await;
+        let chart = match chart {
+            Err(Trouble::Problem(problem)) if unit.is_none() && problem.fault == super::charts::UNKNOWN => {
+                Err(Fault::NoUnit)?
+            }
+            chart => chart?,
+        };
+        let unit = unit.unwrap_or(chart.unit);
+        let practitioner = self.practitioner_of(unit, booking.practitioner.as_ref()).await?;
+        let room = self.room_of(unit, practitioner, booking.room.as_ref()).await?;
+        let (start_ms, end_ms) = (self.instant(unit, booking.start), self.instant(unit, booking.end));
+        let id = match booking.id.as_str() {
+            "" => {
+                let label = format!("{} {practitioner} {start_ms}", chart.patient);
+                let alike =
+                    agenda.alike.entry(short(&[label.as_bytes()])).and_modify(|count| *count = count.saturating_add(1));
+                id_for_label(LabelKind::Appointment, &format!("{label} {}", alike.or_default()))
+            }
+            label => self.labels.own(LabelKind::Appointment, label),
+        };
+        let slot = v1::Slot {
+            unit_id: unit.to_wire(),
+            practitioner_id: practitioner.to_wire(),
+            room_id: room.to_wire(),
+            start_ms,
+            end_ms,
+        };
+        let wanted = v1::Booking {
+            patient_id: chart.patient.to_wire(),
+            slot: Some(slot),
+            state: state.into(),
+            confirmed: booking.status == Status::Confirmed,
+            service: booking.service,
+        };
+        Ok(Candidate {
+            place,
+            kind: Kind::Booking,
+            id,
+            has_own_id: !booking.id.is_empty(),
+            patient: chart.patient,
+            record_kind: String::new(),
+            content: short(&[&booking.document]),
+            query: query(unit, wanted),
+            item: booking.document,
+        })
+    }
+
+    /// The source gave a booking to another patient. A booking keeps its patient, so the old one is cancelled.
+    async fn cancel_displaced(&self, agenda: &mut Agenda, one: &mut Wanted) -> Result<(), Trouble> {
+        let Some(old) = one.displaced.take() else { return Ok(()) };
+        let cancelled =
+            v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, cancelled(&old, String::new())) };
+        let finding = self.network.compare_one(cancelled.clone()).await?;
+        if !finding.is_same {
+            agenda.occupancy.vacate(&finding.id);
+            put(self.network, &finding, cancelled.booking, Bytes::new(), Overlap::Refuse).await?;
+        }
+        Ok(())
+    }
+
+    /// Writes the bookings that nothing stands in the way of, and lets the others wait.
+    pub(super) async fn place_free(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Result<(), Halt> {
+        agenda.occupancy.refresh(self.network);
+        let mut free = Vec::new();
+        for one in wanted {
+            if one.finding.exists {
+                let is_moved = one.finding.slot != Some(one.slot());
+                let fields = vec![if is_moved { "start" } else { "status" }];
+                let settled = match one.finding.is_same {
+                    true => Some(Ok(Change::Unchanged)),
+                    false => self.network.check_update(&one.finding, fields).err().map(Err),
+                };
+                if let Some(outcome) = settled {
+                    self.ledger.count(Kind::Booking, one.place, outcome);
+                    continue;
+                }
+            }
+            if agenda.occupancy.is_free(&one) {
+                agenda.occupancy.take(&one);
+                free.push(one);
+            } else {
+                agenda.waiting.push(one);
+            }
+        }
+        self.write_bookings(free, Overlap::Refuse).await;
+        Ok(())
+    }
+
+    pub(super) async fn write_bookings(&mut self, wanted: Vec<Wanted>, overlap: Overlap) {
+        let network = self.network;
+        let write = |one: Wanted| {
+            async move {
+                let outcome = put(network, &one.finding, one.query.booking.clone(), one.item, overlap).await;
+                (one.place, network.unless_overtaken(outcome, &one.query).await)
+            }
+            .boxed()
+        };
+        for (place, outcome) in concurrently(wanted.into_iter().map(write).collect(), CONCURRENCY).await {
+            let is_written = matches!(outcome, Ok(Change::New | Change::Updated));
+            self.ledger.report.encaixes += u64::from(is_written && overlap == Overlap::Encaixe);
+            self.ledger.count(Kind::Booking, place, outcome);
+        }
+    }
+}
+
+/// Whether a booking may share its time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Overlap {
+    Refuse,
+    Encaixe,
+}
+
+pub(super) async fn put(
+    network: &Network,
+    finding: &v1::ItemFinding,
+    booking: Option<v1::Booking>,
+    document: Bytes,
+    overlap: Overlap,
+) -> Outcome {
+    let appointment_id = finding.id.clone();
+    if !network.can.keeps_imports {
+        let v1::Booking { patient_id, slot, .. } = booking.unwrap_or_default();
+        let request = v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() };
+        return network.create(|cluster| cluster.book(request)).await;
+    }
+    let encaixe_reason = if overlap == Overlap::Encaixe { ENCAIXE_REASON } else { "" }.to_owned();
+    let request = v1::PutAppointmentRequest {
+        header: None,
+        appointment_id,
+        seen_version: finding.version,
+        booking,
+        encaixe_reason,
+        document,
+    };
+    let change = network.create(|cluster| cluster.put_appointment(request)).await?;
+    Ok(if finding.exists && change == Change::New { Change::Updated } else { change })
+}
+
+/// A booking of the network, cancelled where it is.
+pub(super) fn cancelled(finding: &v1::ItemFinding, service: String) -> v1::Booking {
+    let (patient_id, slot) = (finding.patient_id.clone(), finding.slot.clone());
+    v1::Booking { patient_id, slot, state: AppointmentState::Cancelled.into(), confirmed: false, service }
+}
+
+fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
+    v1::ItemQuery {
+        kind: v1::ItemKind::Appointment.into(),
+        unit_id: unit.to_wire(),
+        booking: Some(booking),
+        ..Default::default()
+    }
+}
+
+const fn state(status: Status) -> AppointmentState {
+    match status {
+        Status::Booked | Status::Confirmed => AppointmentState::Booked,
+        Status::Arrived => AppointmentState::Arrived,
+        Status::Closed => AppointmentState::Closed,
+        Status::Cancelled => AppointmentState::Cancelled,
+        Status::NoShow => AppointmentState::NoShow,
+    }
+}

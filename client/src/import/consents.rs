@@ -1,0 +1,192 @@
+//! Consents. Only a plain yes is granted. Anything else is an *objection*: the network notes it, so that no later import brings
+//! a photograph of this patient without a consent.
+
+use super::earlier;
+use super::intake::{Answer, Consent, Fault, Purpose};
+use super::labels::sha256;
+use super::ledger::{Change, Outcome, Trouble};
+use super::network::{CODE_EXISTS, Network, shown};
+use super::roster::Chart;
+use super::run::Run;
+use crate::id::Id;
+use crate::time::TIME_MS_MAX;
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use plantao_proto::public::v1;
+use std::collections::{HashMap, HashSet};
+
+const REASON_WITHDRAWN: &str = "Retirado ou limitado no programa de origem (importação)";
+
+/// What the files say against photographs. A dry run needs it, because the network has not heard of it.
+#[derive(Default)]
+pub(super) struct Objections {
+    /// Patients with a consent that is not a plain yes, and when they last said no to photographs, if they did.
+    pub(super) of_patients: HashMap<Id, Option<i64>>,
+    /// Those consents.
+    pub(super) consents: HashSet<Id>,
+    /// Consents to photographs that a dry run would have granted, by patient.
+    pub(super) foreseen: HashMap<Id, Vec<v1::Consent>>,
+}
+
+/// A consent as its source states it.
+pub(super) struct Stated {
+    answer: Answer,
+    pub(super) request: v1::GrantConsentRequest,
+}
+
+impl Run<'_> {
+    pub(super) fn state(&mut self, id: Id, chart: Chart, consent: Consent) -> Stated {
+        let [from, until] =
+            [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
+        let has = |purpose| consent.purposes.contains(&purpose);
+        let purposes: Vec<i32> = consent.purposes.iter().map(|purpose| wire(*purpose).into()).collect();
+        if consent.answer != Answer::Given {
+            self.objections.consents.insert(id);
+            let refused_ms = self.objections.of_patients.entry(chart.patient).or_default();
+            // It names photographs, or nothing in particular. Without a date it counts as the last word.
+            let concerns_images = has(Purpose::ClinicalImages) || !(has(Purpose::Marketing) || has(Purpose::Research));
+            if consent.answer == Answer::Doubtful(Fault::ConsentRefused) && concerns_images {
+                *refused_ms = (*refused_ms).max(from.or(Some(TIME_MS_MAX)));
+            }
+        }
+        let (valid_from_ms, valid_until_ms) = (from.unwrap_or_default(), until.unwrap_or_default());
+        if consent.answer == Answer::Given && has(Purpose::ClinicalImages) && self.network.options.is_dry_run {
+            let foreseen = v1::Consent {
+                id: id.to_wire(),
+                purposes: purposes.clone(),
+                valid_from_ms,
+                valid_until_ms,
+                ..Default::default()
+            };
+            self.objections.foreseen.entry(chart.patient).or_default().push(foreseen);
+        }
+        let request = v1::GrantConsentRequest {
+            patient_id: chart.patient.to_wire(),
+            unit_id: chart.unit.to_wire(),
+            purposes,
+            valid_from_ms,
+            valid_until_ms,
+            document: consent.document,
+            ..Default::default()
+        };
+        Stated { answer: consent.answer, request }
+    }
+}
+
+const fn wire(purpose: Purpose) -> v1::Purpose {
+    match purpose {
+        Purpose::Treatment => v1::Purpose::Treatment,
+        Purpose::ClinicalImages => v1::Purpose::ClinicalImages,
+        Purpose::Sharing => v1::Purpose::Sharing,
+        Purpose::Research => v1::Purpose::Research,
+        Purpose::Marketing => v1::Purpose::Marketing,
+    }
+}
+
+impl Stated {
+    pub(super) fn is_given(&self) -> bool {
+        self.answer == Answer::Given
+    }
+
+    /// `is_displaced`: the network has it in another patient's chart.
+    pub(super) async fn write(
+        &mut self,
+        network: &Network,
+        query: &v1::ItemQuery,
+        finding: &v1::ItemFinding,
+        is_displaced: bool,
+    ) -> Outcome {
+        self.request.consent_id = finding.id.clone();
+        if !self.is_given() {
+            return self.object(network, finding).await;
+        }
+        if !finding.exists {
+            return network.unless_overtaken(self.grant(network).await, query).await;
+        }
+        if !is_displaced {
+            if finding.is_same {
+                return Ok(Change::Unchanged);
+            }
+            network.check_update(finding, Vec::new())?;
+            // No import grants again what was revoked.
+            if finding.is_withdrawn {
+                return Err(Trouble::About(Fault::ConsentStaysRevoked, shown(&finding.id)));
+            }
+            // A consent is never rewritten, and a revocation closes photographs: replace it only for other terms.
+            let stored = consents_of(network, &self.request.patient_id).await?;
+            if stored.iter().any(|stored| stored.id == finding.id && self.has_terms_of(stored)) {
+                return Ok(Change::Unchanged);
+            }
+        }
+        self.request.consent_id = network.retract(query, finding).await?;
+        self.grant(network).await.map(|_| Change::Updated)
+    }
+
+    fn has_terms_of(&self, stored: &v1::Consent) -> bool {
+        let ours = &self.request;
+        (&ours.purposes, ours.valid_from_ms, ours.valid_until_ms)
+            == (&stored.purposes, stored.valid_from_ms, stored.valid_until_ms)
+    }
+
+    async fn grant(&self, network: &Network) -> Outcome {
+        let outcome = network.create(|cluster| cluster.grant_consent(self.request.clone())).await;
+        if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
+            && let Some(before) = earlier::consent(self.request.clone())
+            && let same @ (Ok(_) | Err(Trouble::Different(_))) =
+                network.create(|cluster| cluster.grant_consent(before)).await
+        {
+            return same;
+        }
+        outcome
+    }
+
+    async fn object(&self, network: &Network, finding: &v1::ItemFinding) -> Outcome {
+        let (patient_id, unit_id) = (self.request.patient_id.clone(), self.request.unit_id.clone());
+        let was_noted = has_objection(network, &patient_id, &unit_id).await?;
+        if !was_noted && network.can.keeps_imports {
+            let request = v1::NoteObjectionRequest { header: None, patient_id: patient_id.clone(), unit_id };
+            network.write(|cluster| cluster.note_objection(request)).await?;
+        }
+        let stored = match consents_of(network, &patient_id).await {
+            // A dry run has not registered the patient.
+            Err(Trouble::Call(crate::Error::NotFound(_))) => Vec::new(),
+            stored => stored?,
+        };
+        let fault = if let Answer::Doubtful(fault) = self.answer { fault } else { Fault::ConsentWithdrawn };
+        match stored.iter().find(|stored| stored.id == finding.id) {
+            Some(own) if own.revoked => Ok(Change::Unchanged),
+            Some(own) if !network.options.is_update => Err(Trouble::About(Fault::ConsentStaysValid, shown(&own.id))),
+            Some(own) => {
+                let (consent_id, reason) = (own.id.clone(), REASON_WITHDRAWN.to_owned());
+                let request = v1::RevokeConsentRequest { header: None, consent_id, seen_version: own.version, reason };
+                network.write(|cluster| cluster.revoke_consent(request)).await?;
+                Ok(Change::Updated)
+            }
+            // An earlier night reported it, and the network has no consent that it could take back.
+            None if was_noted && network.options.is_update && !self.contests(&stored) => Ok(Change::Unchanged),
+            None => Err(fault.into()),
+        }
+    }
+
+    /// Whether it may take back one of these. A consent that was withdrawn takes back only itself.
+    fn contests(&self, stored: &[v1::Consent]) -> bool {
+        let is_general = self.request.purposes == [v1::Purpose::Treatment as i32];
+        let shares_purpose = |one: &v1::Consent| {
+            is_general || one.purposes.iter().any(|purpose| self.request.purposes.contains(purpose))
+        };
+        self.answer != Answer::Withdrawn && stored.iter().any(|one| !one.revoked && shares_purpose(one))
+    }
+}
+
+/// Whether the network has an objection or a revoked consent of the patient.
+pub(super) async fn has_objection(network: &Network, patient_id: &Bytes, unit_id: &Bytes) -> Result<bool, Trouble> {
+    let (id, unit_id) = (patient_id.clone(), unit_id.clone());
+    let query =
+        v1::ItemQuery { kind: v1::ItemKind::Objection.into(), id, unit_id, sha256: sha256(&[]), ..Default::default() };
+    Ok(network.compare_one(query).await?.exists)
+}
+
+pub(super) async fn consents_of(network: &Network, patient_id: &Bytes) -> Result<Vec<v1::Consent>, Trouble> {
+    let request = v1::ListConsentsRequest { read: Some(network.read), patient_id: patient_id.clone(), page: None };
+    network.ask(Box::pin(network.cluster.consents(request).try_collect())).await
+}

@@ -1,0 +1,312 @@
+//! Units, professionals and rooms: what the network has, and the three phases that add what the files list.
+
+use super::inactive::Inactive;
+use super::intake::values::key;
+use super::intake::{Fault, Item, Mention, Phase, Place, Practitioner, Room, Unit};
+use super::labels::is_uuid;
+use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::run::{Batches, Halt, Run};
+use super::{ImportError, Zone};
+use crate::error::Error;
+use crate::id::{Id, LabelKind, id_of};
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use plantao_proto::public::v1::{self, EntryKind};
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+/// A unit, a professional or a room.
+#[derive(Clone, PartialEq, Debug)]
+pub(super) struct Listed {
+    /// Of a unit, its own id.
+    pub(super) unit: Id,
+    /// Of a unit, its short name.
+    pub(super) label: String,
+    pub(super) name: String,
+    pub(super) document: Bytes,
+    pub(super) former_names: Vec<v1::FormerName>,
+    pub(super) is_retired: bool,
+}
+
+impl Listed {
+    pub(super) fn new(unit: Id, label: String, name: String, document: Bytes) -> Self {
+        Self { unit, label, name, document, former_names: Vec::new(), is_retired: false }
+    }
+
+    /// A source may still have a name from before a renaming.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        std::iter::once(&self.name).chain(self.former_names.iter().map(|former| &former.name)).map(String::as_str)
+    }
+}
+
+/// What the network has, and what this import added.
+#[derive(Default)]
+pub(super) struct Directory {
+    pub(super) units: BTreeMap<Id, Listed>,
+    pub(super) practitioners: BTreeMap<Id, Listed>,
+    pub(super) rooms: BTreeMap<Id, Listed>,
+    pub(super) zones: HashMap<Id, Zone>,
+    /// Units by their short names, and by their ids in the source.
+    pub(super) unit_labels: BTreeMap<String, Id>,
+    /// Organizations that the patients of the files belong to.
+    pub(super) of_patients: HashSet<String>,
+    /// The unit that the caller named.
+    pub(super) chosen: Option<Id>,
+    /// The unit of what names none: the chosen one, else the only one of the files, of the caller or of the network.
+    pub(super) default: Option<Id>,
+    /// Locations of other organizations, by id in the source. One becomes a room when a booking needs it.
+    pub(super) spare_rooms: HashMap<String, Room>,
+    /// What names and numbers of tables were found to mean in a unit.
+    pub(super) meanings: HashMap<(EntryKind, Id, Mention), Id>,
+}
+
+/// More names than this are no clinic's units or rooms.
+pub(super) const REMEMBERED_MAX: usize = 10_000;
+
+impl Directory {
+    pub(super) fn list(&mut self, kind: EntryKind) -> &mut BTreeMap<Id, Listed> {
+        match kind {
+            EntryKind::Practitioner => &mut self.practitioners,
+            EntryKind::Room => &mut self.rooms,
+            EntryKind::Unit | EntryKind::Unspecified => &mut self.units,
+        }
+    }
+}
+
+impl Run<'_> {
+    /// An identity that may not list the directory gets no further than its files.
+    pub(super) async fn load_directory(&mut self) -> Result<(), Halt> {
+        match self.list_directory().await {
+            Ok(()) | Err(Error::Denied(_) | Error::Invalid(_)) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn list_directory(&mut self) -> Result<(), Error> {
+        let (cluster, read, directory) = (&self.network.cluster, Some(self.network.read), &mut self.directory);
+        let id = super::network::id_from;
+        let mut page = v1::Page::default();
+        loop {
+            let answer = cluster.list_units(v1::ListUnitsRequest { read, page: Some(page.clone()) }).await?;
+            for v1::Unit { id: unit, slug, name, document, retired_ms, former_names } in answer.units {
+                let unit = id(&unit)?;
+                directory.unit_labels.insert(slug.clone(), unit);
+                let listed = Listed { unit, label: slug, name, document, former_names, is_retired: retired_ms != 0 };
+                directory.units.insert(unit, listed);
+            }
+            for zone in answer.zones {
+                directory.zones.extend(Some(id(&zone.unit_id)?).zip(Zone::named(&zone.name)));
+            }
+            page.token = answer.next_page_token;
+            if page.token.is_empty() {
+                break;
+            }
+        }
+        let request = v1::ListPractitionersRequest { read, ..Default::default() };
+        for one in cluster.practitioners(request).try_collect::<Vec<_>>().await? {
+            let listed = Listed::new(id(&one.unit_id)?, one.label, one.name, one.document);
+            let listed = Listed { former_names: one.former_names, is_retired: one.retired_ms != 0, ..listed };
+            directory.practitioners.insert(id(&one.id)?, listed);
+        }
+        for one in cluster.rooms(v1::ListRoomsRequest { read, ..Default::default() }).try_collect::<Vec<_>>().await? {
+            let listed = Listed::new(id(&one.unit_id)?, one.label, one.name, one.document);
+            let listed = Listed { former_names: one.former_names, is_retired: one.retired_ms != 0, ..listed };
+            directory.rooms.insert(id(&one.id)?, listed);
+        }
+        Ok(())
+    }
+
+    /// An export names every hospital and insurer that it has met. An organization becomes a unit only if it stands in the
+    /// standard layout, or if patients belong to it and the caller named no unit.
+    pub(super) async fn units(&mut self) -> Result<(), Halt> {
+        self.check_chosen_unit().await?;
+        let mut of_files = HashSet::new();
+        let mut batches = self.begin(Phase::Organizations);
+        while let Some(items) = self.next(&mut batches).await? {
+            for (place, item) in items {
+                let Item::Unit(unit) = item else { continue };
+                let id = id_of(LabelKind::Unit, &unit.id);
+                let is_wanted = self.network.options.unit.is_none() && self.directory.of_patients.contains(&unit.id);
+                if !(unit.is_declared || is_wanted || self.directory.units.contains_key(&id)) {
+                    self.ledger.pass_over(place);
+                    continue;
+                }
+                let listed = Listed::new(id, slug(&unit, id), unit.name, unit.document);
+                let outcome = self.enter(place, EntryKind::Unit, id, listed).await;
+                self.ledger.count(Kind::Unit, place, outcome);
+                if self.directory.units.contains_key(&id) {
+                    self.directory.unit_labels.entry(unit.id).or_insert(id);
+                    of_files.insert(id);
+                }
+            }
+        }
+        let directory = &mut self.directory;
+        let in_use = directory.units.iter().filter(|(_, unit)| !unit.is_retired).map(|(id, _)| *id);
+        let default = only(of_files).or(self.network.can.own_unit).or(only(in_use));
+        directory.chosen = self.network.options.unit.as_deref().and_then(|text| directory.unit_called(text));
+        directory.default = if self.network.options.unit.is_some() { directory.chosen } else { default };
+        Ok(())
+    }
+
+    /// Refuses a unit that the caller mistyped, before anything is written.
+    async fn check_chosen_unit(&self) -> Result<(), Halt> {
+        let Some(text) = &self.network.options.unit else { return Ok(()) };
+        if self.directory.unit_called(text).is_some() {
+            return Ok(());
+        }
+        let is_chosen = |unit: &Unit| unit.is_declared && (unit.id == *text || key(&unit.name) == key(text));
+        let mut batches = Batches::read(&self.export, Phase::Organizations);
+        while let Some(entries) = batches.next().await? {
+            if entries.iter().any(|entry| matches!(&entry.item, Ok(Item::Unit(unit)) if is_chosen(unit))) {
+                return Ok(());
+            }
+        }
+        let mut known: Vec<String> = self.directory.units.values().map(|unit| unit.label.clone()).collect();
+        known.sort();
+        Err(Halt::Refused(ImportError::UnknownUnit { known }))
+    }
+
+    pub(super) async fn practitioners(&mut self) -> Result<(), Halt> {
+        let mut batches = self.begin(Phase::Practitioners);
+        while let Some(items) = self.next(&mut batches).await? {
+            for (place, item) in items {
+                let Item::Practitioner(practitioner) = item else { continue };
+                let outcome = self.practitioner(place, practitioner).await;
+                self.ledger.count(Kind::Practitioner, place, outcome);
+            }
+        }
+        Ok(())
+    }
+
+    async fn practitioner(&mut self, place: Place, practitioner: Practitioner) -> Outcome {
+        let Practitioner { id: mention, name, unit, document } = practitioner;
+        let text = match mention {
+            Mention::Id(text) => text,
+            Mention::Named { code, .. } => {
+                let unit = self.unit_of(place, unit.as_ref())?;
+                let named = self.named_entry(EntryKind::Practitioner, unit, &code, &name, document).await;
+                return named.map(|(_, change)| change);
+            }
+        };
+        let id = id_of(LabelKind::Practitioner, &text);
+        // In the standard layout a professional's id begins with that of the unit.
+        let begins = |unit: &str| text.strip_prefix(unit).is_some_and(|rest| rest.starts_with(['-', '.']));
+        let labels = self.directory.unit_labels.iter().filter(|(label, _)| begins(label));
+        let of_id = labels.max_by_key(|(label, _)| label.len()).map(|(_, unit)| *unit);
+        let known = of_id.or(self.directory.practitioners.get(&id).map(|listed| listed.unit));
+        let unit = match known {
+            Some(known) if unit.is_none() => known,
+            _ => self.unit_of(place, unit.as_ref())?,
+        };
+        self.enter(place, EntryKind::Practitioner, id, Listed::new(unit, label(text), name, document)).await
+    }
+
+    pub(super) async fn rooms(&mut self) -> Result<(), Halt> {
+        let mut batches = self.begin(Phase::Locations);
+        while let Some(items) = self.next(&mut batches).await? {
+            for (place, item) in items {
+                let Item::Room(room) = item else { continue };
+                let is_ours = room.unit.as_ref().is_some_and(|unit| self.directory.unit_meant(unit).is_some());
+                if room.is_declared || is_ours {
+                    let outcome = self.room(place, room).await;
+                    self.ledger.count(Kind::Room, place, outcome);
+                    continue;
+                }
+                self.ledger.pass_over(place);
+                if self.directory.spare_rooms.len() < REMEMBERED_MAX {
+                    self.directory.spare_rooms.insert(room.id.clone(), room);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn room(&mut self, place: Place, room: Room) -> Outcome {
+        let (id, unit) = (id_of(LabelKind::Room, &room.id), self.unit_of(place, room.unit.as_ref())?);
+        self.enter(place, EntryKind::Room, id, Listed::new(unit, label(room.id), room.name, room.document)).await
+    }
+
+    /// Registers what a line lists, or compares it with what the network has.
+    async fn enter(&mut self, place: Place, kind: EntryKind, id: Id, ours: Listed) -> Outcome {
+        if let Some(outcome) = self.claims.claim_entry(id, place) {
+            return outcome;
+        }
+        let Some(theirs) = self.directory.list(kind).get(&id).cloned() else {
+            let inactive = Inactive::of(kind, id, &ours.document);
+            let change = self.register(kind, id, ours).await?;
+            self.inactive.extend(inactive.filter(|_| change == Change::New).map(|entry| (place, entry)));
+            return Ok(change);
+        };
+        let is_update = self.network.options.is_update;
+        if theirs.unit != ours.unit {
+            return Err(Trouble::Different(vec!["managingOrganization"]));
+        }
+        if theirs.names().any(|name| name == ours.name) {
+            // Only a name can be corrected, so an update has nothing to say about the rest.
+            let is_same = is_update || theirs.document.is_empty() || theirs.document == ours.document;
+            return if is_same { Ok(Change::Unchanged) } else { Err(Trouble::Different(vec!["other data"])) };
+        }
+        if !is_update {
+            return Err(Trouble::Different(vec!["name"]));
+        }
+        if !theirs.former_names.is_empty() {
+            return Err(Trouble::About(Fault::ChangedByStaff, id.to_string()));
+        }
+        let request = v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), name: ours.name };
+        self.network.write(|cluster| cluster.rename_entry(request)).await?;
+        Ok(Change::Updated)
+    }
+
+    pub(super) async fn register(&mut self, kind: EntryKind, id: Id, listed: Listed) -> Outcome {
+        let network = self.network;
+        if !network.can.may_register_places {
+            return Err(Fault::MayNotRegisterPlaces.into());
+        }
+        let Listed { label, name, document, .. } = listed.clone();
+        let (wire, unit_id) = (id.to_wire(), listed.unit.to_wire());
+        let outcome = match kind {
+            EntryKind::Practitioner => {
+                let practitioner = v1::Practitioner { id: wire, unit_id, name, label, document, ..Default::default() };
+                let request = v1::RegisterPractitionerRequest { header: None, practitioner: Some(practitioner) };
+                network.create(|cluster| cluster.register_practitioner(request)).await
+            }
+            EntryKind::Room => {
+                let room = Some(v1::Room { id: wire, unit_id, name, label, document, ..Default::default() });
+                network.create(|cluster| cluster.register_room(v1::RegisterRoomRequest { header: None, room })).await
+            }
+            EntryKind::Unit | EntryKind::Unspecified => {
+                let unit = Some(v1::Unit { id: wire, slug: label, name, document, ..Default::default() });
+                network.create(|cluster| cluster.register_unit(v1::RegisterUnitRequest { header: None, unit })).await
+            }
+        };
+        if matches!(outcome, Ok(_) | Err(Trouble::Different(_))) {
+            self.directory.list(kind).insert(id, listed);
+        }
+        outcome
+    }
+}
+
+/// The one thing that there is, if there is exactly one.
+pub(super) fn only<T>(all: impl IntoIterator<Item = T>) -> Option<T> {
+    let mut all = all.into_iter();
+    all.next().filter(|_| all.next().is_none())
+}
+
+/// The source's id, where it is a name that people use rather than a UUID.
+pub(super) fn label(id: String) -> String {
+    if is_uuid(&id) { String::new() } else { id }
+}
+
+/// A unit's short name: the source's id where it is one, else what remains of the name, else the id's first digits.
+fn slug(unit: &Unit, id: Id) -> String {
+    let is_plain = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '-');
+    if (1..=32).contains(&unit.id.len()) && unit.id.chars().all(is_plain) {
+        return unit.id.clone();
+    }
+    let name = key(&unit.name);
+    let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let made: String = words.join("-").chars().take(32).collect();
+    match made.trim_end_matches('-') {
+        "" => format!("u-{}", &id.to_string()[..8]),
+        made => made.to_owned(),
+    }
+}

@@ -1,0 +1,180 @@
+//! Gives each record, consent and booking of a batch its id, and asks the network what it has under that id.
+//!
+//! FHIR counts ids within each kind, and two programs may both have a record 1. An item whose id belongs to another kind or
+//! another patient gets an id that also derives from its own kind and patient, so both go in.
+
+use super::intake::{Fault, Place};
+use super::labels::short;
+use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::network::id_from;
+use super::run::{Halt, Run};
+use crate::id::{Id, LabelKind, id_for_label};
+use plantao_proto::public::v1;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
+/// An item, as far as its id depends on it.
+pub(super) struct Candidate<T> {
+    pub(super) place: Place,
+    pub(super) kind: Kind,
+    /// The id that its source gives it, or that derives from it.
+    pub(super) id: Id,
+    pub(super) has_own_id: bool,
+    pub(super) patient: Id,
+    /// Of a record; otherwise empty.
+    pub(super) record_kind: String,
+    /// Tells a copy of a line from another line with the same id.
+    pub(super) content: [u8; 4],
+    /// Its `id` is filled in here.
+    pub(super) query: v1::ItemQuery,
+    pub(super) item: T,
+}
+
+/// An item, and what the network has for it.
+pub(super) struct Identified<T> {
+    pub(super) place: Place,
+    pub(super) query: v1::ItemQuery,
+    pub(super) finding: v1::ItemFinding,
+    /// What this source had under the same id for another patient. An update takes it out of use.
+    pub(super) displaced: Option<v1::ItemFinding>,
+    pub(super) item: T,
+}
+
+#[derive(Clone, Copy)]
+struct Claim {
+    place: Place,
+    /// Hashes of kind and patient, and of the content.
+    owner: [u8; 4],
+    content: [u8; 4],
+}
+
+/// The ids that this import has given out.
+#[derive(Default)]
+pub(super) struct Claims {
+    /// In the present phase.
+    claimed: HashMap<Id, Claim>,
+    /// Where an item of a patient went whose id is not the one of its source.
+    moved: HashMap<(Id, Id), Id>,
+}
+
+impl Claims {
+    pub(super) fn begin_phase(&mut self) {
+        self.claimed = HashMap::new();
+    }
+
+    pub(super) fn has(&self, id: Id) -> bool {
+        self.claimed.contains_key(&id)
+    }
+
+    /// The id in the network of what the source calls `id`.
+    pub(super) fn current(&self, id: Id, patient: Id) -> Id {
+        self.moved.get(&(id, patient)).copied().unwrap_or(id)
+    }
+
+    pub(super) fn note_move(&mut self, from: Id, patient: Id, to: Id) {
+        if from != to {
+            self.moved.insert((from, patient), to);
+        }
+    }
+
+    /// Claims the id of a unit, a professional or a room. Each file of an export may list them again, but only once.
+    pub(super) fn claim_entry(&mut self, id: Id, place: Place) -> Option<Outcome> {
+        let first = self.claim(id, Claim { place, owner: [0; 4], content: [0; 4] })?.place;
+        Some(if first.part == place.part {
+            Err(Fault::Duplicate { first: first.line.into() }.into())
+        } else {
+            Ok(Change::Unchanged)
+        })
+    }
+
+    /// Gives the earlier claim, if there is one.
+    fn claim(&mut self, id: Id, claim: Claim) -> Option<Claim> {
+        match self.claimed.entry(id) {
+            Entry::Occupied(first) => Some(*first.get()),
+            Entry::Vacant(free) => {
+                free.insert(claim);
+                None
+            }
+        }
+    }
+}
+
+impl<T> Candidate<T> {
+    fn claim(&self) -> Claim {
+        let owner = short(&[&[self.kind as u8], self.record_kind.as_bytes(), self.patient.as_bytes()]);
+        Claim { place: self.place, owner, content: self.content }
+    }
+
+    fn second_id(&self) -> Id {
+        id_for_label(
+            LabelKind::Record,
+            &format!("{} {:?} {} {}", self.id, self.query.kind, self.record_kind, self.patient),
+        )
+    }
+}
+
+impl Run<'_> {
+    /// Counts the candidates that need nothing further: those that are denied, and repetitions.
+    pub(super) async fn identify<T>(&mut self, mut candidates: Vec<Candidate<T>>) -> Result<Vec<Identified<T>>, Halt> {
+        let network = self.network;
+        candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
+        let findings = network.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?;
+        let (mut identified, mut colliding) = (Vec::new(), Vec::new());
+        for (mut one, finding) in candidates.into_iter().zip(findings) {
+            let earlier = self.claims.claimed.get(&one.id);
+            let is_other_kind = finding.exists && finding.record_kind != one.record_kind;
+            let is_other_patient = finding.exists && finding.patient_id != one.patient.to_wire();
+            let is_claimed = !finding.exists && earlier.is_some_and(|first| first.owner != one.claim().owner);
+            if !(is_other_kind || is_other_patient || is_claimed) {
+                identified.extend(self.settle(one, finding, None)?);
+                continue;
+            }
+            // The source itself says that the item was in the wrong chart.
+            let is_moved = network.options.is_update
+                && network.is_named_source(finding.is_of_source)
+                && !(is_other_kind || finding.is_changed_by_staff || earlier.is_some());
+            if is_moved && one.kind != Kind::Booking {
+                identified.extend(self.settle(one, finding.clone(), Some(finding))?);
+                continue;
+            }
+            one.query.id = one.second_id().to_wire();
+            let is_doubtful = is_other_patient && !is_other_kind && !is_moved;
+            colliding.push((one, is_moved.then_some(finding), is_doubtful));
+        }
+        let findings = network.compare(colliding.iter().map(|(one, ..)| one.query.clone()).collect()).await?;
+        for ((one, displaced, is_doubtful), finding) in colliding.into_iter().zip(findings) {
+            if is_doubtful && !finding.exists {
+                self.ledger.set_aside(one.place, Fault::IdTaken);
+            }
+            identified.extend(self.settle(one, finding, displaced)?);
+        }
+        identified.sort_by_key(|one| one.place);
+        Ok(identified)
+    }
+
+    fn settle<T>(
+        &mut self,
+        one: Candidate<T>,
+        finding: v1::ItemFinding,
+        displaced: Option<v1::ItemFinding>,
+    ) -> Result<Option<Identified<T>>, Halt> {
+        if finding.is_denied {
+            self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
+            return Ok(None);
+        }
+        let (asked, id) = (id_from(&one.query.id)?, id_from(&finding.id)?);
+        if let Some(first) = self.claims.claim(asked, one.claim()) {
+            let is_copy = first.content == one.content && (first.place.part != one.place.part || !one.has_own_id);
+            let duplicate =
+                Trouble::About(Fault::Duplicate { first: first.place.line.into() }, self.ledger.name(first.place));
+            self.ledger.count(one.kind, one.place, if is_copy { Ok(Change::Unchanged) } else { Err(duplicate) });
+            return Ok(None);
+        }
+        // A holder of a slot is known by the id that it has in the network.
+        self.claims.claim(id, one.claim());
+        if one.has_own_id && one.kind != Kind::Record {
+            self.claims.note_move(one.id, one.patient, id);
+        }
+        Ok(Some(Identified { place: one.place, query: one.query, finding, displaced, item: one.item }))
+    }
+}

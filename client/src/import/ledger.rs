@@ -1,0 +1,310 @@
+//! Counts what became of each entry, turns its trouble into an issue, and reports the progress.
+
+use super::intake::{Export, Fault, Outline, Phase, Place, Problem, Verdict};
+use super::report::*;
+use super::{OnProgress, Progress};
+use crate::error::Error;
+use crate::images::PutError;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// What an entry did to the network, or would do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Change {
+    New,
+    Updated,
+    Unchanged,
+}
+
+/// Why the network does not have an entry as the source has it.
+#[derive(Debug)]
+pub(super) enum Trouble {
+    Problem(Problem),
+    /// With the other line or object that it is about.
+    About(Fault, String),
+    /// The network has other content in these fields, which stays.
+    Different(Vec<&'static str>),
+    /// The network has a patient who may or may not be this one. `agrees`: something speaks for it.
+    Unproven {
+        agrees: bool,
+        fields: Vec<&'static str>,
+        patient: Box<HeldPatient>,
+    },
+    Call(Error),
+    Put(PutError),
+    /// The network was lost before.
+    NotTried,
+}
+
+pub(super) type Outcome = Result<Change, Trouble>;
+
+impl Trouble {
+    /// The number of the network's refusal.
+    pub(super) fn refusal(&self) -> Option<u32> {
+        match self {
+            Self::Call(error) => error.code(),
+            _ => None,
+        }
+    }
+}
+
+impl From<Fault> for Trouble {
+    fn from(fault: Fault) -> Self {
+        Self::Problem(fault.into())
+    }
+}
+
+impl From<Error> for Trouble {
+    fn from(error: Error) -> Self {
+        Self::Call(error)
+    }
+}
+
+impl From<PutError> for Trouble {
+    fn from(error: PutError) -> Self {
+        match error {
+            PutError::Call(error) => Self::Call(error),
+            error => Self::Put(error),
+        }
+    }
+}
+
+/// The tally that an entry counts in.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Kind {
+    Unit,
+    Practitioner,
+    Room,
+    Patient,
+    Record,
+    Consent,
+    Booking,
+    Image,
+    Document,
+}
+
+impl Kind {
+    /// Of an entry that could not be read.
+    pub(super) const fn of_phase(phase: Phase) -> Self {
+        match phase {
+            Phase::Organizations => Self::Unit,
+            Phase::Practitioners => Self::Practitioner,
+            Phase::Locations => Self::Room,
+            Phase::Patients => Self::Patient,
+            Phase::Records => Self::Record,
+            Phase::Appointments => Self::Booking,
+            Phase::Images => Self::Image,
+        }
+    }
+}
+
+pub(super) struct Ledger<'a> {
+    pub(super) report: ImportReport,
+    export: Arc<Export>,
+    on_progress: OnProgress<'a>,
+    progress: Progress,
+    phase_began: Instant,
+    began: Instant,
+}
+
+impl<'a> Ledger<'a> {
+    /// Begins with the list of files, and an issue for each that is not read.
+    pub(super) fn new(export: Arc<Export>, on_progress: OnProgress<'a>) -> Self {
+        let outlines = export.outlines();
+        let is_absent = |name: &&str| !outlines.iter().any(|outline| outline.name.to_lowercase().ends_with(*name));
+        let report = ImportReport {
+            files: outlines.iter().map(file_report).collect(),
+            absent: Phase::ALL.map(Phase::file).into_iter().filter(is_absent).map(str::to_owned).collect(),
+            ..ImportReport::default()
+        };
+        let progress = Progress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 };
+        let (began, phase_began) = (Instant::now(), Instant::now());
+        let mut ledger = Self { report, export: Arc::clone(&export), on_progress, progress, phase_began, began };
+        for (part, outline) in (0..).zip(outlines) {
+            if let Verdict::Unread(problem, line) = outline.verdict {
+                let issue = ledger.issue_of(Place { part, line }, problem);
+                ledger.report.issue(Issue { what: IssueKind::Unread, ..issue });
+            }
+        }
+        ledger
+    }
+
+    pub(super) fn begin(&mut self, phase: Phase) {
+        self.progress = Progress { phase, done: 0, total: self.export.count(phase), rate: 0.0 };
+        self.phase_began = Instant::now();
+        (self.on_progress)(self.progress);
+    }
+
+    /// Reports that `entries` more are done with.
+    pub(super) fn advance(&mut self, entries: usize) {
+        self.progress.done = self.progress.total.min(self.progress.done + entries as u64);
+        self.progress.rate = self.progress.done as f64 / self.phase_began.elapsed().as_secs_f64().max(1e-3);
+        (self.on_progress)(self.progress);
+    }
+
+    /// Counts an entry.
+    pub(super) fn count(&mut self, kind: Kind, place: Place, outcome: Outcome) {
+        let trouble = match outcome {
+            Ok(change) => return self.count_change(kind, change),
+            Err(trouble) => trouble,
+        };
+        let agrees = matches!(trouble, Trouble::Unproven { agrees: true, .. });
+        let column = if let Trouble::Problem(problem) = &trouble { problem.column } else { None };
+        let Some(issue) = self.explain(place, trouble) else { return };
+        self.tally(kind, |tally| {
+            tally.held_back += u64::from(issue.what == IssueKind::HeldBack);
+            *match issue.what {
+                IssueKind::Different => &mut tally.different,
+                IssueKind::HeldBack if agrees => &mut tally.different,
+                IssueKind::HeldBack | IssueKind::Refused => &mut tally.refused,
+                _ => &mut tally.failed,
+            } += 1;
+        });
+        self.report.refused_rows.push(RefusedRow { place, column, code: issue.code });
+        self.report.issue(issue);
+    }
+
+    /// Counts something that went in, also a room or a patient that no entry stands for.
+    pub(super) fn count_change(&mut self, kind: Kind, change: Change) {
+        self.tally(kind, |tally| {
+            *match change {
+                Change::New => &mut tally.new,
+                Change::Updated => &mut tally.updated,
+                Change::Unchanged => &mut tally.unchanged,
+            } += 1;
+        });
+    }
+
+    /// Reports a further trouble of an entry that is counted already.
+    pub(super) fn remark(&mut self, place: Place, trouble: Trouble) {
+        if let Some(issue) = self.explain(place, trouble) {
+            self.report.issue(issue);
+        }
+    }
+
+    pub(super) fn set_aside(&mut self, place: Place, problem: impl Into<Problem>) {
+        let issue = self.issue_of(place, problem.into());
+        self.report.issue(Issue { what: IssueKind::SetAside, ..issue });
+    }
+
+    /// Counts a resource that turned out to be none of the clinic's.
+    pub(super) fn pass_over(&mut self, place: Place) {
+        if let Some(file) = self.report.files.get_mut(place.part as usize) {
+            file.entries = file.entries.saturating_sub(1);
+            file.passed_over += 1;
+        }
+    }
+
+    pub(super) fn duplicate(&mut self, place: Place, other: String) {
+        self.report.duplicate_count += 1;
+        if self.report.duplicates.len() < ISSUES_MAX {
+            let (file, line) = (self.file(place).to_owned(), place.line.into());
+            self.report.duplicates.push(ProbableDuplicate { file, line, other });
+        }
+    }
+
+    /// Ends the import early. The first reason counts.
+    pub(super) fn stop(&mut self, why: String, code: Option<u32>) {
+        if self.report.stopped.is_none() {
+            (self.report.stopped, self.report.stopped_code) = (Some(why), code);
+        }
+    }
+
+    pub(super) fn close(mut self) -> ImportReport {
+        self.report.causes.sort_by_key(|cause| (std::cmp::Reverse(cause.count), cause.what, cause.code));
+        self.report.elapsed_ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.report
+    }
+
+    pub(super) fn file(&self, place: Place) -> &str {
+        self.outline(place).map_or("", |outline| &outline.name)
+    }
+
+    /// `FILE:LINE`.
+    pub(super) fn name(&self, place: Place) -> String {
+        format!("{}:{}", self.file(place), place.line)
+    }
+
+    fn outline(&self, place: Place) -> Option<&Outline> {
+        self.export.outlines().get(place.part as usize)
+    }
+
+    fn explain(&mut self, place: Place, trouble: Trouble) -> Option<Issue> {
+        let (file, line) = (self.file(place), place.line.into());
+        Some(match trouble {
+            Trouble::NotTried => return None,
+            Trouble::Problem(problem) => self.issue_of(place, problem),
+            Trouble::About(fault, other) => Issue { other: Some(other), ..Issue::of_fault(file, line, fault) },
+            Trouble::Call(error) => Issue::of_call(file, line, &error),
+            Trouble::Put(error) => {
+                let issue = Issue::new(file, line, IssueKind::Failed, error.to_string(), error.help());
+                Issue { code: error.code(), ..issue }
+            }
+            Trouble::Different(fields) => {
+                let why = "the network has other content under this id; nothing was replaced";
+                let help = "compare the two; if the source is right, import with --update";
+                Issue { code: Some(9074), fields, ..Issue::new(file, line, IssueKind::Different, why, help) }
+            }
+            Trouble::Unproven { fields, patient, .. } => {
+                let why = "held back with all that refers to it: the network has a patient with this id or CPF who may be \
+                           another person";
+                let help = "decide with --same-person or --other-person; give another program a name with --source";
+                let issue = Issue::new(file, line, IssueKind::HeldBack, why, help);
+                let other = Some(patient.patient_id.to_string());
+                if self.report.held.len() < ISSUES_MAX {
+                    self.report.held.push(*patient);
+                }
+                Issue { code: Some(9071), fields, other, ..issue }
+            }
+        })
+    }
+
+    fn issue_of(&self, place: Place, problem: Problem) -> Issue {
+        let columns = self.outline(place).and_then(|outline| outline.table.as_ref()).map(|table| &table.columns);
+        let column = columns.zip(problem.column).and_then(|(columns, at)| columns.get(usize::from(at)));
+        let other = match problem.fault {
+            Fault::Duplicate { first } => Some(format!("{}:{first}", self.file(place))),
+            _ => None,
+        };
+        let issue = Issue::of_fault(self.file(place), place.line.into(), problem.fault);
+        Issue { column: column.map(|column| column.title.clone()), other, ..issue }
+    }
+
+    fn tally(&mut self, kind: Kind, add: impl Fn(&mut Tally)) {
+        let report = &mut self.report;
+        let tally = match kind {
+            Kind::Unit => &mut report.organizations,
+            Kind::Practitioner => &mut report.practitioners,
+            Kind::Room => &mut report.locations,
+            Kind::Patient => &mut report.patients,
+            Kind::Record | Kind::Consent => &mut report.records,
+            Kind::Booking => &mut report.appointments,
+            Kind::Image => &mut report.images,
+            Kind::Document => &mut report.documents,
+        };
+        tally.read += 1;
+        add(tally);
+        if kind == Kind::Consent {
+            report.consents.read += 1;
+            add(&mut report.consents);
+        }
+    }
+}
+
+fn file_report(outline: &Outline) -> FileReport {
+    let fault = match outline.verdict {
+        Verdict::Read => None,
+        Verdict::Ignored(problem) | Verdict::Unread(problem, _) => Some(problem.fault),
+    };
+    FileReport {
+        file: outline.name.clone(),
+        format: outline.format,
+        is_read: fault.is_none(),
+        needs_attention: matches!(outline.verdict, Verdict::Unread(..)),
+        code: fault.map(|fault| fault.number()),
+        why: fault.map(|fault| fault.to_string()),
+        entries: outline.entries.iter().copied().map(u64::from).sum(),
+        passed_over: outline.passed_over.into(),
+        table: outline.table.as_deref().cloned(),
+    }
+}

@@ -1,0 +1,299 @@
+//! The network as an import sees it. Every write passes [`Network::write`], which announces the import before the first one,
+//! and skips them all in a dry run.
+
+use super::intake::Fault;
+use super::ledger::{Change, Outcome, Trouble};
+use super::{CONCURRENCY, ImportOptions};
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::id::Id;
+use crate::services::Written;
+use futures_util::future::BoxFuture;
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::SystemTime;
+use tokio::sync::OnceCell;
+
+/// The number of "another object has this id".
+pub(super) const CODE_EXISTS: u32 = 1202;
+/// The number of "the session has ended", for an import from the page.
+const CODE_SESSION_ENDED: u32 = 1803;
+/// So many calls in a row without an answer end the import: the cluster is gone, and each further line would wait a minute.
+const UNANSWERED_MAX: usize = CONCURRENCY;
+
+/// What the network and the caller can do.
+#[derive(Default)]
+pub(super) struct Abilities {
+    /// Its nodes answer `CompareItems`. Otherwise everything counts as absent, and the answer to a write shows what is there.
+    pub(super) compares: bool,
+    /// It is at format level 5.
+    pub(super) keeps_imports: bool,
+    pub(super) may_encaixe: bool,
+    pub(super) may_register_places: bool,
+    pub(super) own_unit: Option<Id>,
+}
+
+/// The reason in English, and its number.
+pub(super) type Lost = (String, Option<u32>);
+
+pub(super) struct Network {
+    pub(super) options: ImportOptions,
+    pub(super) can: Abilities,
+    /// For reads.
+    pub(super) cluster: Cluster,
+    pub(super) read: v1::ReadOptions,
+    /// Marks its writes, if the network keeps imports.
+    writer: Cluster,
+    id: Id,
+    exported_ms: i64,
+    announced: OnceCell<()>,
+    unanswered: AtomicUsize,
+    /// Why no further call is made.
+    lost: OnceLock<Lost>,
+}
+
+impl Network {
+    pub(super) async fn connect(
+        cluster: &Cluster,
+        options: ImportOptions,
+        read: v1::ReadOptions,
+        exported_ms: i64,
+    ) -> Result<Self, Error> {
+        let request = v1::CompareItemsRequest { read: Some(read), ..Default::default() };
+        let can = match cluster.compare_items(request).await {
+            Ok(answer) => Abilities {
+                compares: true,
+                keeps_imports: answer.keeps_imports,
+                may_encaixe: answer.may_encaixe,
+                may_register_places: answer.may_register_places,
+                own_unit: Id::from_wire(&answer.own_unit_id).ok(),
+            },
+            Err(error) if error.is_unknown_method() => Abilities { may_register_places: true, ..Abilities::default() },
+            Err(error) => return Err(error),
+        };
+        let id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
+        let writer = if can.keeps_imports { cluster.importing(id) } else { cluster.clone() };
+        Ok(Self {
+            options,
+            can,
+            cluster: cluster.clone(),
+            read,
+            writer,
+            id,
+            exported_ms,
+            announced: OnceCell::new(),
+            unanswered: AtomicUsize::new(0),
+            lost: OnceLock::new(),
+        })
+    }
+
+    /// Why the import has to end, if the network stopped answering.
+    pub(super) fn lost(&self) -> Option<&Lost> {
+        self.lost.get()
+    }
+
+    /// Makes a call, unless the network is lost.
+    pub(super) async fn ask<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> Result<T, Trouble> {
+        if self.lost().is_some() {
+            return Err(Trouble::NotTried);
+        }
+        let answer = call.await;
+        self.heard(answer.as_ref().err());
+        Ok(answer?)
+    }
+
+    /// Counts the calls in a row that had no answer.
+    pub(super) fn heard(&self, error: Option<&Error>) {
+        if let Some(error) = error.filter(|error| error.code() == Some(CODE_SESSION_ENDED)) {
+            self.lost.get_or_init(|| (error.to_string(), error.code()));
+        }
+        let Some(error @ (Error::Unavailable(_) | Error::Unknown { .. })) = error else {
+            return self.unanswered.store(0, Ordering::Relaxed);
+        };
+        if self.unanswered.fetch_add(1, Ordering::Relaxed) + 1 >= UNANSWERED_MAX {
+            self.lost
+                .get_or_init(|| (format!("{UNANSWERED_MAX} requests in a row had no answer: {error}"), error.code()));
+        }
+    }
+
+    /// The connections for writes; `None` in a dry run.
+    pub(super) async fn writer(&self) -> Result<Option<&Cluster>, Trouble> {
+        if self.options.is_dry_run {
+            return Ok(None);
+        }
+        if self.lost().is_some() {
+            return Err(Trouble::NotTried);
+        }
+        if self.can.keeps_imports {
+            let announce = || async { self.ask(self.note(self.description())).await.map(drop) };
+            self.announced.get_or_try_init(announce).await?;
+        }
+        Ok(Some(&self.writer))
+    }
+
+    /// Makes a write; `None` in a dry run.
+    pub(super) async fn write<'a>(
+        &'a self,
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
+    ) -> Result<Option<Written>, Trouble> {
+        match self.writer().await? {
+            Some(writer) => self.ask(call(writer)).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    /// Writes something that was absent a moment ago.
+    pub(super) async fn create<'a>(
+        &'a self,
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
+    ) -> Outcome {
+        match self.write(call).await? {
+            Some(written) if written.changed => Ok(Change::New),
+            Some(written) if written.kept_content == v1::KeptContent::Different => Err(Trouble::Different(Vec::new())),
+            Some(_) => Ok(Change::Unchanged),
+            None => Ok(Change::New),
+        }
+    }
+
+    /// Another import may have made the same write in between. Then its refusal is no trouble.
+    pub(super) async fn unless_overtaken(&self, outcome: Outcome, query: &v1::ItemQuery) -> Outcome {
+        if self.can.compares && matches!(outcome, Err(Trouble::Call(Error::Refused(_)))) {
+            let finding = self.compare_one(query.clone()).await?;
+            if finding.exists && finding.is_same {
+                return Ok(Change::Unchanged);
+            }
+        }
+        outcome
+    }
+
+    /// One finding for each query, in the same order.
+    pub(super) async fn compare(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
+        if !self.can.compares {
+            return Ok(queries
+                .into_iter()
+                .map(|query| v1::ItemFinding { id: query.id, ..Default::default() })
+                .collect());
+        }
+        let mut findings = Vec::with_capacity(queries.len());
+        for items in queries.chunks(COMPARED_MAX) {
+            let source = self.options.source.clone().unwrap_or_default();
+            let request = v1::CompareItemsRequest { read: Some(self.read), source, items: items.to_vec() };
+            findings.extend(self.cluster.compare_items(request).await?.findings);
+        }
+        if findings.len() != queries.len() {
+            return Err(Error::Protocol("another number of findings than items"));
+        }
+        Ok(findings)
+    }
+
+    pub(super) async fn compare_one(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, Trouble> {
+        Ok(self.ask(Box::pin(self.compare(vec![query]))).await?.swap_remove(0))
+    }
+
+    /// Ids that the network derives from labels with its secret key, so they reveal nothing about the labels.
+    pub(super) async fn secret_ids(&self, labels: &[String]) -> Result<Vec<Id>, Error> {
+        self.cluster.patient_ids(labels, self.read).await
+    }
+
+    pub(super) async fn secret_id(&self, label: String) -> Result<Id, Trouble> {
+        Ok(self.ask(Box::pin(self.secret_ids(&[label]))).await?.swap_remove(0))
+    }
+
+    /// A version of a patient; 0 is the current one. The read is audited.
+    pub(super) async fn patient(&self, id: Id, version: u32) -> Result<v1::Patient, Trouble> {
+        let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
+        let patient = self.ask(self.cluster.get_patient(request)).await?.patient;
+        Ok(patient.ok_or(Error::Protocol("the patient is missing in the answer"))?)
+    }
+
+    /// Whether an item that differs from the source's may be replaced.
+    pub(super) fn check_update(&self, finding: &v1::ItemFinding, fields: Vec<&'static str>) -> Result<(), Trouble> {
+        if !self.options.is_update {
+            Err(Trouble::Different(fields))
+        } else if finding.is_changed_by_staff {
+            Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id)))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Whether the source has a name, and an import under that name wrote the item. Sources without a name are not one source.
+    pub(super) fn is_named_source(&self, is_of_source: bool) -> bool {
+        is_of_source && self.options.source.is_some()
+    }
+
+    /// Takes an item out of use, and gives the id of its successor.
+    pub(super) async fn retract(
+        &self,
+        query: &v1::ItemQuery,
+        finding: &v1::ItemFinding,
+    ) -> Result<bytes::Bytes, Trouble> {
+        let request = v1::RetractItemRequest {
+            header: None,
+            kind: query.kind,
+            id: finding.id.clone(),
+            seen_version: finding.version,
+            reason: REASON_CORRECTED.to_owned(),
+        };
+        self.write(|cluster| cluster.retract_item(request)).await?;
+        Ok(self.compare_one(query.clone()).await?.id)
+    }
+
+    /// Reports the end, if the import wrote something or a regular source has to be seen alive. Gives the id for an undo.
+    pub(super) async fn finish(&self, is_finished: bool, problems: u64) -> Result<Option<Id>, Error> {
+        let ImportOptions { source, is_update, is_dry_run, every, .. } = &self.options;
+        let has_written = self.announced.initialized();
+        let is_watched = source.is_some() && (*is_update || every.is_some());
+        if self.can.keeps_imports && !is_dry_run && self.lost().is_none() && (has_written || is_watched) {
+            self.note(v1::Import { is_finished, problems, ..self.description() }).await?;
+        }
+        Ok(has_written.then_some(self.id))
+    }
+
+    fn description(&self) -> v1::Import {
+        v1::Import {
+            id: self.id.to_wire(),
+            source: self.options.source.clone().unwrap_or_default(),
+            is_update: self.options.is_update,
+            exported_ms: self.exported_ms,
+            every_ms: self.options.every.map(|every| i64::try_from(every.as_millis()).unwrap_or(i64::MAX)),
+            ..Default::default()
+        }
+    }
+
+    fn note(&self, import: v1::Import) -> BoxFuture<'_, Result<Written, Error>> {
+        self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
+    }
+}
+
+/// Staff read this in the history of an item.
+pub(super) const REASON_CORRECTED: &str = "Corrigido no programa de origem (importação)";
+
+/// An id of the wire as a UUID.
+pub(super) fn shown(id: &[u8]) -> String {
+    Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()
+}
+
+pub(super) fn id_from(wire: &[u8]) -> Result<Id, Error> {
+    Id::from_wire(wire).map_err(|_| Error::Protocol("an id of another length"))
+}
+
+/// Runs `width` of the jobs at a time. The results keep the order of the jobs.
+pub(super) async fn concurrently<T>(jobs: Vec<BoxFuture<'_, T>>, width: usize) -> Vec<T> {
+    let mut results = Vec::with_capacity(jobs.len());
+    let mut running = FuturesUnordered::new();
+    for (place, job) in jobs.into_iter().enumerate() {
+        if running.len() >= width {
+            results.extend(running.next().await);
+        }
+        running.push(async move { (place, job.await) });
+    }
+    while let Some(result) = running.next().await {
+        results.push(result);
+    }
+    results.sort_by_key(|(place, _)| *place);
+    results.into_iter().map(|(_, result)| result).collect()
+}

@@ -1,0 +1,210 @@
+//! Bookings whose slot was not free when their line was read.
+//!
+//! ```text
+//! waiting ─► ask again, and write those whose slot is free now ─► while that frees others
+//!         ─► bookings that only wait for each other's slots are cancelled first, then written
+//!         ─► the rest: an encaixe if only this source's bookings are in the way and the caller allows it; otherwise refused
+//! ```
+
+use super::bookings::{self, Agenda, LENGTH_MS_MAX, Overlap, Wanted};
+use super::intake::Fault;
+use super::ledger::{Kind, Trouble};
+use super::network::{Network, shown};
+use super::run::{Halt, Run};
+use crate::id::Id;
+use bytes::Bytes;
+use plantao_proto::public::v1::{self, ResourceKind};
+use std::collections::{BTreeMap, HashSet};
+
+/// A chain of moves frees one slot in each round. Longer chains are treated like circles.
+const ROUNDS_MAX: usize = 8;
+const MINUTE_MS: i64 = 60_000;
+
+/// Slots that this import has given out or freed since the network last answered. A dry run writes nothing, so it keeps them all.
+#[derive(Default)]
+pub(super) struct Occupancy {
+    /// By resource and start, the end. Minutes and hashes keep a million bookings small; the node has the last word.
+    held: BTreeMap<([u8; 8], u32), u32>,
+    /// Bookings of the network that have left their slot.
+    vacated: HashSet<Bytes>,
+    /// Those that are about to. Their writes run beside the others of the batch, so the slot is not free yet.
+    leaving: Vec<Bytes>,
+}
+
+fn minute(ms: i64) -> u32 {
+    u32::try_from((ms - crate::time::TIME_MS_MIN) / MINUTE_MS).unwrap_or(u32::MAX)
+}
+
+fn resource(id: &[u8]) -> [u8; 8] {
+    std::array::from_fn(|at| id.iter().skip(at).step_by(8).fold(0, |folded, byte| folded ^ byte))
+}
+
+impl Occupancy {
+    /// Before answers that are newer than every write so far.
+    pub(super) fn refresh(&mut self, network: &Network) {
+        if network.options.is_dry_run {
+            self.vacated.extend(self.leaving.drain(..));
+        } else {
+            *self = Self::default();
+        }
+    }
+
+    pub(super) fn vacate(&mut self, id: &Bytes) {
+        self.vacated.insert(id.clone());
+    }
+
+    pub(super) fn take(&mut self, one: &Wanted) {
+        let (booking, slot) = (one.booking(), one.slot());
+        if one.needs_slot() {
+            for id in [&slot.practitioner_id, &slot.room_id, &booking.patient_id] {
+                let end = self.held.entry((resource(id), minute(slot.start_ms))).or_default();
+                *end = minute(slot.end_ms).max(*end);
+            }
+        }
+        if one.finding.exists && (!one.holds_slot() || one.finding.slot != Some(slot)) {
+            self.leaving.push(one.finding.id.clone());
+        }
+    }
+
+    pub(super) fn is_free(&self, one: &Wanted) -> bool {
+        !one.needs_slot() || (self.holders(one).next().is_none() && !self.collides(one))
+    }
+
+    /// Whether this import has given out a part of the slot.
+    fn collides(&self, one: &Wanted) -> bool {
+        let slot = one.slot();
+        [&slot.practitioner_id, &slot.room_id, &one.booking().patient_id].iter().any(|id| self.is_held(id, &slot))
+    }
+
+    /// What the network has in the way.
+    fn holders<'a>(&'a self, one: &'a Wanted) -> impl Iterator<Item = &'a v1::Holder> {
+        one.finding.holders.iter().filter(|holder| !self.vacated.contains(&holder.id))
+    }
+
+    fn is_held(&self, id: &[u8], slot: &v1::Slot) -> bool {
+        let (id, start) = (resource(id), minute(slot.start_ms));
+        let earliest = start.saturating_sub((LENGTH_MS_MAX / MINUTE_MS) as u32);
+        self.held.range((id, earliest)..(id, minute(slot.end_ms))).any(|(_, end)| *end > start)
+    }
+}
+
+impl Run<'_> {
+    pub(super) async fn settle_overlaps(&mut self, agenda: &mut Agenda) -> Result<(), Halt> {
+        for _ in 0..ROUNDS_MAX {
+            let before = agenda.waiting.len();
+            let waiting = self.ask_again(agenda).await?;
+            self.place_free(agenda, waiting).await?;
+            if agenda.waiting.len() == before {
+                break;
+            }
+        }
+        let waiting = self.ask_again(agenda).await?;
+        agenda.occupancy.refresh(self.network);
+        let (circles, rest) = split_circles(&mut agenda.occupancy, waiting);
+        self.exchange(circles).await;
+        agenda.waiting = rest;
+        let waiting = self.ask_again(agenda).await?;
+        self.place_free(agenda, waiting).await?;
+
+        let waiting = self.ask_again(agenda).await?;
+        agenda.occupancy.refresh(self.network);
+        let mut encaixes = Vec::new();
+        for one in waiting {
+            match self.obstacle(&agenda.occupancy, &one) {
+                Some(trouble) => self.ledger.count(Kind::Booking, one.place, Err(trouble)),
+                None => {
+                    agenda.occupancy.take(&one);
+                    encaixes.push(one);
+                }
+            }
+        }
+        // Without encaixes these are only left if the node does not compare. It then refuses by itself.
+        let overlap = if self.network.options.allows_encaixes { Overlap::Encaixe } else { Overlap::Refuse };
+        self.write_bookings(encaixes, overlap).await;
+        Ok(())
+    }
+
+    /// Takes the waiting bookings, with what the network has now. One that staff changed meanwhile is counted.
+    async fn ask_again(&mut self, agenda: &mut Agenda) -> Result<Vec<Wanted>, Halt> {
+        let waiting = std::mem::take(&mut agenda.waiting);
+        let findings = self.network.compare(waiting.iter().map(|one| one.query.clone()).collect()).await?;
+        let mut still = Vec::new();
+        for (one, finding) in waiting.into_iter().zip(findings) {
+            if finding.is_changed_by_staff && !finding.is_same {
+                self.ledger.count(
+                    Kind::Booking,
+                    one.place,
+                    Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id))),
+                );
+            } else {
+                still.push(Wanted { finding, ..one });
+            }
+        }
+        Ok(still)
+    }
+
+    /// Cancels all, then writes all. If the import dies in between, the next one finds them cancelled by an import, and goes on.
+    async fn exchange(&mut self, circles: Vec<Wanted>) {
+        let mut parked = Vec::new();
+        for mut one in circles {
+            let cancelled = bookings::cancelled(&one.finding, one.booking().service);
+            match bookings::put(self.network, &one.finding, Some(cancelled), Bytes::new(), Overlap::Refuse).await {
+                Ok(change) => {
+                    one.finding.version += u32::from(change != super::ledger::Change::Unchanged);
+                    parked.push(one);
+                }
+                Err(trouble) => self.ledger.count(Kind::Booking, one.place, Err(trouble)),
+            }
+        }
+        self.write_bookings(parked, Overlap::Refuse).await;
+    }
+
+    /// Why a booking cannot be written, not even as an *encaixe*.
+    fn obstacle(&self, occupancy: &Occupancy, one: &Wanted) -> Option<Trouble> {
+        let about = |fault, holder: &v1::Holder| Trouble::About(fault, shown(&holder.id));
+        let is_ours = |holder: &v1::Holder| {
+            let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.claims.has(id));
+            holder.is_of_source && (is_in_files || self.network.options.source.is_some())
+        };
+        if let Some(holder) = occupancy.holders(one).find(|holder| holder.resource() == ResourceKind::Patient) {
+            return Some(about(Fault::PatientOverlap, holder));
+        }
+        if occupancy.is_held(&one.booking().patient_id, &one.slot()) {
+            return Some(Fault::PatientOverlap.into());
+        }
+        if let Some(holder) = occupancy.holders(one).find(|holder| !is_ours(holder)) {
+            return Some(about(Fault::SlotTaken, holder));
+        }
+        if self.network.options.allows_encaixes || !self.network.can.compares {
+            return None;
+        }
+        Some(occupancy.holders(one).next().map_or(Fault::Overlap.into(), |holder| about(Fault::Overlap, holder)))
+    }
+}
+
+/// Separates the moves that only other such moves stand in the way of, and gives them their slots.
+fn split_circles(occupancy: &mut Occupancy, waiting: Vec<Wanted>) -> (Vec<Wanted>, Vec<Wanted>) {
+    let mut targets = Occupancy::default();
+    let mut moving = HashSet::new();
+    for one in waiting.iter().filter(|one| one.finding.exists && one.finding.slot != Some(one.slot())) {
+        if !occupancy.collides(one) && !targets.collides(one) {
+            targets.take(one);
+            moving.insert(one.finding.id.clone());
+        }
+    }
+    loop {
+        let is_stuck = |one: &&Wanted| {
+            moving.contains(&one.finding.id) && occupancy.holders(one).any(|holder| !moving.contains(&holder.id))
+        };
+        let stuck: Vec<&Wanted> = waiting.iter().filter(is_stuck).collect();
+        if stuck.is_empty() {
+            break;
+        }
+        for one in stuck {
+            moving.remove(&one.finding.id);
+        }
+    }
+    let (circles, rest): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|one| moving.contains(&one.finding.id));
+    circles.iter().for_each(|one| occupancy.take(one));
+    (circles, rest)
+}

@@ -1,0 +1,428 @@
+//! The phase of the patients. It ends with a chart for each of them, or with the reason why nothing of theirs may follow.
+//!
+//! ```text
+//! id is free ─┬► CPF is free ──────────────────────────────────► register
+//!             └► CPF is somebody's ─┬► the same person ────────► their chart
+//!                                   ├► another (a child) ──────► register without the CPF
+//!                                   └► perhaps ─┐
+//! id is taken ─┬► the same person ─► their chart, corrected by an update
+//!              └► perhaps, or another ──────────┴► held back ─► a person decides ─► register under a second id
+//! ```
+//! The *second id* derives from the first and from who the patient is, so a decision holds for later imports too. For "the same
+//! person" the second registration is merged into the network's, which overwrites nothing and can be undone.
+
+use super::identity::{self, Agreement};
+use super::intake::values::key;
+use super::intake::{Fault, Item, Mention, Patient, Phase, Place};
+use super::labels::{derived, is_uuid, sha256, short};
+use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::network::{CODE_EXISTS, Network, concurrently, id_from};
+use super::roster::Chart;
+use super::run::{Batches, Halt, Run};
+use super::{CONCURRENCY, Decision, HeldPatient, ISSUES_MAX, Issue};
+use crate::error::Error;
+use crate::id::Id;
+use futures_util::FutureExt;
+use plantao_proto::public::v1;
+use std::collections::BTreeSet;
+
+/// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
+const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
+
+impl Run<'_> {
+    /// Fills the roster.
+    pub(super) async fn survey_patients(&mut self) -> Result<(), Halt> {
+        self.roster.reserve(usize::try_from(self.export.count(Phase::Patients)).unwrap_or(0));
+        let mut undecided: BTreeSet<&str> = self.network.options.decisions.keys().map(String::as_str).collect();
+        let mut batches = Batches::read(&self.export, Phase::Patients);
+        while let Some(entries) = batches.next().await? {
+            for entry in entries {
+                let Ok(Item::Patient(patient)) = entry.item else { continue };
+                let is_replaced = self.merges.read(entry.place, &patient);
+                if let Some(twin) = self.roster.add(entry.place, &patient, is_replaced) {
+                    self.ledger.duplicate(entry.place, self.ledger.name(twin));
+                }
+                if !undecided.is_empty() {
+                    let line = self.ledger.name(entry.place);
+                    for key in [&patient.id, &format!("{line}#{}", patient.id), &line] {
+                        undecided.remove(key.as_str());
+                    }
+                }
+                if let Some(Mention::Id(unit)) = patient.unit
+                    && self.directory.of_patients.len() < super::directory::REMEMBERED_MAX
+                {
+                    self.directory.of_patients.insert(unit);
+                }
+            }
+        }
+        for key in undecided {
+            self.ledger.report.issue(Issue::of_fault(key, 0, Fault::NobodyToDecide));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn patients(&mut self) -> Result<(), Halt> {
+        let network = self.network;
+        let mut batches = self.begin(Phase::Patients);
+        while let Some(items) = self.next(&mut batches).await? {
+            let mut arrivals = Vec::new();
+            for (place, item) in items {
+                let Item::Patient(patient) = item else { continue };
+                match self.arrival(place, patient) {
+                    Ok(arrival) => arrivals.push(arrival),
+                    Err(outcome) => self.ledger.count(Kind::Patient, place, outcome),
+                }
+            }
+            let labels: Vec<String> = arrivals.iter().map(|arrival| arrival.named.clone()).collect();
+            let ids = match network.secret_ids(&labels).await {
+                Err(Error::Denied(_)) => {
+                    arrivals
+                        .iter()
+                        .for_each(|it| self.ledger.count(Kind::Patient, it.place, Err(Fault::Denied.into())));
+                    continue;
+                }
+                ids => ids?,
+            };
+            let findings = network.compare(arrivals.iter().zip(ids).map(|(it, id)| it.query(id)).collect()).await?;
+            let jobs =
+                arrivals.into_iter().zip(findings).map(|(arrival, finding)| arrival.settle(network, finding).boxed());
+            for (arrival, outcome) in concurrently(jobs.collect(), CONCURRENCY).await {
+                self.arrived(arrival, outcome).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// `Err`: the line needs no call, and this is its outcome.
+    fn arrival(&mut self, place: Place, patient: Patient) -> Result<Arrival, Outcome> {
+        let label = self.roster.label(&patient);
+        if let Some(first) = self.roster.take_up(&label) {
+            let is_copy = first.document == short(&[&patient.document]);
+            let is_harmless = is_copy && (first.place.part != place.part || patient.id.is_empty());
+            let duplicate =
+                Trouble::About(Fault::Duplicate { first: first.place.line.into() }, self.ledger.name(first.place));
+            return Err(if is_harmless { Ok(Change::Unchanged) } else { Err(duplicate) });
+        }
+        let unit = self.unit_of(place, patient.unit.as_ref()).map_err(|fault| Err(fault.into()))?;
+        let key = self.key_of(place, &patient);
+        let decisions = &self.network.options.decisions;
+        let decision = decisions.get(&key).or(decisions.get(&patient.id)).copied();
+        let is_shared = self.roster.is_shared(&patient.cpf, &label);
+        let Patient { id, name, social_name, cpf, birth_date, phones, email, document, .. } = patient;
+        let social_name = Some(social_name).filter(|name| !name.is_empty());
+        let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name };
+        let mut arrival = Arrival::new(place, self.labels.named(&label), unit, who);
+        (arrival.label, arrival.key, arrival.decision, arrival.has_id) = (label, key, decision, !id.is_empty());
+        if is_shared {
+            arrival.set_cpf_aside();
+        }
+        Ok(arrival)
+    }
+
+    /// `FILE:LINE`. A Bundle may have many patients on one line; there the id tells them apart.
+    fn key_of(&self, place: Place, patient: &Patient) -> String {
+        let line = self.ledger.name(place);
+        if self.roster.is_crowded(place) { format!("{line}#{}", patient.id) } else { line }
+    }
+
+    async fn arrived(&mut self, arrival: Arrival, outcome: Outcome) {
+        let Arrival { place, label, unit, chart, is_cpf_set_aside, who, .. } = arrival;
+        if let Some(patient) = chart {
+            self.roster.accept(&label, Chart { patient, unit });
+            if is_cpf_set_aside && !self.merges.is_replaced(&label) {
+                self.ledger.set_aside(place, Fault::SharedCpf);
+            }
+        }
+        if matches!(outcome, Ok(Change::New)) {
+            self.merges.note_new(&label);
+            if self.network.options.is_dry_run
+                && self.expected.is_none()
+                && self.ledger.report.patients.new < ISSUES_MAX as u64
+            {
+                self.look_for_duplicate(place, who).await;
+            }
+        }
+        self.ledger.count(Kind::Patient, place, outcome);
+    }
+
+    /// The search reads every name of the network, which is why only a dry run makes it. Its failure stops nothing.
+    async fn look_for_duplicate(&mut self, place: Place, who: v1::Demographics) {
+        let like = v1::Demographics { document: bytes::Bytes::new(), ..who };
+        let by = Some(v1::find_patients_request::By::Like(like));
+        let request = v1::FindPatientsRequest { read: Some(self.network.read), by };
+        if let Ok(found) = self.network.ask(self.network.cluster.find_patients(request)).await
+            && let Some(other) = found.patients.first()
+        {
+            self.ledger.duplicate(place, super::network::shown(&other.id));
+        }
+    }
+}
+
+/// A patient of the source on the way to a chart.
+pub(super) struct Arrival {
+    place: Place,
+    /// In the source, and as the network knows it.
+    label: String,
+    named: String,
+    /// Whether the label is the source's own, and not derived from the row.
+    has_id: bool,
+    /// For [`HeldPatient::key`].
+    key: String,
+    decision: Option<Decision>,
+    unit: Id,
+    who: v1::Demographics,
+    is_cpf_set_aside: bool,
+    /// The registration that their data goes to, once that is certain.
+    pub(super) chart: Option<Id>,
+}
+
+impl Arrival {
+    pub(super) fn new(place: Place, named: String, unit: Id, who: v1::Demographics) -> Self {
+        let (label, key) = (String::new(), String::new());
+        Self {
+            place,
+            label,
+            named,
+            has_id: false,
+            key,
+            decision: None,
+            unit,
+            who,
+            is_cpf_set_aside: false,
+            chart: None,
+        }
+    }
+
+    pub(super) fn query(&self, id: Id) -> v1::ItemQuery {
+        v1::ItemQuery {
+            kind: v1::ItemKind::Patient.into(),
+            id: id.to_wire(),
+            unit_id: self.unit.to_wire(),
+            sha256: sha256(&self.who.document),
+            cpf: self.who.cpf.clone(),
+            ..Default::default()
+        }
+    }
+
+    pub(super) async fn settle(mut self, network: &Network, finding: v1::ItemFinding) -> (Self, Outcome) {
+        let outcome = self.place_in(network, finding).await;
+        (self, outcome)
+    }
+
+    async fn place_in(&mut self, network: &Network, mut finding: v1::ItemFinding) -> Outcome {
+        if finding.is_denied {
+            return Err(Fault::Denied.into());
+        }
+        let id = id_from(&finding.id)?;
+        if !finding.exists {
+            if let Ok(holder) = Id::from_wire(&finding.cpf_holder_id) {
+                return Box::pin(self.meet_cpf_holder(network, id, holder)).await;
+            }
+            match self.register(network, id).await {
+                Err(Trouble::Call(Error::Refused(refusal))) if let Some(holder) = refusal.existing_patient => {
+                    return Box::pin(self.meet_cpf_holder(network, id, holder)).await;
+                }
+                // Another import was quicker, or the node does not compare.
+                Err(Trouble::Different(_)) => {}
+                Err(trouble) if trouble.refusal() == Some(CODE_EXISTS) => {}
+                outcome => return outcome,
+            }
+            finding = network.compare_one(self.query(id)).await?;
+        }
+        // Two units may each have a patient 1 of one name, and know nothing else about them.
+        let is_told = is_uuid(&self.named) || !self.who.cpf.is_empty() || !self.who.birth_date.is_empty();
+        if finding.is_same && (is_told || finding.unit_id == self.unit.to_wire()) {
+            self.chart = Some(id);
+            return Ok(Change::Unchanged);
+        }
+        Box::pin(self.meet_id_holder(network, id, finding)).await
+    }
+
+    async fn meet_id_holder(&mut self, network: &Network, id: Id, finding: v1::ItemFinding) -> Outcome {
+        let second = self.second_registration(network).await?;
+        if second.exists && self.decision.is_none() {
+            return self.follow(network, second).await;
+        }
+        let stored = network.patient(id, 0).await?;
+        let theirs = stored.demographics.clone().unwrap_or_default();
+        let mut agreement = identity::under_one_id(&self.who, &theirs);
+        // Somebody may have corrected name and birth date since the chart was begun with this line.
+        if agreement != Agreement::Same && stored.version > 1 && !identity::contradict(&self.who.cpf, &theirs.cpf) {
+            let first = network.patient(id, 1).await?.demographics.unwrap_or_default();
+            if identity::under_one_id(&self.who, &first) == Agreement::Same {
+                agreement = Agreement::Same;
+            }
+        }
+        let is_in_unit = stored.unit_id == self.unit.to_wire();
+        let is_known_source = network.is_named_source(finding.is_of_source);
+        let is_corrected = network.options.is_update
+            && (is_in_unit || is_known_source)
+            && identity::is_correction(&self.who, &theirs, is_known_source);
+        // A derived label holds the name and a telephone number.
+        let has_same_phone =
+            !self.has_id && self.who.birth_date.is_empty() && self.who.cpf.is_empty() && !self.who.phones.is_empty();
+        let is_same = match self.decision {
+            _ if second.exists => false,
+            _ if agreement == Agreement::Same => true,
+            Some(Decision::SamePerson) => network.options.is_update && is_known_source && !finding.is_changed_by_staff,
+            Some(Decision::OtherPerson) => false,
+            None => is_corrected || has_same_phone,
+        };
+        if is_same {
+            self.correct(network, &finding, stored).await
+        } else {
+            self.decide(network, second, &stored, agreement).await
+        }
+    }
+
+    async fn meet_cpf_holder(&mut self, network: &Network, id: Id, holder: Id) -> Outcome {
+        let mut finding = network.compare_one(self.query(holder)).await?;
+        if finding.is_same {
+            self.chart = Some(holder);
+            return Ok(Change::Unchanged);
+        }
+        let second = self.second_registration(network).await?;
+        if second.exists && self.decision.is_none() {
+            return self.follow(network, second).await;
+        }
+        let stored = network.patient(holder, 0).await?;
+        match identity::under_one_cpf(&self.who, &stored.demographics.clone().unwrap_or_default()) {
+            Agreement::Same if !second.exists => {
+                // Only what this source registered is the source's to correct.
+                finding.is_changed_by_staff |= !finding.is_of_source;
+                self.correct(network, &finding, stored).await
+            }
+            Agreement::Other if self.decision.is_none() => {
+                self.set_cpf_aside();
+                self.register(network, id).await
+            }
+            agreement => self.decide(network, second, &stored, agreement).await,
+        }
+    }
+
+    async fn second_registration(&self, network: &Network) -> Result<v1::ItemFinding, Trouble> {
+        let (name, who) = (key(&self.who.name), &self.who);
+        let parts = [
+            self.named.as_bytes(),
+            name.as_bytes(),
+            who.birth_date.as_bytes(),
+            who.cpf.as_bytes(),
+            self.unit.as_bytes(),
+        ];
+        let id = network.secret_id(derived("second", &parts)).await?;
+        network.compare_one(self.query(id)).await
+    }
+
+    /// Goes on with a second registration that an earlier decision made.
+    async fn follow(&mut self, network: &Network, second: v1::ItemFinding) -> Outcome {
+        let id = id_from(&second.id)?;
+        if second.is_same {
+            self.chart = Some(id);
+            return Ok(Change::Unchanged);
+        }
+        let stored = network.patient(id, 0).await?;
+        self.correct(network, &second, stored).await
+    }
+
+    async fn decide(
+        &mut self,
+        network: &Network,
+        second: v1::ItemFinding,
+        stored: &v1::Patient,
+        agreement: Agreement,
+    ) -> Outcome {
+        let theirs = stored.demographics.clone().unwrap_or_default();
+        let Some(decision) = self.decision else {
+            let patient = Box::new(HeldPatient {
+                key: self.key.clone(),
+                patient_id: id_from(&stored.id)?,
+                in_source: identity::person(&self.who),
+                in_network: identity::person(&theirs),
+            });
+            let fields = self.differences(stored);
+            return Err(Trouble::Unproven { agrees: agreement != Agreement::Other, fields, patient });
+        };
+        // A merge refuses two CPFs.
+        if !second.cpf_holder_id.is_empty() || (decision == Decision::SamePerson && !theirs.cpf.is_empty()) {
+            self.set_cpf_aside();
+            self.is_cpf_set_aside &= decision == Decision::OtherPerson;
+        }
+        let id = id_from(&second.id)?;
+        let change = if second.exists { Change::Unchanged } else { self.register(network, id).await? };
+        self.chart = None;
+        if decision == Decision::SamePerson {
+            let main_id = if stored.merged_into_id.is_empty() { &stored.id } else { &stored.merged_into_id }.clone();
+            let request = v1::MergePatientsRequest { header: None, duplicate_id: id.to_wire(), main_id, undo: false };
+            network.write(|cluster| cluster.merge_patients(request)).await?;
+        }
+        self.chart = Some(id);
+        Ok(change)
+    }
+
+    /// `stored` is this person. An update gives them the source's data, but an empty value erases nothing: an export that lost
+    /// a column must not take every telephone number with it.
+    async fn correct(&mut self, network: &Network, finding: &v1::ItemFinding, stored: v1::Patient) -> Outcome {
+        self.chart = Some(id_from(&stored.id)?);
+        let fields = self.differences(&stored);
+        if fields.is_empty() {
+            return Ok(Change::Unchanged);
+        }
+        network.check_update(finding, fields)?;
+        if !finding.cpf_holder_id.is_empty() {
+            self.set_cpf_aside();
+        }
+        let (mut ours, theirs) = (self.who.clone(), stored.demographics.unwrap_or_default());
+        for (ours, theirs) in
+            [(&mut ours.cpf, theirs.cpf), (&mut ours.birth_date, theirs.birth_date), (&mut ours.email, theirs.email)]
+        {
+            if ours.is_empty() {
+                *ours = theirs;
+            }
+        }
+        if ours.phones.is_empty() {
+            ours.phones = theirs.phones;
+        }
+        let query = self.query(id_from(&stored.id)?);
+        let request = v1::AmendPatientRequest {
+            header: None,
+            patient_id: stored.id,
+            // That of the finding: staff may have changed the patient since it said that they had not.
+            seen_version: finding.version,
+            demographics: Some(ours),
+        };
+        let amended = network.write(|cluster| cluster.amend_patient(request)).await;
+        network.unless_overtaken(amended.map(|_| Change::Updated), &query).await
+    }
+
+    fn differences(&self, stored: &v1::Patient) -> Vec<&'static str> {
+        identity::differences(&self.who, &stored.demographics.clone().unwrap_or_default())
+    }
+
+    fn set_cpf_aside(&mut self) {
+        self.is_cpf_set_aside |= !std::mem::take(&mut self.who.cpf).is_empty();
+    }
+
+    async fn register(&mut self, network: &Network, id: Id) -> Outcome {
+        let unit = self.unit;
+        let send = |who: v1::Demographics| {
+            let (patient_id, unit_id) = (id.to_wire(), unit.to_wire());
+            let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
+            network.write(|cluster| cluster.register_patient(request))
+        };
+        let mut written = send(self.who.clone()).await;
+        // A network below format level 5 has no social names. The document still has it.
+        let is_too_old =
+            written.as_ref().err().and_then(Trouble::refusal).is_some_and(|code| CODES_TOO_OLD.contains(&code));
+        if is_too_old && self.who.social_name.is_some() {
+            written = send(v1::Demographics { social_name: None, ..self.who.clone() }).await;
+        }
+        let change = match written? {
+            Some(written) if !written.changed && written.kept_content == v1::KeptContent::Same => Change::Unchanged,
+            // A node that does not compare says the same of a stranger who has this id.
+            Some(written) if !written.changed => return Err(Trouble::Different(Vec::new())),
+            _ => Change::New,
+        };
+        self.chart = Some(id);
+        Ok(change)
+    }
+}

@@ -1,0 +1,210 @@
+//! Which unit, professional and room an item means. Tables and calendars have only names and numbers, so a professional or a
+//! room that the network lacks is registered when the first booking needs it.
+
+use super::Zone;
+use super::directory::{Directory, Listed, REMEMBERED_MAX, label, only};
+use super::intake::values::{key, line};
+use super::intake::{Booking, Fault, Mention, Moment, Place};
+use super::labels::derived;
+use super::ledger::{Change, Kind, Trouble};
+use super::run::Run;
+use crate::error::Error;
+use crate::id::{Id, LabelKind, id_for_label, id_of};
+use bytes::Bytes;
+use plantao_proto::public::v1::EntryKind;
+
+/// As many as a node accepts.
+const NAME_CHARS_MAX: usize = 300;
+/// Words before a name that one program writes and another does not.
+const TITLES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
+
+/// A name without case, accents and titles.
+fn bare(name: &str) -> String {
+    let name = key(name);
+    let rest: Vec<&str> = name.split(' ').skip_while(|word| TITLES.contains(word)).collect();
+    if rest.is_empty() { name } else { rest.join(" ") }
+}
+
+impl Directory {
+    /// By its short name, its id or its name.
+    pub(super) fn unit_called(&self, text: &str) -> Option<Id> {
+        let by_id = Some(id_of(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));
+        self.unit_labels.get(text).copied().or(by_id).or_else(|| {
+            let name = bare(text);
+            let fits = |unit: &&Listed| unit.names().chain([unit.label.as_str()]).any(|known| bare(known) == name);
+            only(self.units.values().filter(fits)).map(|unit| unit.unit)
+        })
+    }
+
+    pub(super) fn unit_meant(&self, mention: &Mention) -> Option<Id> {
+        match mention {
+            Mention::Id(text) => self.unit_called(text),
+            Mention::Named { code, name } => self.unit_called(name).or_else(|| self.unit_called(code)),
+        }
+    }
+
+    /// The professional or room with this number in the source, else with this name. A professional may work in any unit.
+    fn find(&mut self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Option<Id> {
+        let name = bare(name);
+        let has_name = |listed: &Listed| !name.is_empty() && listed.names().any(|known| bare(known) == name);
+        let all = &*self.list(kind);
+        let here = || all.iter().filter(|(_, listed)| listed.unit == unit);
+        // Another source may use the same number for somebody else.
+        let is_numbered =
+            |listed: &Listed| !label.is_empty() && listed.label == label && (name.is_empty() || has_name(listed));
+        let numbered = here().find(|(_, listed)| is_numbered(listed));
+        let named = || here().filter(|(_, listed)| has_name(listed)).min_by_key(|(_, listed)| listed.is_retired);
+        let elsewhere = || only(all.iter().filter(|(_, listed)| kind == EntryKind::Practitioner && has_name(listed)));
+        numbered.or_else(named).or_else(elsewhere).map(|(id, _)| *id)
+    }
+}
+
+impl Run<'_> {
+    /// The unit that an item names. The unit that the caller chose also stands for all that the network does not know.
+    pub(super) fn unit_of(&mut self, place: Place, mention: Option<&Mention>) -> Result<Id, Fault> {
+        let Some(mention) = mention else { return self.directory.default.ok_or(Fault::NoUnit) };
+        if let Some(unit) = self.directory.unit_meant(mention) {
+            return Ok(unit);
+        }
+        let chosen = self.directory.chosen.ok_or(Fault::UnknownUnit)?;
+        if matches!(mention, Mention::Named { .. }) {
+            self.ledger.set_aside(place, Fault::OtherUnit);
+        }
+        Ok(chosen)
+    }
+
+    /// A time on the clocks of a unit.
+    pub(super) fn instant(&mut self, unit: Id, moment: Moment) -> i64 {
+        match &self.network.options.zone {
+            Some(zone) => zone.instant(moment),
+            None => self.directory.zones.entry(unit).or_insert_with(Zone::default).instant(moment),
+        }
+    }
+
+    /// The unit of a booking: that of its room, its own, the chosen one, or its professional's. `None`: only its patient can tell.
+    pub(super) fn unit_of_booking(&mut self, place: Place, booking: &Booking) -> Result<Option<Id>, Fault> {
+        let unit_by_id = |list: &std::collections::BTreeMap<Id, Listed>, kind, mention: &Option<Mention>| match mention
+        {
+            Some(Mention::Id(text)) => list.get(&id_of(kind, text)).map(|listed| listed.unit),
+            _ => None,
+        };
+        let directory = &self.directory;
+        if let Some(unit) = unit_by_id(&directory.rooms, LabelKind::Room, &booking.room) {
+            return Ok(Some(unit));
+        }
+        if booking.unit.is_some() {
+            return self.unit_of(place, booking.unit.as_ref()).map(Some);
+        }
+        let of_practitioner = unit_by_id(&directory.practitioners, LabelKind::Practitioner, &booking.practitioner);
+        Ok(directory.chosen.or(of_practitioner).or(directory.default))
+    }
+
+    pub(super) async fn practitioner_of(&mut self, unit: Id, mention: Option<&Mention>) -> Result<Id, Trouble> {
+        let field = "practitioner";
+        match mention {
+            Some(Mention::Id(text)) => {
+                let id = Some(id_of(LabelKind::Practitioner, text));
+                Ok(id
+                    .filter(|id| self.directory.practitioners.contains_key(id))
+                    .ok_or(Fault::UnknownReference { field })?)
+            }
+            Some(Mention::Named { code, name }) => self.needed(EntryKind::Practitioner, unit, code, name).await,
+            None => {
+                let all = self.directory.practitioners.iter();
+                let here = all.filter(|(_, listed)| listed.unit == unit && !listed.is_retired);
+                Ok(*only(here).ok_or(Fault::Missing { field })?.0)
+            }
+        }
+    }
+
+    /// Without a room in the source, each professional gets one of their own, so that rooms cause no overlap.
+    pub(super) async fn room_of(
+        &mut self,
+        unit: Id,
+        practitioner: Id,
+        mention: Option<&Mention>,
+    ) -> Result<Id, Trouble> {
+        let (id, listed) = match mention {
+            Some(Mention::Named { code, name }) => return self.needed(EntryKind::Room, unit, code, name).await,
+            Some(Mention::Id(text)) => {
+                let id = id_of(LabelKind::Room, text);
+                if self.directory.rooms.contains_key(&id) {
+                    return Ok(id);
+                }
+                let room = self.directory.spare_rooms.get(text).ok_or(Fault::UnknownReference { field: "room" })?;
+                (id, Listed::new(unit, label(text.clone()), room.name.clone(), room.document.clone()))
+            }
+            None => {
+                let id = id_for_label(LabelKind::Room, &format!("{unit} {practitioner}"));
+                if self.directory.rooms.contains_key(&id) {
+                    return Ok(id);
+                }
+                let owner = self.directory.practitioners.get(&practitioner).map_or("", |listed| &listed.name);
+                (id, Listed::new(unit, String::new(), line(&format!("Sala de {owner}"), NAME_CHARS_MAX), Bytes::new()))
+            }
+        };
+        let change = self.register(EntryKind::Room, id, listed).await?;
+        self.ledger.count_change(Kind::Room, change);
+        Ok(id)
+    }
+
+    /// The professional or room that a booking names.
+    async fn needed(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> Result<Id, Trouble> {
+        let (id, change) = self.named_entry(kind, unit, code, name, Bytes::new()).await?;
+        if change == Change::New {
+            self.ledger.count_change(if kind == EntryKind::Room { Kind::Room } else { Kind::Practitioner }, change);
+        }
+        Ok(id)
+    }
+
+    /// Finds or registers a professional or a room by a number of the source, a name, or both.
+    pub(super) async fn named_entry(
+        &mut self,
+        kind: EntryKind,
+        unit: Id,
+        code: &str,
+        name: &str,
+        document: Bytes,
+    ) -> Result<(Id, Change), Trouble> {
+        let meaning = |name: &str| (kind, unit, Mention::Named { code: code.to_owned(), name: name.to_owned() });
+        if let Some(id) = self.directory.meanings.get(&meaning(name)) {
+            return Ok((*id, Change::Unchanged));
+        }
+        let label = if code.is_empty() { String::new() } else { self.labels.named(code) };
+        let (id, change) = match self.directory.find(kind, unit, &label, name) {
+            Some(id) => (id, Change::Unchanged),
+            None => {
+                let id = self
+                    .id_of_entry(&[
+                        kind.as_str_name().as_bytes(),
+                        unit.as_bytes(),
+                        label.as_bytes(),
+                        bare(name).as_bytes(),
+                    ])
+                    .await?;
+                let name = match (name, kind) {
+                    ("", EntryKind::Room) => format!("Sala {code}"),
+                    ("", _) => format!("Profissional {code}"),
+                    _ => name.to_owned(),
+                };
+                (id, self.register(kind, id, Listed::new(unit, label, name, document)).await?)
+            }
+        };
+        if self.directory.meanings.len() < REMEMBERED_MAX {
+            self.directory.meanings.insert(meaning(name), id);
+            // A table of professionals gives the name for a number, and the agenda often only the number.
+            if !code.is_empty() {
+                self.directory.meanings.entry(meaning("")).or_insert(id);
+            }
+        }
+        Ok((id, change))
+    }
+
+    /// Two imports at once derive the same id. An operator may not ask for secret ids, and gets a random one.
+    async fn id_of_entry(&self, parts: &[&[u8]]) -> Result<Id, Trouble> {
+        match self.network.secret_id(derived("entry", parts)).await {
+            Err(Trouble::Call(Error::Denied(_))) => Ok(Id::random().map_err(Error::Randomness)?),
+            id => id,
+        }
+    }
+}

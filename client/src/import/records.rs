@@ -1,0 +1,241 @@
+//! The phase of the charts: records here, and consents in [`super::consents`].
+
+use super::CONCURRENCY;
+use super::charts::Need;
+use super::identify::{Candidate, Identified};
+use super::intake::{Fault, Item, Phase, Place, Who};
+use super::labels::{derived, sha256, short};
+use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::network::{CODE_EXISTS, Network, REASON_CORRECTED, concurrently, id_from, shown};
+use super::roster::Chart;
+use super::run::{Halt, Run};
+use super::verify::Expected;
+use super::{consents, earlier};
+use crate::id::{Id, LabelKind};
+use crate::time::TIME_MS_MIN;
+use bytes::Bytes;
+use futures_util::FutureExt;
+use plantao_proto::public::v1;
+
+const REASON_ERROR: &str = "Marcado como erro no programa de origem (importação)";
+
+enum Entry {
+    Record { request: v1::AddRecordRequest, is_entered_in_error: bool },
+    Consent(consents::Stated),
+}
+
+/// The id in the source, the patient and the document.
+fn parts(item: &Item) -> Option<(&String, &Who, &Bytes)> {
+    match item {
+        Item::Record(record) => Some((&record.id, &record.patient, &record.document)),
+        Item::Consent(consent) => Some((&consent.id, &consent.patient, &consent.document)),
+        _ => None,
+    }
+}
+
+impl Run<'_> {
+    pub(super) async fn records(&mut self) -> Result<(), Halt> {
+        let network = self.network;
+        let mut batches = self.begin(Phase::Records);
+        while let Some(items) = self.next(&mut batches).await? {
+            let candidates = self.chart_candidates(items).await?;
+            let identified = self.identify(candidates).await?;
+            if let Some(expected) = &mut self.expected {
+                expected.extend(identified.iter().filter_map(expectation));
+                continue;
+            }
+            let jobs = identified.into_iter().map(|one| write(network, one).boxed()).collect();
+            for (kind, place, outcome, moved) in concurrently(jobs, CONCURRENCY).await {
+                if let Some([from, patient, to]) = moved {
+                    self.claims.note_move(from, patient, to);
+                }
+                self.ledger.count(kind, place, outcome);
+            }
+        }
+        Ok(())
+    }
+
+    async fn chart_candidates(&mut self, items: Vec<(Place, Item)>) -> Result<Vec<Candidate<Entry>>, Halt> {
+        self.learn_labels(items.iter().filter_map(|(_, item)| Some(parts(item)?.1)).collect()).await?;
+        let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
+        for (place, item) in items {
+            let Some((label, who, document)) = parts(&item) else { continue };
+            let kind = if matches!(item, Item::Consent(_)) { Kind::Consent } else { Kind::Record };
+            match self.chart_of(place, who, Need::Chart).await {
+                Ok(chart) => {
+                    // Without an id, its content identifies it.
+                    nameless.extend(label.is_empty().then(|| derived("entry", &[chart.patient.as_bytes(), document])));
+                    candidates.extend(self.chart_candidate(place, chart, item));
+                }
+                Err(trouble) => self.ledger.count(kind, place, Err(trouble)),
+            }
+        }
+        let ids = self.network.secret_ids(&nameless).await?;
+        for (candidate, id) in candidates.iter_mut().filter(|one| !one.has_own_id).zip(ids) {
+            candidate.id = id;
+        }
+        Ok(candidates)
+    }
+
+    fn chart_candidate(&mut self, place: Place, chart: Chart, item: Item) -> Option<Candidate<Entry>> {
+        let (label, _, document) = parts(&item)?;
+        let (has_own_id, digest) = (!label.is_empty(), sha256(document));
+        let (kind, item_kind, id, record_kind, entry) = match item {
+            Item::Record(record) => {
+                let id = self.labels.own(LabelKind::Record, &record.id);
+                let request = v1::AddRecordRequest {
+                    patient_id: chart.patient.to_wire(),
+                    unit_id: chart.unit.to_wire(),
+                    kind: record.kind.clone(),
+                    // Not the epoch, which is a date that a record may really have.
+                    authored_ms: record.authored.map_or(TIME_MS_MIN, |moment| self.instant(chart.unit, moment)),
+                    document: record.document,
+                    ..Default::default()
+                };
+                let entry = Entry::Record { request, is_entered_in_error: record.is_entered_in_error };
+                (Kind::Record, v1::ItemKind::Record, id, record.kind, entry)
+            }
+            Item::Consent(consent) => {
+                let id = self.labels.own(LabelKind::Consent, &consent.id);
+                (
+                    Kind::Consent,
+                    v1::ItemKind::Consent,
+                    id,
+                    String::new(),
+                    Entry::Consent(self.state(id, chart, consent)),
+                )
+            }
+            _ => return None,
+        };
+        let content = short(&[&digest]);
+        let query = v1::ItemQuery {
+            kind: item_kind.into(),
+            unit_id: chart.unit.to_wire(),
+            sha256: digest,
+            ..Default::default()
+        };
+        Some(Candidate {
+            place,
+            kind,
+            id,
+            has_own_id,
+            patient: chart.patient,
+            record_kind,
+            content,
+            query,
+            item: entry,
+        })
+    }
+}
+
+fn expectation(one: &Identified<Entry>) -> Option<Expected> {
+    let (kind, document) = match &one.item {
+        Entry::Record { request, is_entered_in_error: false } => (Kind::Record, &request.document),
+        Entry::Consent(stated) if stated.is_given() => (Kind::Consent, &stated.request.document),
+        _ => return None,
+    };
+    Expected::of(kind, one.place, &one.finding, &one.query.sha256, document.len() as u64)
+}
+
+/// The last part is the id in the source, the patient and the id in the network of a consent that was replaced.
+async fn write(network: &Network, one: Identified<Entry>) -> (Kind, Place, Outcome, Option<[Id; 3]>) {
+    let Identified { place, query, finding, displaced, item } = one;
+    match item {
+        Entry::Record { request, is_entered_in_error } => {
+            let record = Record { network, query: &query, finding: &finding, request };
+            let outcome = match (is_entered_in_error, displaced) {
+                (true, _) => record.withdraw().await,
+                (false, Some(_)) => record.replace().await,
+                (false, None) => record.store().await,
+            };
+            (Kind::Record, place, network.unless_overtaken(outcome, &query).await, None)
+        }
+        Entry::Consent(mut stated) => {
+            let outcome = Box::pin(stated.write(network, &query, &finding, displaced.is_some())).await;
+            let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
+            let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
+            (Kind::Consent, place, outcome, moved)
+        }
+    }
+}
+
+struct Record<'a> {
+    network: &'a Network,
+    query: &'a v1::ItemQuery,
+    finding: &'a v1::ItemFinding,
+    request: v1::AddRecordRequest,
+}
+
+impl Record<'_> {
+    async fn store(self) -> Outcome {
+        let finding = self.finding;
+        if !finding.exists {
+            return self.add(finding.id.clone()).await;
+        }
+        // The source took it back once, and has it again.
+        let is_revived = finding.is_withdrawn && !finding.is_changed_by_staff;
+        if finding.is_same && !is_revived {
+            return Ok(Change::Unchanged);
+        }
+        self.network.check_update(finding, Vec::new())?;
+        // A record keeps its date for ever, so another date makes another record.
+        if finding.authored_ms != self.request.authored_ms {
+            return self.replace().await;
+        }
+        let seen_version = finding.version + u32::from(is_revived);
+        if is_revived {
+            self.set_withdrawn(false).await?;
+        }
+        if !finding.is_same {
+            let (record_id, reason, document) =
+                (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document);
+            let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document };
+            self.network.write(|cluster| cluster.amend_record(request)).await?;
+        }
+        Ok(Change::Updated)
+    }
+
+    async fn add(&self, record_id: Bytes) -> Outcome {
+        let request = v1::AddRecordRequest { record_id, ..self.request.clone() };
+        let outcome = self.network.create(|cluster| cluster.add_record(request.clone())).await;
+        if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
+            && let Some(before) = earlier::record(request)
+            && let same @ (Ok(_) | Err(Trouble::Different(_))) =
+                self.network.create(|cluster| cluster.add_record(before)).await
+        {
+            return same;
+        }
+        outcome
+    }
+
+    async fn replace(self) -> Outcome {
+        self.add(self.network.retract(self.query, self.finding).await?).await?;
+        Ok(Change::Updated)
+    }
+
+    async fn withdraw(self) -> Outcome {
+        let finding = self.finding;
+        if finding.is_withdrawn {
+            return Ok(Change::Unchanged);
+        }
+        if !finding.exists || !self.network.options.is_update {
+            return Err(Fault::EnteredInError.into());
+        }
+        if finding.is_changed_by_staff {
+            return Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id)));
+        }
+        self.set_withdrawn(true).await?;
+        Ok(Change::Updated)
+    }
+
+    async fn set_withdrawn(&self, is_withdrawn: bool) -> Result<(), Trouble> {
+        let request = v1::WithdrawRecordRequest {
+            header: None,
+            record_id: self.finding.id.clone(),
+            seen_version: self.finding.version,
+            reason: if is_withdrawn { REASON_ERROR } else { REASON_CORRECTED }.to_owned(),
+            undo: !is_withdrawn,
+        };
+        self.network.write(|cluster| cluster.withdraw_record(request)).await.map(drop)
+    }
+}

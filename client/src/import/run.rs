@@ -1,0 +1,241 @@
+//! One import from its first call to its report: the order of the phases, and the batches in which files are read.
+
+use super::charts::Strangers;
+use super::consents::Objections;
+use super::directory::Directory;
+use super::identify::Claims;
+use super::inactive::Inactive;
+use super::intake::{Entry, Export, Fault, Interrupted, Item, Location, Phase, Place, Verdict};
+use super::labels::Labels;
+use super::ledger::{Kind, Ledger, Trouble};
+use super::merges::Merges;
+use super::network::{Lost, Network};
+use super::roster::Roster;
+use super::verify::Expected;
+use super::{ImportError, ImportOptions, ImportReport, OnProgress};
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::services::LINEARIZABLE;
+use plantao_proto::imports::COMPARED_MAX;
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::sync::mpsc;
+
+/// Files at a time. A batch is waited for as a whole, and its progress is reported at its end.
+const FILES_IN_BATCH: usize = 16;
+
+/// Why the remaining phases do not run.
+#[derive(Debug)]
+pub(super) enum Halt {
+    /// An option cannot be followed. Nothing was written.
+    Refused(ImportError),
+    /// A call that a whole batch needs has failed.
+    Call(Error),
+    /// Too many calls had no answer.
+    Lost(Lost),
+    /// A file cannot be read as it was at the beginning.
+    Interrupted(Interrupted),
+}
+
+impl From<Error> for Halt {
+    fn from(error: Error) -> Self {
+        Self::Call(error)
+    }
+}
+
+pub(super) struct Run<'a> {
+    pub(super) network: &'a Network,
+    pub(super) export: Arc<Export>,
+    pub(super) ledger: Ledger<'a>,
+    pub(super) labels: Labels,
+    pub(super) directory: Directory,
+    pub(super) roster: Roster,
+    pub(super) strangers: Strangers,
+    pub(super) claims: Claims,
+    pub(super) objections: Objections,
+    pub(super) merges: Merges,
+    pub(super) inactive: Vec<(Place, Inactive)>,
+    /// For a read-back: records, consents and files are only listed here.
+    pub(super) expected: Option<Vec<Expected>>,
+}
+
+pub(super) async fn import(
+    cluster: &Cluster,
+    options: &ImportOptions,
+    export: Arc<Export>,
+    on_progress: OnProgress<'_>,
+) -> Result<ImportReport, ImportError> {
+    if export.outlines().iter().all(|outline| matches!(outline.verdict, Verdict::Ignored(_))) {
+        return Err(ImportError::NothingThere { path: PathBuf::new() });
+    }
+    let mut ledger = Ledger::new(Arc::clone(&export), on_progress);
+    ledger.report.is_dry_run = options.is_dry_run;
+    let network = match Network::connect(cluster, options.clone(), LINEARIZABLE, export.exported_ms()).await {
+        Ok(network) => network,
+        Err(error) => {
+            ledger.stop(error.to_string(), error.code());
+            return Ok(ledger.close());
+        }
+    };
+    check_options(&network)?;
+    let mut run = Run::new(&network, export, ledger);
+    if let Err(halt) = Box::pin(run.phases()).await {
+        run.halt(halt)?;
+    }
+    let is_finished = run.ledger.report.stopped.is_none() && is_whole(&run.export);
+    match network.finish(is_finished, run.ledger.report.issue_count).await {
+        Ok(id) => run.ledger.report.id = id,
+        Err(error) => run.ledger.stop(error.to_string(), error.code()),
+    }
+    Ok(run.ledger.close())
+}
+
+fn check_options(network: &Network) -> Result<(), ImportError> {
+    let (options, can) = (&network.options, &network.can);
+    let needs_marks = options.is_update || options.allows_encaixes || options.every.is_some();
+    if (options.is_dry_run && !can.compares) || (needs_marks && !can.keeps_imports) {
+        return Err(ImportError::OldNetwork);
+    }
+    if options.allows_encaixes && !can.may_encaixe {
+        return Err(ImportError::NoRightToEncaixe);
+    }
+    Ok(())
+}
+
+/// A failed export leaves fresh files too. It must not count as a sign of life of a regular source.
+fn is_whole(export: &Export) -> bool {
+    let is_broken = |verdict: &Verdict| matches!(verdict, Verdict::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged));
+    Phase::ALL.iter().any(|phase| export.count(*phase) > 0)
+        && !export.outlines().iter().any(|outline| is_broken(&outline.verdict))
+}
+
+impl<'a> Run<'a> {
+    pub(super) fn new(network: &'a Network, export: Arc<Export>, ledger: Ledger<'a>) -> Self {
+        Self {
+            network,
+            export,
+            ledger,
+            labels: Labels::of_source(network.options.source.clone()),
+            directory: Directory::default(),
+            roster: Roster::default(),
+            strangers: Strangers::default(),
+            claims: Claims::default(),
+            objections: Objections::default(),
+            merges: Merges::default(),
+            inactive: Vec::new(),
+            expected: None,
+        }
+    }
+
+    async fn phases(&mut self) -> Result<(), Halt> {
+        self.people_and_places().await?;
+        Box::pin(self.records()).await?;
+        Box::pin(self.bookings()).await?;
+        Box::pin(self.merge()).await;
+        Box::pin(self.retire()).await;
+        Box::pin(self.attachments()).await?;
+        self.check_contact()
+    }
+
+    /// The phases that everything else refers to.
+    pub(super) async fn people_and_places(&mut self) -> Result<(), Halt> {
+        Box::pin(self.load_directory()).await?;
+        Box::pin(self.survey_patients()).await?;
+        Box::pin(self.units()).await?;
+        Box::pin(self.practitioners()).await?;
+        Box::pin(self.rooms()).await?;
+        Box::pin(self.patients()).await
+    }
+
+    /// Puts the reason of a halt into the report.
+    pub(super) fn halt(&mut self, halt: Halt) -> Result<(), ImportError> {
+        match halt {
+            Halt::Refused(error) => return Err(error),
+            Halt::Call(error) => self.ledger.stop(error.to_string(), error.code()),
+            Halt::Lost((why, code)) => self.ledger.stop(why, code),
+            Halt::Interrupted(Interrupted { part, fault }) => {
+                self.ledger.remark(Place { part, line: 0 }, fault.into());
+                self.ledger.stop(fault.to_string(), Some(fault.number()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Begins a phase.
+    pub(super) fn begin(&mut self, phase: Phase) -> Batches {
+        self.ledger.begin(phase);
+        self.claims.begin_phase();
+        Batches::read(&self.export, phase)
+    }
+
+    /// The items of the next batch. It counts the entries that could not be read, and lists what was set aside.
+    pub(super) async fn next(&mut self, batches: &mut Batches) -> Result<Option<Vec<(Place, Item)>>, Halt> {
+        for _ in 0..std::mem::take(&mut batches.handed_out) {
+            self.ledger.advance(1);
+        }
+        self.check_contact()?;
+        let Some(entries) = batches.next().await? else { return Ok(None) };
+        batches.handed_out = entries.len();
+        let mut items = Vec::with_capacity(entries.len());
+        for Entry { place, item, set_aside } in entries {
+            match item {
+                Ok(item) => {
+                    set_aside.into_iter().for_each(|problem| self.ledger.set_aside(place, problem));
+                    items.push((place, item));
+                }
+                Err(problem) => {
+                    self.ledger.count(Kind::of_phase(batches.phase), place, Err(Trouble::Problem(problem)));
+                }
+            }
+        }
+        Ok(Some(items))
+    }
+
+    fn check_contact(&self) -> Result<(), Halt> {
+        self.network.lost().map_or(Ok(()), |why| Err(Halt::Lost(why.clone())))
+    }
+}
+
+/// The entries of one phase. A thread reads one batch ahead, and ends when this is dropped.
+pub(super) struct Batches {
+    phase: Phase,
+    receiver: mpsc::Receiver<Vec<Entry>>,
+    reader: Option<tokio::task::JoinHandle<Result<(), Interrupted>>>,
+    /// Entries of the batch that is being worked on.
+    handed_out: usize,
+}
+
+impl Batches {
+    pub(super) fn read(export: &Arc<Export>, phase: Phase) -> Self {
+        let (sender, receiver) = mpsc::channel(1);
+        let export = Arc::clone(export);
+        let size = if phase == Phase::Images { FILES_IN_BATCH } else { COMPARED_MAX };
+        let reader = tokio::task::spawn_blocking(move || {
+            let mut batch = Vec::new();
+            export.read(phase, &mut |entry| {
+                let is_large = matches!(&entry.item, Ok(Item::Attachment(file))
+                    if matches!(&file.location, Location::Inline(bytes) if bytes.len() > super::LINE_BYTES_MAX));
+                batch.push(entry);
+                if (is_large || batch.len() >= size) && sender.blocking_send(std::mem::take(&mut batch)).is_err() {
+                    return ControlFlow::Break(());
+                }
+                ControlFlow::Continue(())
+            })?;
+            // Without a receiver the import has ended.
+            let _ = sender.blocking_send(batch);
+            Ok(())
+        });
+        Self { phase, receiver, reader: Some(reader), handed_out: 0 }
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<Vec<Entry>>, Halt> {
+        if let Some(batch) = self.receiver.recv().await {
+            return Ok(Some(batch));
+        }
+        let Some(reader) = self.reader.take() else { return Ok(None) };
+        // A reader that panicked has not reached the end of its files.
+        let ended = reader.await.unwrap_or(Err(Interrupted { part: u32::MAX, fault: Fault::Damaged }));
+        ended.map(|()| None).map_err(Halt::Interrupted)
+    }
+}

@@ -1,0 +1,58 @@
+//! Undoes an import. The node does the work in parts; this adds them up.
+
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::id::Id;
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
+
+/// As many ids as a node gives for one count.
+const IDS_MAX: usize = 20;
+
+/// Whether to write.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum UndoMode {
+    /// Only count what would happen.
+    Count,
+    /// Do it.
+    Apply,
+}
+
+/// Withdraws the new items of an import and restores those that it changed. `on_progress` gets the number of items so far.
+///
+/// # Errors
+/// As every call. What was undone until then stays undone, and the same call goes on.
+pub fn undo_import<'a>(
+    cluster: &'a Cluster,
+    import: Id,
+    mode: UndoMode,
+    on_progress: &'a (dyn Fn(u64) + Send + Sync),
+) -> BoxFuture<'a, Result<Vec<v1::UndoCount>, Error>> {
+    Box::pin(async move {
+        let mut request = v1::UndoImportRequest {
+            import_id: import.to_wire(),
+            dry_run: mode == UndoMode::Count,
+            ..Default::default()
+        };
+        let mut sums: Vec<v1::UndoCount> = Vec::new();
+        loop {
+            let answer = cluster.undo_import(request.clone()).await?;
+            for count in answer.counts {
+                match sums.iter_mut().find(|sum| (sum.kind, sum.step) == (count.kind, count.step)) {
+                    Some(sum) => {
+                        sum.count += count.count;
+                        sum.ids.extend(count.ids);
+                        sum.ids.truncate(IDS_MAX);
+                    }
+                    None => sums.push(count),
+                }
+            }
+            on_progress(sums.iter().map(|sum| sum.count).sum());
+            if answer.next_token.is_empty() {
+                sums.sort_by_key(|sum| (sum.step, sum.kind));
+                return Ok(sums);
+            }
+            request.token = answer.next_token;
+        }
+    })
+}
