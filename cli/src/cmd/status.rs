@@ -258,6 +258,12 @@ impl Status {
             && self.leaderless_ms <= ELECTION_MS_MAX
     }
 
+    /// Whether a node answers this tool, but does not hear the leader that the network has.
+    fn is_stranded(&self, node: &Node) -> bool {
+        let unheard_ms = node.own.as_ref().map_or(0, |own| own.leader_contact_ms.min(own.uptime_ms));
+        self.leader.is_some() && unheard_ms > SILENT_MS
+    }
+
     /// How many nodes more may be lost, whichever they are; `None`: there is no quorum.
     pub(crate) fn spare(&self) -> Option<usize> {
         self.topology().spare()
@@ -377,11 +383,10 @@ impl Status {
             if node.member.keyed && !own.unsealed {
                 warnings.push(Say::NodeSealed { node: name.clone() });
             }
-            // The first line says it for all, and a node may have answered a moment before the election ended.
-            let is_stranded = self.leader.is_some() && own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS;
             for warning in own.warnings.iter().filter(|warning| match warning.code {
                 LINK_CUT => false,
-                KNOWS_NO_LEADER => is_stranded,
+                // The first line says it for all, and a node may have answered a moment before the election ended.
+                KNOWS_NO_LEADER => self.is_stranded(node),
                 // A new leader has not heard yet what the nodes have told this command.
                 MEMBER_SILENT => self.nodes.iter().any(|one| {
                     one.own.as_ref().is_none_or(|own| own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS)

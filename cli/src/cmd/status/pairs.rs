@@ -97,8 +97,16 @@ impl Status {
     }
 
     pub(super) fn topology(&self) -> Topology {
-        let ids = |fits: fn(&&Node) -> bool| self.nodes.iter().filter(fits).map(|node| node.member.node_id).collect();
-        Topology::new(ids(|node| votes(node.member.role())), &ids(|node| node.alive), self.links.values())
+        let id = |node: &Node| node.member.node_id;
+        let voters = self.nodes.iter().filter(|node| votes(node.member.role())).map(id).collect();
+        let running = self.nodes.iter().filter(|node| node.alive && !self.is_cut_off(node)).map(id).collect();
+        Topology::new(voters, &running, self.links.values())
+    }
+
+    /// Whether a node runs but reaches no other, so that the network cannot count on it.
+    fn is_cut_off(&self, node: &Node) -> bool {
+        let mut own = self.links.values().filter(|link| link.from_node_id == node.member.node_id);
+        self.is_stranded(node) && !own.any(|link| link.reachable || link.relay_node_id != 0)
     }
 
     /// Whether some node reaches this one at its address.

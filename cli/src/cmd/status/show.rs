@@ -203,7 +203,7 @@ impl Node {
         match &self.own {
             None if !self.alive => (Word::StateSilent, Tone::Bad),
             Some(own) if self.member.keyed && !own.unsealed => (Word::StateSealed, Tone::Warn),
-            _ if status.leader.is_none() => (Word::StateNoLeader, Tone::Bad),
+            _ if status.leader.is_none() || status.is_stranded(self) => (Word::StateNoLeader, Tone::Bad),
             _ if self.lag.is_some_and(|lag| lag > BEHIND_ENTRIES) => (Word::StateBehind, Tone::Warn),
             _ if self.role(status) == NodeRole::Leader => (Word::StateActive, Tone::Good),
             _ => (Word::StateUpToDate, Tone::Good),
