@@ -109,7 +109,9 @@ fn requests_in(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
-        if entry.file_name().to_string_lossy().trim_end_matches(".damaged").ends_with(".request") {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        // macOS puts a hidden `._` file beside each file that it copies to a USB stick.
+        if !name.starts_with('.') && name.trim_end_matches(".damaged").ends_with(".request") {
             files.push(entry.path());
         }
     }
