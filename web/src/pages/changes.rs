@@ -124,6 +124,7 @@ fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&
     let deed = match last.action.as_str() {
         "merge" => "Cadastros unidos",
         "separate" => "Cadastros separados",
+        "amend" if change.version_before == 0 => "Novo cadastro, já corrigido",
         _ if change.version_before == 0 => "Novo cadastro",
         _ => "Cadastro alterado",
     };
