@@ -1,10 +1,12 @@
 //! Every provisional request is applied once, in order.
 
 use super::{
-    appointment, assert_nothing_pending, assert_results, changing, cut, delay, desk, moving, new_booking, new_patient,
-    note, provisional, reconnect, record, registration, report, results, size, slot, trail,
+    ISLAND, OTHERS, appointment, assert_nothing_pending, assert_results, changing, cut, delay, desk, moving,
+    new_booking, new_patient, note, provisional, reconnect, record, registration, report, results, size, slot, trail,
 };
+use crate::machine::lead_to;
 use crate::world::{World, booking, code, id};
+use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1::{self as wire, AppointmentState, ResultState};
 use plantao_tests::wait::until;
@@ -25,8 +27,55 @@ pub(super) async fn a_provisional_version_is_valid_after_its_delivery(world: &Wo
     assert_eq!(code(stale), 1203);
 }
 
-/// The first try goes through the other unit, so the island knows as little of it as if its answer had been lost.
-pub(super) async fn a_write_whose_answer_was_lost_is_not_repeated(world: &World) {
+/// The links fall while the leader's answer travels to the island. The client's own retry then enters the outbox.
+pub(super) async fn a_write_whose_answer_the_cut_swallows_takes_effect_once(world: &World) {
+    let (patient, centro) = (new_patient(world).await, world.through("centro"));
+    let (booked, request) = until("a cut between a commit and its answer", || swallow_an_answer(world, patient)).await;
+    // With a further move, the rows no longer show that the first one was done.
+    centro.move_appointment(moving(&booked, 2, slot(world, 3, 0))).await.unwrap();
+    assert_results(world, &[request], ResultState::Waiting).await;
+    reconnect(world).await;
+
+    let result = &results(world, &[request]).await[0];
+    assert_eq!((result.state(), result.version), (ResultState::Confirmed, 2), "{result:?}");
+    let now = appointment(&centro, &booked).await.unwrap();
+    assert_eq!((now.version, now.slot), (3, Some(slot(world, 3, 0))));
+    assert_eq!(trail(world, patient).await.iter().filter(|entry| entry.request_id == request.to_wire()).count(), 1);
+    assert_nothing_pending(world).await;
+}
+
+/// Gives a booking, and the request of a move that the network has committed and the island holds as provisional.
+/// On a busy machine the cut can come too early or too late. The links are then whole again.
+async fn swallow_an_answer(world: &World, patient: Id) -> Result<(wire::BookRequest, Id), &'static str> {
+    let (desk, centro) = (desk(world), world.through("centro"));
+    let booked = new_booking(world, patient, slot(world, 3, 1)).await;
+    lead_to(&world.network, "centro").await;
+    delay(world, Duration::from_millis(400));
+    appointment(&world.through(ISLAND), &booked).await.unwrap();
+    let cut_after_the_commit = async {
+        until("the commit", || async {
+            let version = appointment(&centro, &booked).await.unwrap().version;
+            if version == 2 { Ok(()) } else { Err(version) }
+        })
+        .await;
+        OTHERS.iter().for_each(|other| world.network.links().cut(ISLAND, other));
+    };
+    let (answer, ()) = tokio::join!(desk.move_appointment(moving(&booked, 1, slot(world, 3, 2))), cut_after_the_commit);
+    delay(world, Duration::ZERO);
+
+    let written = answer.unwrap();
+    let entries = trail(world, patient).await;
+    let was_ordinary = entries.iter().any(|it| it.request_id == written.request_id.to_wire() && it.made_ms == 0);
+    if written.is_provisional && was_ordinary {
+        return Ok((booked, written.request_id));
+    }
+    reconnect(world).await;
+    centro.change_appointment_state(changing(&booked, 2, AppointmentState::Cancelled)).await.unwrap();
+    Err("the cut missed the answer")
+}
+
+/// The first try goes through the other unit, and the network has forgotten its answer when the island delivers.
+pub(super) async fn a_write_whose_answer_was_forgotten_is_not_repeated(world: &World) {
     const WRITES: usize = 50;
     let (patient, desk, centro) = (new_patient(world).await, desk(world), world.through("centro"));
     let mut bookings = Vec::new();

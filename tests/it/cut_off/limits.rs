@@ -41,6 +41,8 @@ pub(super) async fn a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_nex
     assert!(refused.code() == Some(2111) && refused.unknown_request().is_none(), "{refused}");
     let outbox = world.network.admin(ISLAND).outbox().await.unwrap();
     assert_eq!((outbox.state(), outbox.requests as usize), (OutboxState::Full, most));
+    let warnings = world.network.status(ISLAND).await.unwrap().warnings;
+    assert!(warnings.iter().any(|warning| warning.code == 2123), "{warnings:?}");
     let memory = world.network.node(ISLAND).resident_bytes().unwrap() >> 20;
     report(&format!("{most} requests took {memory} MiB with the node, and {:.1?} to deliver", reconnect(world).await));
     assert_results(world, &requests, ResultState::Confirmed).await;

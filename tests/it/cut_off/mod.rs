@@ -1,5 +1,5 @@
 //! A unit without internet keeps working. Each test is one network of real processes, in which `jardins` is cut off and
-//! connected again many times. Every promise leaves the links whole, the outbox empty and no pending item open.
+//! connected again many times. Each promise leaves the next one whole links, an empty outbox and no open pending item.
 //!
 //! `.ci/run cut-off` sets `PLANTAO_FULL_SIZE`, which makes the trials as large as a long day without internet.
 
@@ -11,6 +11,7 @@ mod limits;
 mod noticing;
 mod ops;
 mod people;
+mod restore;
 
 use crate::world::{DAY, MINUTE, NOON, World, booking, id};
 use futures_util::TryStreamExt as _;
@@ -42,6 +43,7 @@ async fn conflicts_go_to_people() {
     conflicts::a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(&world).await;
     conflicts::notes_survive_a_patient_who_was_registered_on_both_sides(&world).await;
     conflicts::corrections_on_both_sides_are_applied_or_discarded(&mut world).await;
+    restore::open_items_and_results_come_back_from_the_archive(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -49,7 +51,8 @@ async fn provisional_work_is_delivered_exactly_once() {
     let world = World::start(&[SOON]).await;
     noticing::callers_who_do_not_opt_in_see_no_provisional_work(&world).await;
     delivery::a_provisional_version_is_valid_after_its_delivery(&world).await;
-    delivery::a_write_whose_answer_was_lost_is_not_repeated(&world).await;
+    delivery::a_write_whose_answer_the_cut_swallows_takes_effect_once(&world).await;
+    delivery::a_write_whose_answer_was_forgotten_is_not_repeated(&world).await;
     files::photographs_wait_sealed_and_then_reach_two_sites(&world).await;
     delivery::mixed_requests_cross_a_slow_link(&world).await;
 }

@@ -1,12 +1,16 @@
 //! What operators and scripts see of a unit that is cut off: the tool, status, metrics and e-mail.
 
 use super::{
-    ISLAND, MANAGER, SOON, cut, desk, new_patient, note, outbox_directory, provisional, reconnect, record, restart,
+    ISLAND, MANAGER, SOON, appointment, cut, desk, inside, moving, new_booking, new_patient, note, outbox_directory,
+    provisional, reconnect, record, restart, slot,
 };
 use crate::gallery::{MIB, dicom};
 use crate::secrecy::metrics;
-use crate::world::{Place, World};
+use crate::undo;
+use crate::world::{Place, World, booking};
+use plantao_client::Id;
 use plantao_node::local_network::NodeSpec;
+use plantao_proto::public::v1::AppointmentState;
 use plantao_tests::json_tables::holds;
 use plantao_tests::network::{CLUSTER, text};
 use plantao_tests::wait::until;
@@ -35,6 +39,7 @@ async fn operators_and_scripts_see_what_waits() {
     a_connected_unit_is_ready_and_its_writes_are_confirmed(&world).await;
     let requests = a_script_works_while_its_unit_is_cut_off(&world).await;
     a_conflict_is_reported_until_a_person_resolves_it(&world, &requests).await;
+    delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(&world).await;
     wrong_settings_and_an_unreadable_outbox_are_reported(&mut world).await;
     a_node_that_answers_leaves_without_an_item(&mut world).await;
     a_rescued_outbox_is_imported_once(&mut world).await;
@@ -87,6 +92,9 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] 
     assert!(said.contains("register a patient") && said.contains("keep its disk") && !said.contains(NAME), "{said}");
     operator.until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
     operator.until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
+    let said = operator.until(0, "status", "no leader  ").await;
+    assert!(said.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")), "{said}");
+    operator.until(0, "status -o json", r#""may_lose": 0"#).await;
     for line in ["plantao_outbox_requests 6", "plantao_outbox_files 2", "plantao_outbox_accepting 1"] {
         until_metric(world, ISLAND, line).await;
     }
@@ -134,6 +142,35 @@ async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, reques
     assert!(column(&officer.json(0, "audit list --module pending").await["entries"], "action").contains(&"hold"));
     operator.until(0, "status --check", "").await;
     operator.until(0, "notice show", "Resolvido: jardins tem pendências").await;
+}
+
+/// The restore names a time after the work was done and before it was delivered.
+async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &World) {
+    const CARELESS: &str = "jardins/clinician/apressada";
+    let (patient, centro) = (new_patient(world).await, world.through("centro"));
+    let (moved, noted) = (new_booking(world, patient, slot(world, 40, 0)).await, note(world, patient, "certo"));
+    centro.add_record(noted.clone()).await.unwrap();
+    cut(world).await;
+    let (careless, invented) = (inside(world, CARELESS), booking(patient, slot(world, 40, 2)));
+    provisional(careless.move_appointment(moving(&moved, 1, slot(world, 40, 1))).await);
+    provisional(careless.book(invented.clone()).await);
+    undo::amend(&careless, Id::from_wire(&noted.record_id).unwrap()).await;
+    let held = booking(patient, slot(world, 40, 3));
+    let item = provisional(desk(world).book(held.clone()).await).request_id;
+    new_booking(world, world.patients[0], slot(world, 40, 3)).await;
+    let since = undo::now(world).await;
+    reconnect(world).await;
+
+    let manager = Tool { world, who: MANAGER, node: "centro", flags: "" };
+    manager.json(0, &format!("pending apply {item} --encaixe combinado")).await;
+    assert!(appointment(&centro, &held).await.unwrap().encaixe);
+
+    let restore = format!("restore apply --changed-by {CARELESS} --since {since} --reason engano --yes");
+    Tool { who: SOFTWARE, ..manager }.json(0, &restore).await;
+    assert_eq!(appointment(&centro, &moved).await.unwrap().slot, moved.slot);
+    assert_eq!(appointment(&centro, &invented).await.unwrap().state(), AppointmentState::Cancelled);
+    assert_eq!(appointment(&centro, &held).await.unwrap().state(), AppointmentState::Booked);
+    assert_eq!(record(&centro, &noted).await.unwrap().document, "certo");
 }
 
 async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World) {
@@ -186,6 +223,7 @@ async fn a_rescued_outbox_is_imported_once(world: &mut World) {
     let (aside, damaged) = (outbox.join("aside"), outbox.join("0000000000-damaged.request"));
     fs::rename(&part, &aside).unwrap();
     fs::write(&damaged, "no request").unwrap();
+    fs::write(outbox.join("._0000000001-copied-by-macos.request"), "no request").unwrap();
     let first = &operator.json(3, &import).await["import"];
     assert_eq!((&first["taken"], column(&first["failures"], "why").len()), (&1.into(), 2), "{first}");
 
@@ -260,13 +298,14 @@ impl Tool<'_> {
         document
     }
 
-    async fn until(&self, exit: i32, line: &str, words: &str) {
+    /// Repeats the command until it ends with `exit` and says `words`, and gives all that it said then.
+    async fn until(&self, exit: i32, line: &str, words: &str) -> String {
         until(&format!("{line} to end with {exit} and say “{words}”"), || async {
             let output = self.run(line).await;
             let said = text(&output);
-            if output.status.code() == Some(exit) && said.contains(words) { Ok(()) } else { Err(said) }
+            if output.status.code() == Some(exit) && said.contains(words) { Ok(said) } else { Err(said) }
         })
-        .await;
+        .await
     }
 }
 
