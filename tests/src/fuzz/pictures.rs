@@ -17,6 +17,9 @@ pub(super) mod kind_of_image {
             b"RIFF\x10\0\0\0WEBPVP8 ".to_vec(),
             b"\0\0\0\x18ftypheic\0\0\0\0".to_vec(),
             dicom,
+            b"\x08\0\x05\0CS\x0a\0ISO_IR 100\x08\0\x12\0DA\x08\x0020240315\x08\0\x13\0TM\0\0".to_vec(),
+            b"MM\0*\0\0\0\x0c....\0\x01\x01\x11\0\x03\0\0\0\x02\0\x08\0\x0a\0\0\0\0".to_vec(),
+            b"BM\x3a\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\x01\0\0\0\x01\0\x18\0\0\0\0\0".to_vec(),
             b"image/JPG; q=1".to_vec(),
         ]
     }
@@ -34,7 +37,7 @@ pub(super) mod kind_of_image {
         zero_dicom_preamble(&mut exported);
         assert!(!has_dicom_preamble(&exported));
         assert_eq!(ContentType::sniff(&exported), kind, "an export is something else");
-        let kept = if kind == Some(ContentType::Dicom) { DICOM_PREAMBLE_BYTES } else { 0 };
+        let kept = if has_dicom_preamble(data) { DICOM_PREAMBLE_BYTES } else { 0 };
         assert_eq!(exported.get(kept..), data.get(kept..), "an export changes more than the preamble");
         if let Some(named) = std::str::from_utf8(data).ok().and_then(ContentType::from_media_type) {
             assert_eq!(ContentType::from_media_type(named.as_str()), Some(named));

@@ -1,12 +1,13 @@
 //! Maps between media types, leading bytes, names and file extensions, to fill in what a caller left out. The node
 //! makes the final decision about an image's type.
 
+use super::signatures::{is_bmp, is_dicom_without_preamble, is_tiff};
 use plantao_proto::public::v1::MediaType;
 
 /// So many first bytes tell every type.
 pub const HEAD_BYTES: usize = 132;
 
-/// All that an image can be.
+/// The types of images that a network takes at every format level. From level 5 on, it also takes TIFF and BMP.
 pub const MEDIA_TYPES: [MediaType; 5] =
     [MediaType::Jpeg, MediaType::Png, MediaType::Dicom, MediaType::Webp, MediaType::Heic];
 
@@ -25,6 +26,12 @@ pub fn guess(head: &[u8]) -> Option<MediaType> {
         Some(MediaType::Webp)
     } else if at(4, b"ftyp") && brands.iter().any(|brand| at(8, brand)) {
         Some(MediaType::Heic)
+    } else if is_tiff(head) {
+        Some(MediaType::Tiff)
+    } else if is_bmp(head) {
+        Some(MediaType::Bmp)
+    } else if is_dicom_without_preamble(head) {
+        Some(MediaType::Dicom)
     } else {
         None
     }
@@ -38,6 +45,8 @@ pub const fn name(media_type: MediaType) -> &'static str {
         MediaType::Dicom => "application/dicom",
         MediaType::Webp => "image/webp",
         MediaType::Heic => "image/heic",
+        MediaType::Tiff => "image/tiff",
+        MediaType::Bmp => "image/bmp",
         MediaType::Document => "application/octet-stream",
         MediaType::Unspecified => "",
     }
@@ -45,7 +54,8 @@ pub const fn name(media_type: MediaType) -> &'static str {
 
 /// The type with this [`name`], in any case.
 pub fn named(text: &str) -> Option<MediaType> {
-    MEDIA_TYPES.into_iter().find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
+    let mut all = MEDIA_TYPES.into_iter().chain([MediaType::Tiff, MediaType::Bmp]);
+    all.find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
 }
 
 /// Ending of a file, without the dot.
@@ -56,6 +66,8 @@ pub const fn ending(media_type: MediaType) -> &'static str {
         MediaType::Dicom => "dcm",
         MediaType::Webp => "webp",
         MediaType::Heic => "heic",
+        MediaType::Tiff => "tif",
+        MediaType::Bmp => "bmp",
         MediaType::Document | MediaType::Unspecified => "bin",
     }
 }
@@ -63,9 +75,10 @@ pub const fn ending(media_type: MediaType) -> &'static str {
 /// The ending under which a document of this name is safe to save. An unknown one becomes `bin`: it could name a person, or
 /// make a click run a script.
 pub fn document_ending(name: &str) -> &'static str {
-    const HARMLESS: [&str; 30] = [
+    const HARMLESS: [&str; 31] = [
         "pdf", "jpg", "jpeg", "png", "heic", "tif", "tiff", "dcm", "stl", "mp3", "mp4", "mov", "txt", "csv", "rtf",
         "doc", "docx", "odt", "xls", "xlsx", "ods", "ppt", "pptx", "odp", "zip", "webp", "ply", "p7s", "ofx", "eml",
+        "bmp",
     ];
     let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
     HARMLESS.into_iter().find(|known| known.eq_ignore_ascii_case(ending)).unwrap_or("bin")
@@ -83,6 +96,8 @@ mod tests {
             (b"\x89PNG\r\n\x1a\n", Some(MediaType::Png)),
             (b"RIFF\0\0\0\0WEBPVP8 ", Some(MediaType::Webp)),
             (b"\0\0\0\x18ftypheic", Some(MediaType::Heic)),
+            (b"II*\0\x08\0\0\0", Some(MediaType::Tiff)),
+            (b"\0\0\0\x1cftypavif", None),
             (&dicom, Some(MediaType::Dicom)),
             (&dicom[..131], Some(MediaType::Jpeg)),
             (b"RIFF\0\0\0\0WAVE", None),
@@ -92,7 +107,7 @@ mod tests {
         ] {
             assert_eq!(guess(head), wanted, "{head:?}");
         }
-        for media_type in MEDIA_TYPES {
+        for media_type in MEDIA_TYPES.into_iter().chain([MediaType::Tiff, MediaType::Bmp]) {
             assert_eq!(named(&name(media_type).to_uppercase()), Some(media_type));
         }
         assert_eq!(named("text/plain"), None);

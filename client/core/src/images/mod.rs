@@ -17,13 +17,14 @@ mod media_type;
 mod outcome;
 mod put;
 mod read;
+mod signatures;
 mod source;
 mod uploader;
 mod whole;
 
 pub use media_type::{HEAD_BYTES, MEDIA_TYPES, document_ending, ending, guess, name, named};
 pub use outcome::{Progress, PutError, PutOptions};
-pub use put::{KIND_OF_TERM, NewDocument, NewImage};
+pub use put::{KIND_OF_TERM, NO_CONSENT, NewDocument, NewImage};
 pub use read::{ReadError, Replace};
 pub use source::{FileSource, ImageSource, SourceError, digest, sha256_of};
 pub use whole::is_cut_short;

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 /// Of [`PutError::CutShort`]. No node gives it.
 const CODE_CUT_SHORT: u32 = 9120;
+/// Of [`PutError::UnknownType`]. No node gives it either.
+const CODE_UNKNOWN_TYPE: u32 = 9123;
 
 /// The options of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,7 +61,7 @@ pub enum PutError {
         bytes: u64,
     },
     /// No type was given, and the first bytes are of none that is taken.
-    #[error("the first bytes are not those of a JPEG, PNG, WebP, HEIC or DICOM file")]
+    #[error("the first bytes are not those of a JPEG, PNG, WebP, HEIC, TIFF, BMP or DICOM file")]
     UnknownType,
     /// The file was copied only in part; nothing was sent.
     #[error("the image is incomplete: its end is missing")]
@@ -87,6 +89,7 @@ impl PutError {
         match self {
             Self::Call(error) => error.code(),
             Self::CutShort => Some(CODE_CUT_SHORT),
+            Self::UnknownType => Some(CODE_UNKNOWN_TYPE),
             _ => None,
         }
     }
@@ -102,7 +105,7 @@ impl PutError {
             Self::Empty => "copy or export the file again",
             Self::CutShort => "copy or export the file again, and wait until the copy is finished",
             Self::TooLarge { .. } => "split the study, or export it with another encoding",
-            Self::UnknownType => "export the image as JPEG, PNG, WebP, HEIC or DICOM",
+            Self::UnknownType => "convert it to JPEG or PNG",
             Self::Source(SourceError::Read(_)) => "look at the file and its rights",
             Self::Source(SourceError::Changed) => "wait until nothing writes the file any more, and send it again",
             Self::OtherDigest => "copy or export the file again: it is not the one that the digest was made of",

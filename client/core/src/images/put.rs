@@ -12,6 +12,9 @@ use std::sync::Arc;
 /// The kind of a document that is a signed term. Reception may open these, and they may name their consent.
 pub const KIND_OF_TERM: &str = "term";
 
+/// Stands for "no consent is registered".
+pub const NO_CONSENT: Id = Id::from_bytes([0; 16]);
+
 /// An image to upload. The caller chooses the ids, and the same ids mean the same image.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewImage {
@@ -25,7 +28,7 @@ pub struct NewImage {
     pub unit_id: Id,
     /// At which visit.
     pub visit_id: Option<Id>,
-    /// The consent that covers it.
+    /// The consent that covers it. An import gives [`NO_CONSENT`] for an old photograph without one.
     pub consent_id: Id,
     /// Letters and digits, 1 to 64.
     pub kind: String,
@@ -101,7 +104,7 @@ impl Cluster {
             patient_id: image.patient_id.to_wire(),
             unit_id: image.unit_id.to_wire(),
             visit_id: image.visit_id.map(Id::to_wire).unwrap_or_default(),
-            consent_id: image.consent_id.to_wire(),
+            consent_id: Some(image.consent_id).filter(|id| *id != NO_CONSENT).map(Id::to_wire).unwrap_or_default(),
             kind: image.kind.clone(),
             media_type: media_type.into(),
             taken_ms: image.taken_ms,

@@ -5,10 +5,12 @@
 //! PNG    signature, chunks with lengths, IEND, anything
 //! WebP   "RIFF", the length of the rest
 //! HEIC   boxes with lengths; the pixels are in "mdat"
+//! TIFF   a chain of directories, one for each page, with the offsets and lengths of its strips or tiles
+//! BMP    the offset of the pixels, and their width, height and depth
 //! ```
 //! Phones append videos and further pictures after the end marker, so the last bytes of a file tell nothing.
 //! A copy that was allocated first and filled later ends in zeros; in a JPEG or PNG these hold no end marker either.
-//! DICOM has no end marker, and is not judged.
+//! DICOM has no end marker, and is not judged. Neither are BigTIFF and compressed bitmaps.
 
 use super::{HEAD_BYTES, ImageSource, guess};
 use plantao_proto::public::v1::MediaType;
@@ -20,6 +22,11 @@ const JPEG_END: &[u8] = b"\xff\xd9";
 const PNG_END: &[u8] = b"IEND\xaeB`\x82";
 /// Samsung's panoramas have no end marker. They end with a trailer of that maker, and the trailer with these bytes.
 const SAMSUNG_END: [u8; 6] = *b"\0\0SEFT";
+/// The tags with the offsets, and with the lengths, of a TIFF's strips or tiles.
+const TIFF_OFFSETS: [u64; 2] = [273, 324];
+const TIFF_LENGTHS: [u64; 2] = [279, 325];
+/// Directories may form a cycle. Further entries are not judged.
+const TIFF_ENTRIES_MAX: u64 = 4_096;
 
 /// Whether the source begins as an image and ends before that image does. Blocks.
 ///
@@ -35,6 +42,8 @@ pub fn is_cut_short(source: &dyn ImageSource) -> io::Result<bool> {
             file.at(4)?.is_some_and(|length| 8 + u64::from(u32::from_le_bytes(length)) <= source.bytes())
         }
         Some(MediaType::Heic) => is_whole_heic(&mut file)?,
+        Some(MediaType::Tiff) => is_whole_tiff(&mut file)?,
+        Some(MediaType::Bmp) => is_whole_bmp(&mut file)?,
         Some(MediaType::Dicom | MediaType::Document | MediaType::Unspecified) | None => true,
     };
     Ok(!is_whole)
@@ -83,6 +92,69 @@ fn is_whole_heic(file: &mut Blocks<'_>) -> io::Result<bool> {
     Ok(offset == file.source.bytes())
 }
 
+fn is_whole_tiff(file: &mut Blocks<'_>) -> io::Result<bool> {
+    let order = match file.at(0)? {
+        Some([b'I', b'I', 42, 0]) => Order::Little,
+        Some([b'M', b'M', 0, 42]) => Order::Big,
+        _ => return Ok(true),
+    };
+    let (mut link, mut entries_seen) = (4, 0);
+    while entries_seen < TIFF_ENTRIES_MAX {
+        let Some(directory) = file.number::<4>(link, order)? else { return Ok(false) };
+        if directory == 0 {
+            break;
+        }
+        let Some(entries) = file.number::<2>(directory, order)? else { return Ok(false) };
+        let (mut offset, mut length) = (Some(0), Some(0));
+        for entry in (0..entries.min(TIFF_ENTRIES_MAX)).map(|nth| directory + 2 + 12 * nth) {
+            match file.number::<2>(entry, order)? {
+                Some(tag) if TIFF_OFFSETS.contains(&tag) => offset = last_tiff_value(file, entry, order)?,
+                Some(tag) if TIFF_LENGTHS.contains(&tag) => length = last_tiff_value(file, entry, order)?,
+                _ => {}
+            }
+        }
+        if offset.zip(length).is_none_or(|(offset, length)| offset + length > file.source.bytes()) {
+            return Ok(false);
+        }
+        (link, entries_seen) = (directory + 2 + 12 * entries, entries_seen + entries + 1);
+    }
+    Ok(true)
+}
+
+/// The last number of a directory's entry: `tag u16 | type u16 | count u32 | the values if they fit, else their offset u32`.
+fn last_tiff_value(file: &mut Blocks<'_>, entry: u64, order: Order) -> io::Result<Option<u64>> {
+    const SHORT: u64 = 3;
+    let width = if file.number::<2>(entry + 2, order)? == Some(SHORT) { 2 } else { 4 };
+    let Some(count) = file.number::<4>(entry + 4, order)? else { return Ok(None) };
+    let values = if count * width <= 4 { Some(entry + 8) } else { file.number::<4>(entry + 8, order)? };
+    let Some(last) = values.map(|values| values + count.saturating_sub(1) * width) else { return Ok(None) };
+    if width == 2 { file.number::<2>(last, order) } else { file.number::<4>(last, order) }
+}
+
+/// Writers disagree about the file size in the header, so this counts the rows.
+fn is_whole_bmp(file: &mut Blocks<'_>) -> io::Result<bool> {
+    const OS2_HEADER_BYTES: u64 = 12;
+    const UNCOMPRESSED: [u64; 2] = [0, 3];
+    if file.number::<4>(14, Order::Little)? == Some(OS2_HEADER_BYTES) {
+        return Ok(true);
+    }
+    let Some(compression) = file.number::<4>(30, Order::Little)? else { return Ok(false) };
+    let pixels = file.number::<4>(10, Order::Little)?.unwrap_or(0);
+    let width = file.number::<4>(18, Order::Little)?.unwrap_or(0);
+    // A negative height means that the top row comes first.
+    let rows = file.at(22)?.map_or(0, |height| i32::from_le_bytes(height).unsigned_abs());
+    let row_bytes = (width * file.number::<2>(28, Order::Little)?.unwrap_or(0)).div_ceil(32) * 4;
+    let end = row_bytes.saturating_mul(rows.into()).saturating_add(pixels);
+    Ok(!UNCOMPRESSED.contains(&compression) || end <= file.source.bytes())
+}
+
+/// The order of a number's bytes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Order {
+    Little,
+    Big,
+}
+
 /// Reads a source through one block in memory.
 struct Blocks<'a> {
     source: &'a dyn ImageSource,
@@ -112,6 +184,15 @@ impl Blocks<'_> {
             Some(bytes) => Ok(Some(*bytes)),
             None => Ok(self.source.read(offset, N)?.first_chunk().copied()),
         }
+    }
+
+    /// An unsigned number of `N` bytes.
+    fn number<const N: usize>(&mut self, offset: u64, order: Order) -> io::Result<Option<u64>> {
+        let Some(mut bytes) = self.at::<N>(offset)? else { return Ok(None) };
+        if order == Order::Little {
+            bytes.reverse();
+        }
+        Ok(Some(bytes.into_iter().fold(0, |number, byte| number << 8 | u64::from(byte))))
     }
 
     /// The head of a chunk of PNG or of a box of HEIC.
@@ -152,6 +233,14 @@ mod tests {
     const PNG: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\x08prVWIEND\xaeB`\x82....\0\0\0\x02IDAT......\0\0\0\0IEND\xaeB`\x82";
     const WEBP: &[u8] = b"RIFF\x0e\0\0\0WEBPVP8 \x02\0\0\0..";
     const HEIC: &[u8] = b"\0\0\0\x0cftypheic\0\0\0\x01mdat\0\0\0\0\0\0\0\x14....";
+    /// The directory comes first, and the only strip last.
+    const TIFF: &[u8] =
+        b"II*\0\x08\0\0\0\x02\0\x11\x01\x04\0\x01\0\0\0\x26\0\0\0\x17\x01\x03\0\x01\0\0\0\x04\0\0\0\0\0\0\0....";
+    /// The directory comes last.
+    const TIFF_BIG_ENDIAN: &[u8] = b"MM\0*\0\0\0\x0c....\0\x01\x01\x11\0\x03\0\0\0\x02\0\x08\0\x0a\0\0\0\0";
+    /// One pixel wide, and two high from the top.
+    const BMP: &[u8] = b"BM\0\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\xfe\xff\xff\xff\x01\0\x18\0\0\0\0\0\
+        ....................rgb.rgb.";
 
     fn is_cut(parts: &[&[u8]]) -> bool {
         is_cut_short(&Bytes::from(parts.concat())).unwrap()
@@ -165,6 +254,17 @@ mod tests {
                 assert!(is_cut(&[&image[..length]]), "{length} bytes of {image:?}");
             }
         }
+    }
+
+    #[test]
+    fn no_part_of_a_tiff_or_a_bitmap_passes() {
+        for (image, recognised_from) in [(TIFF, 8), (TIFF_BIG_ENDIAN, 8), (BMP, 28)] {
+            assert!(!is_cut(&[image]) && !is_cut(&[image, b"trailer"]), "{image:?}");
+            for length in recognised_from..image.len() {
+                assert!(is_cut(&[&image[..length]]), "{length} bytes of {image:?}");
+            }
+        }
+        assert!(!is_cut(&[b"II*\0\x08\0\0\0\0\0\x08\0\0\0"]), "a directory that is its own successor");
     }
 
     #[test]

@@ -1,17 +1,14 @@
 //! Detects an image's type from its first bytes. This module decodes no image and guesses nothing from a file name.
+//! It uses the signatures of the client library, so a node never refuses a type that the sender has recognised.
 //!
-//! ```text
-//! DICOM   any 128 bytes (the preamble), "DICM"                              checked first: DICOM readers accept it
-//! JPEG    ff d8 ff        PNG   89 "PNG" 0d 0a 1a 0a
-//! WebP    "RIFF" length "WEBP"        HEIC  length "ftyp" brand
-//! ```
 //! The preamble of a DICOM file may hold anything, the head of a program or of another image included (PS3.10, 7.1). It
 //! is kept as it came, because bytes are evidence; only an export may zero it.
 
+use plantao_client_core::images;
 use std::fmt;
 
 /// Bytes that [`ContentType::sniff`] looks at.
-pub const SNIFFED_BYTES: usize = 132;
+pub const SNIFFED_BYTES: usize = images::HEAD_BYTES;
 /// Bytes of the preamble of a DICOM file.
 pub const DICOM_PREAMBLE_BYTES: usize = 128;
 
@@ -30,10 +27,14 @@ pub enum ContentType {
     Dicom,
     /// Any bytes. A sender declares this type; no bytes are ever recognised as it.
     Document,
+    /// `image/tiff`
+    Tiff,
+    /// `image/bmp`
+    Bmp,
 }
 
 impl ContentType {
-    /// The types of images.
+    /// The types of images that a network takes at every format level.
     pub const ALL: [Self; 5] = [Self::Jpeg, Self::Png, Self::Webp, Self::Heic, Self::Dicom];
 
     /// The media type.
@@ -45,13 +46,16 @@ impl ContentType {
             Self::Heic => "image/heic",
             Self::Dicom => "application/dicom",
             Self::Document => "application/octet-stream",
+            Self::Tiff => "image/tiff",
+            Self::Bmp => "image/bmp",
         }
     }
 
     /// Reads a media type, in any case; parameters behind it are passed over. `None` for what is not taken.
     pub fn from_media_type(text: &str) -> Option<Self> {
         let essence = text.split(';').next().unwrap_or_default().trim();
-        let known = Self::ALL.into_iter().find(|kind| essence.eq_ignore_ascii_case(kind.as_str()));
+        let mut all = Self::ALL.into_iter().chain([Self::Tiff, Self::Bmp]);
+        let known = all.find(|kind| essence.eq_ignore_ascii_case(kind.as_str()));
         known.or_else(|| match essence.to_ascii_lowercase().as_str() {
             "image/jpg" => Some(Self::Jpeg),
             "image/heif" => Some(Self::Heic),
@@ -61,23 +65,7 @@ impl ContentType {
 
     /// What begins so, if it is something that is taken. The first [`SNIFFED_BYTES`] are enough.
     pub fn sniff(head: &[u8]) -> Option<Self> {
-        if head.get(DICOM_PREAMBLE_BYTES..).is_some_and(|rest| rest.starts_with(b"DICM")) {
-            return Some(Self::Dicom);
-        }
-        if head.starts_with(b"\xff\xd8\xff") {
-            return Some(Self::Jpeg);
-        }
-        if head.starts_with(b"\x89PNG\r\n\x1a\n") {
-            return Some(Self::Png);
-        }
-        if head.starts_with(b"RIFF") && head.get(8..12) == Some(b"WEBP") {
-            return Some(Self::Webp);
-        }
-        let brands: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
-        if head.get(4..8) == Some(b"ftyp") && head.get(8..12).is_some_and(|brand| brands.contains(&brand)) {
-            return Some(Self::Heic);
-        }
-        None
+        images::guess(head).and_then(|found| Self::from_media_type(images::name(found)))
     }
 }
 
@@ -94,7 +82,7 @@ impl fmt::Display for ContentType {
 
 /// Whether the preamble of a DICOM file holds something. `false` for anything else.
 pub fn has_dicom_preamble(head: &[u8]) -> bool {
-    ContentType::sniff(head) == Some(ContentType::Dicom)
+    head.get(DICOM_PREAMBLE_BYTES..).is_some_and(|rest| rest.starts_with(b"DICM"))
         && head.iter().take(DICOM_PREAMBLE_BYTES).any(|byte| *byte != 0)
 }
 
@@ -126,6 +114,7 @@ mod tests {
             (b"\0\0\0\x18ftypheic\0\0\0\0".to_vec(), Some(ContentType::Heic)),
             (b"\0\0\0\x18ftypmif1\0\0\0\0".to_vec(), Some(ContentType::Heic)),
             (dicom(b""), Some(ContentType::Dicom)),
+            (b"MM\0*\0\0\0\x08".to_vec(), Some(ContentType::Tiff)),
             (b"\0\0\0\x18ftypmp42\0\0\0\0".to_vec(), None),
             (b"RIFF\x10\0\0\0WAVEfmt ".to_vec(), None),
             (b"GIF89a".to_vec(), None),
@@ -158,6 +147,8 @@ mod tests {
             assert_eq!(bytes, dicom(b""));
             assert!(!has_dicom_preamble(&bytes));
         }
+        let bare = [b"\x08\0\x05\0\0\0\0\0\x08\0\x12\0\0\0\0\0\x08\0\x13\0\0\0\0\0".as_slice(), &[7; 200]].concat();
+        assert!(ContentType::sniff(&bare) == Some(ContentType::Dicom) && !has_dicom_preamble(&bare));
         let mut jpeg = b"\xff\xd8\xff\xe1rest".to_vec();
         zero_dicom_preamble(&mut jpeg);
         assert_eq!(jpeg, b"\xff\xd8\xff\xe1rest");

@@ -60,7 +60,9 @@ impl Thumbnailer {
         let has_decoder = match kind {
             ContentType::Jpeg | ContentType::Png => true,
             ContentType::Heic => Path::new(HEIF_THUMBNAILER).exists(),
-            ContentType::Webp | ContentType::Dicom | ContentType::Document => false,
+            ContentType::Webp | ContentType::Tiff | ContentType::Bmp | ContentType::Dicom | ContentType::Document => {
+                false
+            }
         };
         self.turn.is_some() && has_decoder
     }
