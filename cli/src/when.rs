@@ -94,6 +94,11 @@ impl Zone {
         plantao_client::time::parse_in_zone(text, &self.own).ok_or_else(|| Failure::BadTime { text: text.to_owned() })
     }
 
+    /// When this zone's clocks showed this. Of an hour that they repeat, it is the first.
+    pub(crate) fn instant(&self, shown: jiff::civil::DateTime) -> Option<i64> {
+        self.own.to_timestamp(shown).ok().map(Timestamp::as_millisecond)
+    }
+
     /// As [`Zone::parse`], or a span from now on: `2h`.
     pub(crate) fn ahead(&self, text: &str) -> Result<i64, Failure> {
         span_ms(text).map_or_else(|| self.parse(text), |span| Ok(now_ms().saturating_add(span)))
@@ -123,7 +128,7 @@ impl Zone {
 }
 
 /// `90s`, `30min`, `2h` or `3d`, in milliseconds.
-fn span_ms(text: &str) -> Option<i64> {
+pub(crate) fn span_ms(text: &str) -> Option<i64> {
     let digits = text.bytes().take_while(u8::is_ascii_digit).count();
     let unit_ms = match &text[digits..] {
         "s" => 1_000,

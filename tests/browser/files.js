@@ -192,6 +192,15 @@ const huge = images().find((image) => image.image_kind === "exam");
 assert(!huge.thumbnail && (await eduardo.get(`/imagem?id=${huge.id}&tela=1`)).text.includes("não pode ser mostrado"));
 await browser.close();
 
+// Without a typed date, an exam keeps the date of its device. A bitmap is offered as a download.
+const exam = Buffer.from("\x08\0\x05\0CS\0\0\x08\0\x20\0DA\x08\x0020230502\x08\0\x30\0TM\x04\x000815", "latin1");
+await upload(eduardo, fotos, { tipo: "exam", data: "" }, "IM1", exam);
+assert.equal(images().find((image) => image.media_type === "application/dicom").taken, "2023-05-02T11:15:00.000Z");
+const bitmap = Buffer.from("424d3a0000000000000036000000280000000100000001000000010018".padEnd(116, "0"), "hex");
+await upload(eduardo, fotos, { tipo: "exam" }, "raio-x.bmp", bitmap);
+const scan = images().find((image) => image.media_type === "image/bmp");
+assert.match((await eduardo.get(`/foto?id=${scan.id}`)).text, /não mostra imagens neste formato/);
+
 if (existsSync("/usr/bin/heif-thumbnailer") && existsSync("/usr/bin/heif-enc")) {
   run(`${world.software} image get ${images().at(-1).id} --thumbnail && heif-enc *.thumbnail.jpg -o foto.heic`);
   await upload(eduardo, fotos, { tipo: "after" }, "foto.heic", readFileSync("foto.heic"));

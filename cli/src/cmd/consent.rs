@@ -16,9 +16,9 @@ use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::images::{KIND_OF_TERM, NewDocument, PutOptions};
 use plantao_proto::public::v1::{AsOf, Consent, GrantConsentRequest, Purpose, RevokeConsentRequest};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, Word, images};
 use serde_json::{Value, json};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Consents.
 #[derive(Debug, Subcommand)]
@@ -83,7 +83,7 @@ pub(crate) struct GrantArgs {
     /// Valid until (default: without end)
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Signed document to keep byte by byte, at most 48 KiB; - is the standard input
+    /// Signed document to keep byte by byte; a file above 48 KiB is kept as with --term; - is the standard input
     #[arg(long, value_name = "FILE", required_unless_present = "term")]
     document: Option<PathBuf>,
     /// Signed term of any size, such as a scanned PDF; it becomes a document in the chart
@@ -132,8 +132,13 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
         ConsentCommand::Grant(args) => {
             let valid_from_ms = session.zone.parse(&args.from)?;
             let valid_until_ms = args.until.as_deref().map_or(Ok(0), |until| session.zone.parse(until))?;
-            let document = args.document.map(|path| input::file(&path, DOCUMENT_BYTES_MAX)).transpose()?;
-            let term = args.term.as_deref().map(Paper::open).transpose()?;
+            let (scan, small) = match args.document.as_deref() {
+                Some(path) if is_large(path) => (Some(path), None),
+                small => (None, small),
+            };
+            let document = small.map(|path| input::file(path, DOCUMENT_BYTES_MAX)).transpose()?;
+            let terms = scan.into_iter().chain(args.term.as_deref()).map(|path| Ok((path, Paper::open(path)?)));
+            let terms = terms.collect::<Result<Vec<_>, Failure>>()?;
             let unit = ids::unit(&cluster, &args.unit).await?;
             let patient = ids::patient(&cluster, &args.patient).await?;
             let header = session.header(&args.write)?;
@@ -149,14 +154,16 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                 document: document.unwrap_or_default().into(),
             };
             let written = cluster.grant_consent(&header, request).await;
-            let exit = session.written(Change { action: "consent.grant", object }, &header, written)?;
+            let mut exit = session.written(Change { action: "consent.grant", object }, &header, written)?;
             // The consent is printed first: if the upload fails, `file put --consent` needs its id.
-            if let Some(paper) = term {
+            for (path, paper) in terms {
                 let term =
                     NewDocument { consent_id: Some(object), ..paper.document(Some(patient), unit, KIND_OF_TERM) };
                 let stored = Box::pin(file::store(session, &paper, term, None, PutOptions::default().patience)).await?;
                 if let Some(request_id) = waiting_request(&stored) {
-                    return Ok(session.provisional(request_id));
+                    exit = session.provisional(request_id);
+                } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {
+                    session.advise(&images::scan_kept_as_term(session.out.lang, path.display(), ids::text(&file.id)));
                 }
             }
             Ok(exit)
@@ -174,6 +181,11 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             session.written(Change { action: "consent.revoke", object }, &header, written)
         }
     }
+}
+
+/// Whether a file is too large to be the consent's own document. The standard input has no size.
+fn is_large(path: &Path) -> bool {
+    path != Path::new("-") && path.metadata().is_ok_and(|file| file.len() > DOCUMENT_BYTES_MAX)
 }
 
 fn consent_id(text: &str) -> Result<Id, Failure> {

@@ -2,9 +2,11 @@
 //! where `--keep-names` says so, and then sealed.
 
 mod files;
+mod headers;
 mod series;
 mod view;
 
+use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -14,7 +16,7 @@ use crate::options::OfPatient;
 use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
-use files::{Found, find};
+use files::{Found, Selection, find};
 use futures_util::StreamExt;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::id::{Id, LabelKind};
@@ -22,7 +24,8 @@ use plantao_client::images::{
     self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, upload_id,
 };
 use plantao_proto::public::v1;
-use plantao_text::{Say, Word, outbox};
+use plantao_text::{Say, Word, images as say, outbox};
+use series::{Dates, Placed, Series};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -36,6 +39,7 @@ pub(super) use view::{status_name, text_or_null, waiting_request};
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
 /// What a kind is when nobody says.
 const KIND: &str = "photo";
+const CODE_NO_THUMBNAIL: u32 = 1628;
 
 /// Clinical images.
 #[derive(Debug, Subcommand)]
@@ -79,7 +83,7 @@ pub(crate) struct PutArgs {
     /// Appointment at which it was taken
     #[arg(long, value_name = "APPOINTMENT")]
     visit: Option<String>,
-    /// When it was taken (default: when the file was last changed)
+    /// When it was taken (default: the date of the camera or the device, else when the file was last changed)
     #[arg(long, value_name = "TIME")]
     taken: Option<String>,
     /// Own id for the new object: UUID or label
@@ -91,6 +95,9 @@ pub(crate) struct PutArgs {
     /// Keep the names of the files, sealed
     #[arg(long)]
     keep_names: bool,
+    /// Store DICOM files although their header names another person
+    #[arg(long)]
+    ignore_dicom_patient: bool,
     /// Images at once
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=32))]
     at_once: u8,
@@ -223,7 +230,9 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     if !kind_fits {
         return Err(Failure::BadValue { field: "--kind", why: "it has 1 to 64 letters and digits".to_owned() });
     }
-    let (files, skipped) = find(&args.paths, taken)?;
+    let selection = find(&args.paths)?;
+    headers::check_one_patient(&selection)?;
+    let Selection { files, skipped, indexes } = selection;
     if id.is_some() && files.len() != 1 {
         return Err(Failure::BadValue { field: "--id", why: "it is for one file".to_owned() });
     }
@@ -241,17 +250,30 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
             .and_then(|one| Id::from_wire(&one.unit_id).ok())
             .ok_or_else(|| Failure::NotFound { what: Word::Consent, text: args.consent.clone() })?,
     };
+    if !args.ignore_dicom_patient {
+        check_headers(&calls, patient, &files, session).await?;
+    }
+    for index in &indexes {
+        session.advise(&say::index_left_out(session.out.lang, index.display()));
+    }
     let patience = Duration::from_secs(args.wait);
     let options = PutOptions { patience, ..PutOptions::default() };
     let common = Common { patient, unit, visit, consent, kind: args.kind, remarks, options };
     let bar = Bar::new(session, files.iter().map(|file| file.bytes).sum());
     let started = Instant::now();
-    let ids = match id {
-        Some(id) => vec![id],
-        None => series::ids(&calls, patient, &common.kind, &files).await?,
-    };
-    let images: Vec<NewImage> =
-        files.iter().zip(ids).map(|(file, id)| common.image(file, id, args.keep_names)).collect();
+    let has_clocks = files.iter().any(|file| file.made.is_some());
+    let zone =
+        if has_clocks { session.unit_zones(&calls).await?.of_unit(unit.as_bytes()) } else { session.zone.clone() };
+    let mut series = Series::read(&calls, patient, &common.kind, files.len()).await?;
+    let mut images = Vec::new();
+    for file in &files {
+        let dates = Dates::of(file, taken, &zone);
+        let placed = match id {
+            Some(id) => series.place_as(id, dates),
+            None => series.place(file, dates).await?,
+        };
+        images.push(common.image(file, placed, args.keep_names));
+    }
     let cluster = calls.client();
     let (common, bar) = (&common, &bar);
     let putting = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
@@ -276,6 +298,19 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
         })
         .collect();
     told(puts, &skipped, started.elapsed(), session)
+}
+
+/// Reading the patient is audited, so it happens only if a header names somebody.
+async fn check_headers(calls: &ClusterCalls, patient: Id, files: &[Found], session: &Session) -> Result<(), Failure> {
+    if files.iter().all(|file| file.header.is_none()) {
+        return Ok(());
+    }
+    let (_, found) = calls.patient(patient, 0).await?;
+    let person = found.combined.or(found.demographics).unwrap_or_default();
+    if let Some(file) = headers::check_patient(files, &person)? {
+        session.advise(&say::unconfirmed_patient(session.out.lang, file.path.display()));
+    }
+    Ok(())
 }
 
 fn told(mut puts: Vec<Put>, skipped: &[PathBuf], elapsed: Duration, session: &Session) -> Result<Exit, Failure> {
@@ -325,7 +360,8 @@ async fn put_one(
 }
 
 impl Common {
-    fn image(&self, file: &Found, image_id: Id, keep_names: bool) -> NewImage {
+    fn image(&self, file: &Found, placed: Placed, keep_names: bool) -> NewImage {
+        let Placed { id: image_id, taken_ms } = placed;
         let name = file.path.file_name().filter(|_| keep_names).map(|name| name.to_string_lossy().into_owned());
         NewImage {
             upload_id: upload_id(image_id),
@@ -336,7 +372,7 @@ impl Common {
             consent_id: self.consent,
             kind: self.kind.clone(),
             media_type: file.media_type,
-            taken_ms: file.taken_ms,
+            taken_ms,
             name: name.unwrap_or_default(),
             remarks: self.remarks.clone(),
         }
@@ -348,6 +384,7 @@ pub(super) fn put_failure(path: &Path, error: PutError) -> Failure {
     match error {
         PutError::Call(error) => Failure::from(error),
         PutError::CutShort => Failure::ImageCutShort { path: path.to_owned() },
+        PutError::UnknownType => Failure::NoImage { path: path.to_owned() },
         PutError::Waiting { message } => Failure::NotSafeYet { why: message },
         PutError::Source(images::SourceError::Read(source)) => Failure::ReadFile { path: path.to_owned(), source },
         error => Failure::ReadFile { path: path.to_owned(), source: std::io::Error::other(error.to_string()) },
@@ -373,15 +410,20 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         };
         let written = cluster.read_image(request(*id), |piece| session.out.bytes(&piece)).await;
         return match written {
-            // Flushes what is left.
-            Ok(_) => session.out.raw(b"").map(|()| Exit::Done),
+            Ok(header) => {
+                if header.image.as_ref().is_some_and(view::is_for_treatment_only) {
+                    session.advise(&say::treatment_only(session.out.lang));
+                }
+                // Flushes what is left.
+                session.out.raw(b"").map(|()| Exit::Done)
+            }
             Err(ReadError::Sink(error)) => Err(Failure::of_output(error)),
             Err(error) => Err(get_failure(Path::new("-"), error)),
         };
     }
     let bar = Bar::new(session, 0);
-    let mut got = Vec::new();
-    for (nth, id) in ids.into_iter().enumerate() {
+    let (mut got, mut without_thumbnail) = (Vec::new(), Vec::new());
+    for (nth, id) in ids.iter().copied().enumerate() {
         let name = |header: &v1::ImageHeader| file_name(id, header, args.thumbnail);
         let replace = if args.force { Replace::Always } else { Replace::Never };
         let saved = Box::pin(cluster.save_image(request(id), &args.out, name, replace, |bytes| {
@@ -389,6 +431,9 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         }));
         match saved.await {
             Ok((path, header)) => got.push((id, path, header)),
+            Err(ReadError::Call(error)) if error.code() == Some(CODE_NO_THUMBNAIL) && ids.len() > 1 => {
+                without_thumbnail.push((id, error));
+            }
             Err(error) => {
                 bar.clear();
                 // What is there is told before the reason why the rest is not.
@@ -399,7 +444,11 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     }
     bar.clear();
     session.out.report(&view::got(session.out.lang, &got))?;
-    Ok(Exit::Done)
+    for (id, _) in &without_thumbnail {
+        session.advise(&say::no_thumbnail(session.out.lang, id));
+    }
+    // The exit code is the same as for a single image.
+    without_thumbnail.pop().map_or(Ok(Exit::Done), |(_, error)| Err(error.into()))
 }
 
 /// `<id>.jpg`, `<id>.thumbnail.jpg`, `<id>.1024-2047.part`: a part of an image is no image.

@@ -187,7 +187,10 @@ impl Who {
             });
         };
         let bytes = input::file(path, FILE_BYTES_MAX)?;
-        let file: WhoFile = serde_json::from_slice(&bytes).map_err(|error| Failure::BadValue {
+        // Bytes that are no text stay as they are, so that the parser refuses them.
+        let text = plantao_client::text_file::decode(&bytes);
+        let json = text.as_ref().map_or(bytes.as_slice(), |text| text.as_bytes());
+        let file: WhoFile = serde_json::from_slice(json).map_err(|error| Failure::BadValue {
             field: "--from",
             // The message of serde_json may quote a value; its place is enough.
             why: format!("not a JSON object of name, cpf, phones, email, birth_date (line {})", error.line()),

@@ -61,6 +61,7 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     let (exit, said) = site.spawn(OFFICE, &format!("{tool} image put --patient maria --consent c half.png")).end();
     assert!(exit == 1 && said.contains("PLT-9120") && said.contains("half.png"), "{exit}: {said}");
     assert_eq!(count("image list --patient outra", "images"), 5);
+    super::pictures::check(&site, &tool);
 }
 
 /// With `PLANTAO_RELEASED_PROGRAM`, one node runs that `plantaod`.

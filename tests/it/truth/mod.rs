@@ -3,6 +3,7 @@
 pub(crate) mod alerts;
 mod desk;
 mod mail;
+mod pictures;
 
 use crate::first_day::site::{Site, eventually};
 use crate::first_day::{OFFICE, program};

@@ -71,16 +71,27 @@ impl Shown {
         self.stored.media_type() == MediaType::Document
     }
 
+    /// An import stored it without a consent.
+    pub(super) fn is_for_treatment_only(&self) -> bool {
+        !self.is_document() && self.stored.consent_id.is_empty()
+    }
+
+    /// An image in a format that the page lets no browser decode.
+    pub(super) fn is_only_for_download(&self) -> bool {
+        matches!(self.stored.media_type(), MediaType::Tiff | MediaType::Bmp | MediaType::Dicom)
+    }
+
     pub(super) fn title(&self) -> &str {
         if self.stored.name.is_empty() { &self.kind } else { &self.stored.name }
     }
 
-    /// The address of its picture; `None` for a document that is no photographed paper.
+    /// The address of its picture; `None` if it can only be downloaded.
     pub(super) fn picture(&self) -> Option<String> {
         let variant = match self.stored.media_type() {
             MediaType::Document if !matches!(document_ending(&self.stored.name), "jpg" | "jpeg" | "png") => {
                 return None;
             }
+            _ if self.is_only_for_download() => return None,
             // Few browsers decode it.
             MediaType::Heic if self.stored.thumbnail => "miniatura",
             _ => "tela",

@@ -47,12 +47,22 @@ impl Gallery<'_> {
         self.list.files.iter().any(|file| file.is_revoked)
     }
 
+    fn has_closed_without_consent(&self) -> bool {
+        self.list.files.iter().any(|file| file.is_revoked && file.is_for_treatment_only())
+    }
+
+    fn has_treatment_only(&self) -> bool {
+        self.list.files.iter().any(|file| file.may_open && file.is_for_treatment_only())
+    }
+
     fn can_compare(&self) -> bool {
         self.list.files.iter().filter(|file| file.may_open).count() > 1
     }
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
+    // The date stays empty, so that each photograph keeps its own.
+    visit.call.fields.suggest("data", "");
     files::suggest_upload(&mut visit)?;
     files::or_closed_chart(&visit, page(&visit).await)
 }
@@ -90,7 +100,8 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
 
 async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     let (fields, photos) = (&visit.call.fields, sent.of("arquivo"));
-    let (patient_id, taken_ms): (Id, _) = (fields.parsed("paciente")?, files::typed_date(visit)?);
+    let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
+    let typed_ms = fields.has("data").then(|| files::typed_date(visit)).transpose()?;
     let (kind, _) =
         KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
     if photos.is_empty() {
@@ -101,7 +112,7 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
         None if fields.has("assinado") => {
             let mut purposes = consents::ticked(fields);
             purposes.insert(Purpose::ClinicalImages);
-            consents::grant(visit, purposes, visit.zone.day(fields.parsed("agora")?), None).await?
+            consents::grant(visit, purposes, visit.zone.day(opened_ms), None).await?
         }
         None => {
             let what = "Não há termo válido para fotos deste paciente.";
@@ -113,6 +124,10 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     };
     consents::attach(visit, consent_id, &sent.of("termo")).await?;
     for photo in &photos {
+        let taken_ms = match typed_ms {
+            Some(typed_ms) => typed_ms,
+            None => photo.taken_ms(visit).await?.unwrap_or(opened_ms),
+        };
         let image_id = photo.id(visit, &format!("{kind} {taken_ms} {consent_id}")).await?;
         let image = NewImage {
             upload_id: upload_id(image_id),

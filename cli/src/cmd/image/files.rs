@@ -2,6 +2,7 @@
 
 use crate::failure::Failure;
 use plantao_client::images::{HEAD_BYTES, guess};
+use plantao_client::import::intake::{self, Moment, Who};
 use plantao_proto::public::v1::MediaType;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -18,36 +19,54 @@ const DEPTH_MAX: usize = 32;
 pub(super) struct Found {
     pub(super) path: PathBuf,
     pub(super) bytes: u64,
-    pub(super) taken_ms: i64,
+    pub(super) modified_ms: i64,
+    /// When the camera or the device made it.
+    pub(super) made: Option<Moment>,
+    /// Whom its DICOM header names.
+    pub(super) header: Option<Who>,
     pub(super) media_type: MediaType,
+    /// The command names a directory above it, and not the file itself.
+    pub(super) is_in_folder: bool,
 }
 
-/// The files, in order, and those of directories that are no images. A file that is named and is none stays in: the
-/// refusal tells.
-pub(super) fn find(paths: &[PathBuf], taken_ms: Option<i64>) -> Result<(Vec<Found>, Vec<PathBuf>), Failure> {
-    let (mut found, mut skipped) = (Vec::new(), Vec::new());
+/// What the paths of a command lead to.
+#[derive(Default, Debug)]
+pub(super) struct Selection {
+    /// In order. A file that is named stays in even if it is no image, so that its refusal gives the reason.
+    pub(super) files: Vec<Found>,
+    /// Files of directories that are no images.
+    pub(super) skipped: Vec<PathBuf>,
+    /// The indexes of CDs. They are DICOM files, but list exams instead of holding one.
+    pub(super) indexes: Vec<PathBuf>,
+}
+
+pub(super) fn find(paths: &[PathBuf]) -> Result<Selection, Failure> {
+    let mut selection = Selection::default();
     for path in paths {
-        let metadata = fs::metadata(path).map_err(fail(path))?;
-        if metadata.is_dir() {
-            walk(path, 0, taken_ms, &mut found, &mut skipped)?;
+        if fs::metadata(path).map_err(fail(path))?.is_dir() {
+            walk(path, 0, &mut selection)?;
+        } else if is_index(path) {
+            selection.indexes.push(path.clone());
         } else {
-            found.push(look(path, taken_ms)?);
+            selection.files.push(look(path)?);
         }
     }
-    Ok((found, skipped))
+    if selection.files.is_empty() && !selection.indexes.is_empty() {
+        let why = "DICOMDIR is only the index of a CD, so name its folder".to_owned();
+        return Err(Failure::BadValue { field: "FILE", why });
+    }
+    Ok(selection)
 }
 
 fn fail(path: &Path) -> impl FnOnce(io::Error) -> Failure {
     move |source| Failure::ReadFile { path: path.to_owned(), source }
 }
 
-fn walk(
-    directory: &Path,
-    depth: usize,
-    taken_ms: Option<i64>,
-    found: &mut Vec<Found>,
-    skipped: &mut Vec<PathBuf>,
-) -> Result<(), Failure> {
+fn is_index(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.eq_ignore_ascii_case("DICOMDIR"))
+}
+
+fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(), Failure> {
     let too_much = |what: String| Failure::ReadFile { path: directory.to_owned(), source: io::Error::other(what) };
     if depth > DEPTH_MAX {
         return Err(too_much(format!("more than {DEPTH_MAX} directories within each other")));
@@ -61,20 +80,23 @@ fn walk(
         let hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
         let metadata = fs::symlink_metadata(&path).map_err(fail(&path))?;
         if metadata.is_dir() && !hidden {
-            walk(&path, depth + 1, taken_ms, found, skipped)?;
+            walk(&path, depth + 1, selection)?;
         } else if metadata.is_file() && !hidden {
-            if found.len() + skipped.len() >= FILES_MAX {
+            if selection.files.len() + selection.skipped.len() >= FILES_MAX {
                 return Err(too_much(format!("more than {FILES_MAX} files")));
             }
-            let file = look(&path, taken_ms)?;
-            if file.media_type == MediaType::Unspecified { skipped.push(path) } else { found.push(file) }
+            match look(&path)? {
+                _ if is_index(&path) => selection.indexes.push(path),
+                Found { media_type: MediaType::Unspecified, .. } => selection.skipped.push(path),
+                file => selection.files.push(Found { is_in_folder: true, ..file }),
+            }
         }
         // Links lead to what was not named, or to what is there anyway.
     }
     Ok(())
 }
 
-fn look(path: &Path, taken_ms: Option<i64>) -> Result<Found, Failure> {
+fn look(path: &Path) -> Result<Found, Failure> {
     let metadata = fs::metadata(path).map_err(fail(path))?;
     if !metadata.is_file() {
         // A pipe has no size, and cannot be read again after a cut.
@@ -83,13 +105,24 @@ fn look(path: &Path, taken_ms: Option<i64>) -> Result<Found, Failure> {
     let mut head = Vec::new();
     let reading = File::open(path).and_then(|file| file.take(HEAD_BYTES as u64).read_to_end(&mut head));
     reading.map_err(fail(path))?;
-    let changed = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
-    let changed_ms = changed.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
+    let media_type = guess(&head).unwrap_or(MediaType::Unspecified);
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let content = match media_type {
+        MediaType::Unspecified => None,
+        // The upload reports a damaged file.
+        _ => intake::examine(&name, File::open(path).map_err(fail(path))?).ok(),
+    };
+    let (made, header) = content.map(|content| (content.taken, content.patient)).unwrap_or_default();
+    let modified = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    let modified_ms = modified.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
     Ok(Found {
         path: path.to_owned(),
         bytes: metadata.len(),
-        taken_ms: taken_ms.unwrap_or(changed_ms),
-        media_type: guess(&head).unwrap_or(MediaType::Unspecified),
+        modified_ms,
+        made,
+        header,
+        media_type,
+        is_in_folder: false,
     })
 }
 
@@ -109,15 +142,17 @@ mod tests {
         }
         fs::write(at("b/notes.txt"), b"text").unwrap();
         std::os::unix::fs::symlink(at("a.jpg"), at("link.jpg")).unwrap();
-        let (found, skipped) = find(&[home.path().to_owned()], Some(5)).unwrap();
+        fs::write(at("b/DICOMDIR"), [[0; 128].as_slice(), b"DICM"].concat()).unwrap();
+        let Selection { files: found, skipped, indexes } = find(&[home.path().to_owned()]).unwrap();
+        assert_eq!(indexes, [at("b/DICOMDIR")]);
         let paths: Vec<_> = found.iter().map(|file| file.path.clone()).collect();
         assert_eq!(paths, [at("a.jpg"), at("b/2.jpg"), at("b/c/3")]);
-        assert!(found.iter().all(|file| file.taken_ms == 5 && file.bytes == 4 && file.media_type == MediaType::Jpeg));
+        assert!(found.iter().all(|file| file.is_in_folder && file.bytes == 4 && file.media_type == MediaType::Jpeg));
         assert_eq!(skipped, [at("b/notes.txt")]);
         // Named, it is not passed over; a link that is named is followed.
-        let (found, skipped) = find(&[at("b/notes.txt"), at("link.jpg")], None).unwrap();
+        let Selection { files: found, skipped, .. } = find(&[at("b/notes.txt"), at("link.jpg")]).unwrap();
         assert_eq!((found.len(), skipped.len(), found[0].media_type), (2, 0, MediaType::Unspecified));
-        assert!(found[1].taken_ms > 1_600_000_000_000);
-        assert!(find(&[at("none")], None).is_err());
+        assert!(found[1].modified_ms > 1_600_000_000_000);
+        assert!(find(&[at("none")]).is_err() && find(&indexes).is_err());
     }
 }

@@ -1,41 +1,116 @@
-//! Ids for files that are equal in time and size, as the slices of one DICOM series are.
+//! The id and the date under which each file is stored.
 //!
-//! Such files differ only by a counter in their id. A file takes the id of the stored image with its content, so a repeated command
-//! stores nothing twice. Otherwise it takes the first free id.
+//! An id derives from the date and the size. Files that are equal in both, as the slices of one DICOM series are, differ only by
+//! a counter. A file takes the id of the stored image with its content, so a repeated command stores nothing twice. Otherwise it
+//! takes the first free id.
+//!
+//! Earlier versions dated every image by its file. An image that is stored under that date keeps it.
 
 use super::files::Found;
 use crate::cluster::ClusterCalls;
 use crate::failure::Failure;
+use crate::when::Zone;
 use plantao_client::Id;
 use plantao_client::images::{FileSource, ImageSource, digest, image_id};
+use plantao_client::import::intake::Moment;
+use plantao_proto::public::v1::Image;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// An image and its SHA-256.
 type Stored = (Id, Vec<u8>);
 
-pub(super) async fn ids(calls: &ClusterCalls, patient: Id, kind: &str, files: &[Found]) -> Result<Vec<Id>, Failure> {
-    let (_, stored) = calls.images(patient, false).await?;
-    let mut taken: BTreeSet<Id> = stored.iter().filter_map(|image| Id::from_wire(&image.id).ok()).collect();
-    // An interrupted command leaves gaps in the count.
-    let count = u32::try_from(stored.len() + files.len()).unwrap_or(u32::MAX);
-    let mut series: BTreeMap<(i64, u64), Vec<Stored>> = BTreeMap::new();
-    let mut ids = Vec::new();
-    for file in files {
-        let mut candidates = (0..=count).map(|nth| image_id(patient, kind, file.taken_ms, file.bytes, nth));
-        let is_new = !series.contains_key(&(file.taken_ms, file.bytes));
-        let unmatched = series.entry((file.taken_ms, file.bytes)).or_default();
-        if is_new && stored.iter().any(|image| image.taken_ms == file.taken_ms) {
-            for id in candidates.clone().filter(|id| taken.contains(id)) {
-                unmatched.push((id, calls.image(id).await?.1.sha256.to_vec()));
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Placed {
+    pub(super) id: Id,
+    pub(super) taken_ms: i64,
+}
+
+/// The images of one patient and one kind.
+pub(super) struct Series<'a> {
+    calls: &'a ClusterCalls,
+    patient: Id,
+    kind: &'a str,
+    stored: Vec<Image>,
+    /// Ids of stored images, and of the files of this command.
+    used: BTreeSet<Id>,
+    /// By date and size: the stored images that no file has matched yet.
+    unmatched: BTreeMap<(i64, u64), Vec<Stored>>,
+    /// An interrupted command leaves gaps in the count, but never goes past this.
+    count_max: u32,
+}
+
+/// The date of a new image, and the date under which an earlier command may have stored it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Dates {
+    new_ms: i64,
+    earlier_ms: i64,
+}
+
+impl Dates {
+    /// `given` overrules the camera, whose clock shows the time of `zone`.
+    pub(super) fn of(file: &Found, given: Option<i64>, zone: &Zone) -> Self {
+        let made_ms = file.made.and_then(|made| match made {
+            Moment::Instant(ms) => Some(ms),
+            Moment::Local(shown) => zone.instant(shown),
+        });
+        Self { new_ms: given.or(made_ms).unwrap_or(file.modified_ms), earlier_ms: given.unwrap_or(file.modified_ms) }
+    }
+}
+
+impl<'a> Series<'a> {
+    pub(super) async fn read(
+        calls: &'a ClusterCalls,
+        patient: Id,
+        kind: &'a str,
+        files: usize,
+    ) -> Result<Self, Failure> {
+        let (_, stored) = calls.images(patient, false).await?;
+        let used = stored.iter().filter_map(|image| Id::from_wire(&image.id).ok()).collect();
+        let count_max = u32::try_from(stored.len() + files).unwrap_or(u32::MAX);
+        Ok(Self { calls, patient, kind, stored, used, unmatched: BTreeMap::new(), count_max })
+    }
+
+    /// For a file whose id the command gives.
+    pub(super) fn place_as(&self, id: Id, dates: Dates) -> Placed {
+        let is_earlier = self.stored.iter().any(|image| image.id == id.to_wire() && image.taken_ms == dates.earlier_ms);
+        Placed { id, taken_ms: if is_earlier { dates.earlier_ms } else { dates.new_ms } }
+    }
+
+    pub(super) async fn place(&mut self, file: &Found, dates: Dates) -> Result<Placed, Failure> {
+        for taken_ms in BTreeSet::from([dates.earlier_ms, dates.new_ms]) {
+            if let Some(id) = self.take_match(file, taken_ms).await? {
+                return Ok(Placed { id, taken_ms });
             }
         }
-        let own = if unmatched.is_empty() { None } else { sha256(file).await };
-        let same = unmatched.iter().position(|(_, sha256)| own.is_some_and(|own| *sha256 == own));
-        let id = same.map(|at| unmatched.remove(at).0).or_else(|| candidates.find(|id| taken.insert(*id)));
-        ids.push(id.expect("there are more candidates than images and files"));
+        let free = self.candidates(dates.new_ms, file.bytes).find(|id| !self.used.contains(id));
+        let id = free.expect("there are more candidates than images and files");
+        self.used.insert(id);
+        Ok(Placed { id, taken_ms: dates.new_ms })
     }
-    Ok(ids)
+
+    /// The stored image of this date that has the file's content.
+    async fn take_match(&mut self, file: &Found, taken_ms: i64) -> Result<Option<Id>, Failure> {
+        let key = (taken_ms, file.bytes);
+        if !self.unmatched.contains_key(&key) {
+            let mut found = Vec::new();
+            if self.stored.iter().any(|image| (image.taken_ms, image.bytes) == key) {
+                let ids: Vec<Id> = self.candidates(taken_ms, file.bytes).filter(|id| self.used.contains(id)).collect();
+                for id in ids {
+                    found.push((id, self.calls.image(id).await?.1.sha256.to_vec()));
+                }
+            }
+            self.unmatched.insert(key, found);
+        }
+        let Some(unmatched) = self.unmatched.get_mut(&key).filter(|images| !images.is_empty()) else { return Ok(None) };
+        let own = sha256(file).await;
+        let same = unmatched.iter().position(|(_, sha256)| own.is_some_and(|own| *sha256 == own));
+        Ok(same.map(|at| unmatched.remove(at).0))
+    }
+
+    fn candidates(&self, taken_ms: i64, bytes: u64) -> impl Iterator<Item = Id> {
+        (0..=self.count_max).map(move |nth| image_id(self.patient, self.kind, taken_ms, bytes, nth))
+    }
 }
 
 /// The upload reports a file that cannot be read.

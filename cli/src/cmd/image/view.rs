@@ -10,10 +10,10 @@ use crate::when::{self, Zone};
 use plantao_client::id::Id;
 use plantao_client::images::{PutError, is_new, name, provisional_request_id};
 use plantao_proto::public::v1::{
-    AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, VerifyImageResponse,
+    AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, MediaType, VerifyImageResponse,
 };
 use plantao_text::outbox::OutboxWord;
-use plantao_text::{Lang, Say, Word, audit, size};
+use plantao_text::{Lang, Say, Word, audit, images as say, size};
 use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -79,6 +79,27 @@ pub(in crate::cmd) fn waiting_request(committed: &ImageCommitted) -> Option<Id> 
     Id::from_wire(&image.id).ok().map(provisional_request_id)
 }
 
+/// An import stored it without a consent.
+pub(super) fn is_for_treatment_only(image: &Image) -> bool {
+    image.consent_id.is_empty() && image.media_type() != MediaType::Document
+}
+
+/// Adds the restriction below a table that has such an image.
+fn with_restriction<'a>(mut table: Table, lang: Lang, mut images: impl Iterator<Item = &'a Image>) -> Table {
+    if images.any(is_for_treatment_only) {
+        table.footer.push(say::treatment_only(lang));
+    }
+    table
+}
+
+fn kind(image: &Image, lang: Lang) -> Cell {
+    let kind = audit::told(lang, &image.kind);
+    if is_for_treatment_only(image) {
+        return Cell { text: format!("{kind} · {}", say::without_consent(lang)), tone: Tone::Warn };
+    }
+    kind.into()
+}
+
 fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     if image.provisional {
         return Cell { text: OutboxWord::OnlyHere.say(lang).to_owned(), tone: Tone::Warn };
@@ -142,6 +163,7 @@ fn value(image: &Image, now_ms: i64) -> Value {
         "awaits_off_site_ms": waited_ms,
         "off_site_late": waited_ms.is_some_and(|waited_ms| waited_ms >= OFF_SITE_MS_MAX),
         "sha256": text_or_null(&ids::hex(&image.sha256)),
+        "treatment_only": is_for_treatment_only(image),
     })
 }
 
@@ -149,7 +171,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, imag
     let rows = images.iter().map(|image| {
         vec![
             zone.minute(image.taken_ms, lang).into(),
-            audit::told(lang, &image.kind).into(),
+            kind(image, lang),
             name(image.media_type()).into(),
             size(lang, image.bytes).into(),
             status(image, now_ms, lang),
@@ -159,24 +181,22 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, imag
             ids::text(&image.id).into(),
         ]
     });
+    let columns = vec![
+        Column::of(Word::Taken),
+        Column::of(Word::Kind),
+        Column::of(Word::MediaType),
+        Column::number(Word::Size),
+        Column::of(Word::State),
+        Column::number(Word::Copies),
+        Column::number(Word::Sites).wide(),
+        Column::of(Word::Visit).wide(),
+        Column::of(Word::Id),
+    ];
     Report {
         kind: "image_list",
         head: list_head(at),
         items: Items::Many("images", images.iter().map(|image| value(image, now_ms)).collect()),
-        table: Table::new(
-            vec![
-                Column::of(Word::Taken),
-                Column::of(Word::Kind),
-                Column::of(Word::MediaType),
-                Column::number(Word::Size),
-                Column::of(Word::State),
-                Column::number(Word::Copies),
-                Column::number(Word::Sites).wide(),
-                Column::of(Word::Visit).wide(),
-                Column::of(Word::Id),
-            ],
-            rows.collect(),
-        ),
+        table: with_restriction(Table::new(columns, rows.collect()), lang, images.iter()),
     }
 }
 
@@ -192,11 +212,12 @@ pub(super) fn show(shown: &Shown<'_>, at: Option<&AsOf>, image: &Image, names: &
     let mut item = value(image, now_ms);
     item["name"] = text_or_null(&image.name);
     item["remarks"] = text_or_null(&image.remarks);
+    let consent = if is_for_treatment_only(image) { say::without_consent(lang) } else { ids::text(&image.consent_id) };
     let mut fields: Vec<(Word, Cell)> = vec![
         (Word::Id, ids::text(&image.id).into()),
         (Word::Patient, names.of(&image.patient_id).into()),
         (Word::Unit, names.of(&image.unit_id).into()),
-        (Word::Consent, ids::text(&image.consent_id).into()),
+        (Word::Consent, consent.into()),
         (Word::Visit, ids::text(&image.visit_id).into()),
         (Word::Kind, audit::told(lang, &image.kind).into()),
         (Word::MediaType, name(image.media_type()).into()),
@@ -212,7 +233,8 @@ pub(super) fn show(shown: &Shown<'_>, at: Option<&AsOf>, image: &Image, names: &
         (Word::Remarks, image.remarks.as_str().into()),
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
-    Report { kind: "image", head: list_head(at), items: Items::One("image", item), table: Table::pairs(lang, fields) }
+    let table = with_restriction(Table::pairs(lang, fields), lang, std::iter::once(image));
+    Report { kind: "image", head: list_head(at), items: Items::One("image", item), table }
 }
 
 pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> Report {
@@ -322,16 +344,16 @@ pub(super) fn got(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Report {
             "bytes": header.length,
             "offset": header.offset,
             "sha256": text_or_null(&header.image.as_ref().map(|image| ids::hex(&image.sha256)).unwrap_or_default()),
+            "treatment_only": header.image.as_ref().is_some_and(is_for_treatment_only),
         })
     });
+    let columns = vec![Column::of(Word::File), Column::number(Word::Size), Column::of(Word::Id)];
+    let images = files.iter().filter_map(|(_, _, header)| header.image.as_ref());
     Report {
         kind: "image_get",
         head: Map::new(),
         items: Items::Many("files", items.collect()),
-        table: Table::new(
-            vec![Column::of(Word::File), Column::number(Word::Size), Column::of(Word::Id)],
-            rows.collect(),
-        ),
+        table: with_restriction(Table::new(columns, rows.collect()), lang, images),
     }
 }
 

@@ -1,0 +1,18 @@
+//! Reads the date that a camera or a device wrote into an uploaded file.
+
+use plantao_client::images::ImageSource;
+use plantao_client::import::intake::{self, Moment};
+use rustix::fs::{MemfdFlags, memfd_create};
+use std::fs::File;
+use std::io::Write as _;
+
+/// Cameras and devices write their dates before the pixels.
+const HEAD_BYTES_MAX: u64 = 2 << 20;
+
+/// The reader wants a file. This one exists only in memory, because plaintext must not reach the disk. Blocks the thread.
+pub(super) fn date(source: &dyn ImageSource) -> Option<Moment> {
+    let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
+    let mut file = File::from(memfd_create("photograph", MemfdFlags::CLOEXEC).ok()?);
+    file.write_all(&head).ok()?;
+    intake::examine("photograph", file).ok()?.taken
+}
