@@ -102,6 +102,13 @@ groups:
         annotations:
           summary: "Pending items have waited for a person for four hours."
           runbook: plantao explain PlantaoPendingOpen
+      - alert: PlantaoSourceLate
+        expr: max by (network) (plantao_sources_late and plantao_raft_leader_known == 1) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A regular import is late, so the network lacks the newest changes of another program."
+          runbook: plantao explain PlantaoSourceLate
       - alert: PlantaoUnitSealed
         expr: plantao_keyring_unsealed{place!="off-site"} == 0
         for: 5m

@@ -55,6 +55,7 @@ pub static ALERTS: &[Alert] = alerts![
     "PlantaoRequestsFailing",
     "PlantaoRequestsSlow",
     "PlantaoRestarts",
+    "PlantaoSourceLate",
     "PlantaoTaskFailed",
     "PlantaoTimeAhead",
     "PlantaoUnitSealed",

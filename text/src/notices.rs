@@ -129,6 +129,22 @@ impl Trouble {
         }
     }
 
+    /// The source `name` has sent no new export in time. Nothing is lost: the network only knows less than the source.
+    #[must_use]
+    pub fn late_source(name: &str) -> Self {
+        Self {
+            title: format!("a importação periódica de {name} está atrasada"),
+            can_work: format!(
+                "Sim. Os dados já guardados continuam protegidos. Só falta no Plantão o que mudou em {name} desde a última \
+                 exportação."
+            ),
+            what_to_do: format!(
+                "Peça à TI para conferir a exportação de {name} e o agendamento da importação (PLT-2347):\n\
+                 plantao explain PlantaoSourceLate"
+            ),
+        }
+    }
+
     /// The node `name` has a majority again, and delivers nothing.
     #[must_use]
     pub fn outbox_stalled(name: &str) -> Self {

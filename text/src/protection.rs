@@ -29,6 +29,16 @@ pub struct Facts {
     pub certificates: Certificates,
     /// `None` in a network without people.
     pub people: Option<People>,
+    /// The other programs whose exports are imported regularly.
+    pub sources: Vec<Source>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Source {
+    pub name: String,
+    /// The age of its newest export.
+    pub ms_ago: i64,
+    pub is_late: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -187,7 +197,19 @@ impl Facts {
             ),
         ];
         let lines = lines.into_iter().chain(self.faulty_backups()).chain(self.hubs.iter().map(depends_on));
-        lines.chain(self.people.into_iter().flat_map(People::lines)).collect()
+        lines.chain(self.regular_imports()).chain(self.people.into_iter().flat_map(People::lines)).collect()
+    }
+
+    fn regular_imports(&self) -> Option<Line> {
+        let ages = self.sources.iter().map(|Source { name, ms_ago, is_late }| {
+            format!("{name}{}: dados de {} atrás.", if *is_late { " (atrasada)" } else { "" }, duration(*ms_ago))
+        });
+        let is_late = self.sources.iter().any(|source| source.is_late);
+        let advice = "Os dados já guardados não são afetados; falta só o que mudou no outro sistema. Peça à TI para ver a \
+                      causa: plantao import list";
+        let answer = if is_late { "Atrasada" } else { "Em dia" };
+        (!self.sources.is_empty())
+            .then(|| line("Importação periódica", answer, Vec::from_iter(ages).join(" "), is_late.then_some(advice)))
     }
 
     fn offline_backup(&self) -> Line {
@@ -263,6 +285,17 @@ mod tests {
         assert!(
             lines.iter().any(|line| line.advice.is_some() && line.detail == "s3://clinica: sem atualizar há 3 dias.")
         );
+    }
+
+    #[test]
+    fn a_punctual_source_does_not_hide_a_late_one() {
+        let source = |name: &str, days, is_late| Source { name: name.to_owned(), ms_ago: days * DAY_MS, is_late };
+        let line = |sources| Facts { sources, ..Facts::default() }.regular_imports();
+        assert_eq!(line(Vec::new()), None);
+        assert!(line(vec![source("norte", 1, false)]).is_some_and(|line| line.advice.is_none()));
+        let both = line(vec![source("norte", 1, false), source("sul", 3, true)]).filter(|line| line.advice.is_some());
+        let detail = "norte: dados de 24 h atrás. sul (atrasada): dados de 3 dias atrás.";
+        assert_eq!(both.map(|line| line.detail).as_deref(), Some(detail));
     }
 
     #[test]

@@ -22,6 +22,7 @@ pub mod outages;
 pub mod pages;
 pub mod plugged_disk;
 pub mod protection;
+mod sources;
 pub mod survivor;
 pub mod tasks;
 pub mod telemetry;

@@ -2,8 +2,8 @@
 
 use crate::about::About;
 use crate::backups::Backup;
-use crate::links;
 use crate::plugged_disk::PluggedDisk;
+use crate::{links, sources};
 use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
 use plantao_domain::notices::stoppages;
@@ -80,6 +80,7 @@ impl Protection {
             drill: last_drill(view, now)?,
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             certificates: self.certificates(view, now)?,
+            sources: sources::regular(&self.requests)?,
         })
     }
 

@@ -1,8 +1,8 @@
 //! Alerts reach each recipient, cover the web pages, and tell of changes that could hide a take-over.
 
 use super::leader;
-use crate::first_day::OFFICE;
 use crate::first_day::site::{Running, Site, eventually};
+use crate::first_day::{OFFICE, program};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Writes `RECIPIENT SUBJECT` to `mails`. While the file `full` exists, it defers `ti` at once and `rh` after the data.
@@ -65,6 +65,25 @@ fn kill_page(site: &mut Site) {
     kill_process(Pid::from_raw(site.pages.pop().unwrap()).unwrap(), Signal::KILL).unwrap();
 }
 
+fn a_late_source_warns_until_it_comes_or_is_given_up(site: &Site) {
+    let import = format!("{} import", program(site, "noturno", "--role integration"));
+    site.run(
+        OFFICE,
+        "printf 'Nome;Nascimento\\nHelena Prado;04/03/1980\\n' >pacientes.csv; touch -d '2 hours ago' pacientes.csv",
+    );
+    for source in ["norte", "sul"] {
+        site.run(OFFICE, &format!("{import} --unit centro --source {source} --every 1h pacientes.csv"));
+    }
+    site.until(OFFICE, "plantao status --check", 4, "de sul está atrasada; os dados já guardados não são afetados");
+    expect(site, "] a importação periódica de norte", "dona rh ti");
+    expect(site, "] a importação periódica de sul", "dona rh ti");
+
+    site.run(OFFICE, &format!("touch pacientes.csv && {import} --unit centro --source norte --update pacientes.csv"));
+    site.run(OFFICE, &format!("{import} --source sul --every 0s"));
+    expect(site, "Resolvido: a importação periódica de norte", "dona rh ti");
+    expect(site, "Resolvido: a importação periódica de sul", "dona rh ti");
+}
+
 #[test]
 fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail() {
     let mut site = Site::new();
@@ -98,6 +117,8 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     expect(&site, "gerência foi redefinida", "dona rh ti");
     start_page(&mut site);
     expect(&site, "Resolvido: a página de jardins", "dona rh ti");
+
+    a_late_source_warns_until_it_comes_or_is_given_up(&site);
 
     // A page that runs, but that the nodes refuse.
     site.run(OFFICE, "plantao maintenance start --until 1h --reason teste --yes");

@@ -111,6 +111,14 @@ impl AdminServices {
         }
         super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
         super::outbox::warnings(&self.requests, &mut warn);
+        // Rows that cannot be read stop the node.
+        for name in crate::sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
+            warn(
+                2347,
+                format!("the regular import from {name} is late, and the stored data is not affected"),
+                "check the other software's export and the timer of the import: plantao import list",
+            );
+        }
         if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
             warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
         }

@@ -2,7 +2,7 @@
 
 use super::stalled::{DeliveryWatch, Waiting};
 use crate::pages::{PageState, Pages};
-use crate::{links, units};
+use crate::{links, sources, units};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::Warning;
@@ -83,6 +83,10 @@ pub(super) fn look(
     for (unit, _) in units::with_pending_items(&**requests.state())? {
         let topic = format!("network-pending-{:08x}", crc32fast::hash(unit.as_bytes()));
         sight.troubles.insert(topic, (Trouble::pending_items(&unit), Duration::ZERO));
+    }
+    for name in sources::late(requests)? {
+        let topic = format!("network-source-{:08x}", crc32fast::hash(name.as_bytes()));
+        sight.troubles.insert(topic, (Trouble::late_source(&name), Duration::ZERO));
     }
     let links = links::known(consensus, &status);
     let topology = links::topology(&status, &links);

@@ -3,7 +3,7 @@
 pub use plantao_node_data::metrics::*;
 
 use crate::tasks::Task;
-use crate::units;
+use crate::{sources, units};
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
@@ -116,6 +116,9 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
         gauge!(CERTIFICATE_RELOAD_FAILED).set(f64::from(u8::from(certificate.borrow().is_failing())));
         gauge!(UPTIME).set(started.elapsed().as_secs_f64());
         refresh_provisional_work(&requests);
+        if let Ok(late) = sources::late(&requests) {
+            gauge!(SOURCES_LATE).set(number(late.len() as u64));
+        }
     }
 }
 
