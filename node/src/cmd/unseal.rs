@@ -40,7 +40,15 @@ pub struct Unseal {
 pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
     let bytes = Zeroizing::new(read_bounded(path, PHRASE_BYTES_MAX)?);
     let text = text_file::decode(&bytes).context("the paper passphrase is no text")?;
-    RecoveryPhrase::parse(text.trim()).context("this is no paper passphrase")
+    parse_phrase(&text)
+}
+
+/// A passphrase as a person copies it: a phone or a word processor ends it with a full stop.
+///
+/// # Errors
+/// It is none.
+pub(super) fn parse_phrase(text: &str) -> anyhow::Result<RecoveryPhrase> {
+    RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context("this is no paper passphrase")
 }
 
 /// Runs it.

@@ -80,7 +80,7 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
 
     other.digests_agree().await;
     other.stop("sul").await;
-    let paper = format!("\u{feff}{}", std::fs::read_to_string(other.recovery()).unwrap());
+    let paper = format!("\u{feff}{}.\r\n", std::fs::read_to_string(other.recovery()).unwrap().trim());
     std::fs::write(clinic.path("notepad.txt"), paper.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())
         .unwrap();
     let config = other.node("sul").config().to_owned();

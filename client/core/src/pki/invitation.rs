@@ -87,13 +87,15 @@ impl FromStr for Invitation {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
+        // Phones and mail programs capitalise a line, wrap it, add invisible marks, and end it with a full stop.
+        let text: String = text.chars().filter(char::is_ascii_graphic).collect();
         let parse = || {
-            let (name, rest) = text.trim().split_once('@')?;
+            let (name, rest) = text.trim_end_matches('.').split_once('@')?;
             let (address, code) = rest.split_once('/')?;
             let bytes = BASE32_NOPAD.decode(code.to_ascii_uppercase().as_bytes()).ok()?;
             let (secret, rest) = bytes.split_first_chunk()?;
             let read = Self {
-                name: name.parse().ok()?,
+                name: name.to_ascii_lowercase().parse().ok()?,
                 address: address.strip_prefix(WAIT).unwrap_or(address).to_owned(),
                 is_called: address.starts_with(WAIT),
                 pin: *rest.first_chunk()?,
@@ -124,6 +126,8 @@ mod tests {
         let made = Invitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
         let text = made.to_string();
         assert_eq!(text.to_lowercase().parse::<Invitation>().unwrap().key().unwrap(), made.key().unwrap());
+        let wrapped = format!("\u{200e}J{}\r\n {}.", &text[1..40], &text[40..]);
+        assert!(wrapped.parse::<Invitation>().unwrap() == made);
         let called = Invitation { is_called: true, ..made.clone() };
         assert!(called.to_string().parse::<Invitation>().unwrap() == called && called != text.parse().unwrap());
         for at in (0..7).chain(text.len() - 56..text.len()) {

@@ -5,7 +5,7 @@ use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use crate::app::Platform;
 use crate::cmd::console::Console;
 use crate::cmd::join::make_directory;
-use crate::cmd::unseal::read_phrase;
+use crate::cmd::unseal::{parse_phrase, read_phrase};
 use crate::config::Config;
 use crate::config::address::is_loopback;
 use crate::crypto::recovery_phrase::RecoveryPhrase;
@@ -198,5 +198,5 @@ pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) ->
     }
     ensure!(std::io::stdin().is_terminal(), why);
     let typed = Zeroizing::new(rpassword::prompt_password(say::ask_paper(console.lang))?);
-    RecoveryPhrase::parse(typed.trim()).context("this is no paper passphrase")
+    parse_phrase(&typed)
 }
