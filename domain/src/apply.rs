@@ -215,7 +215,7 @@ fn ruling(view: &dyn View, at: ClusterTime, envelope: &Envelope, right: &Right) 
     } else if let Err(rejection) = command.check_limits() {
         Err(rejection.into())
     } else {
-        command.decide(&Case { view, at, actor, via, made_at: made_at(envelope, at) })
+        command.decide(&Case { view, at, actor, via, made_at: made_at(envelope, at), import: None })
     })
 }
 

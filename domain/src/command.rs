@@ -6,6 +6,7 @@
 
 mod areas;
 mod envelope;
+mod imported;
 mod provisional;
 
 use crate::id::*;
@@ -17,7 +18,7 @@ use crate::members::recovery::Recovery;
 use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
-use crate::{agenda, archive, certificates, directory, notices, patients, people, retirement};
+use crate::{agenda, archive, certificates, consents, directory, imports, notices, patients, people, retirement};
 use minicbor::{Decode, Encode};
 
 pub use self::envelope::Envelope;
@@ -692,4 +693,33 @@ pub enum Command {
     /// A node says whose provisional work it takes.
     #[n(98)]
     ServeUnit(#[n(0)] ServeUnit),
+    /// A command of an import, or of its undo.
+    #[n(100)]
+    Import {
+        /// Which import.
+        #[n(0)]
+        import: ImportId,
+        /// What the command is to it.
+        #[n(1)]
+        deed: imports::Deed,
+        /// It carries no further command.
+        #[n(2)]
+        #[cbor(decode_with = "provisional::decode_carried")]
+        command: Box<Command>,
+    },
+    /// An import begins or ends.
+    #[n(101)]
+    NoteImport(#[n(0)] imports::NoteImport),
+    /// A booking as a source has it.
+    #[n(102)]
+    PutAppointment(#[n(0)] agenda::PutAppointment),
+    /// A patient's photographs need a consent.
+    #[n(103)]
+    NoteObjection(#[n(0)] consents::NoteObjection),
+    /// The undo of an import begins.
+    #[n(104)]
+    BeginUndo(#[n(0)] imports::BeginUndo),
+    /// An undo takes a new patient out of use.
+    #[n(105)]
+    WithdrawPatient(#[n(0)] imports::WithdrawPatient),
 }

@@ -115,6 +115,8 @@ id! {
     UploadId,
     /// One restore of earlier states, in however many log entries.
     RestoreId,
+    /// One run of an importer, in however many log entries.
+    ImportId,
     /// A disk or a bucket that holds a copy of the archive.
     CopyId,
     /// One chunk directory of one node: 16 random bytes, made with the directory. A lost directory comes back as

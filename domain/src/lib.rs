@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! provisional, people, retirement, notices, certificates,
+//! imports, provisional, people, retirement, notices, certificates,
 //! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
@@ -35,6 +35,7 @@ pub mod digest;
 pub mod directory;
 pub mod id;
 pub mod images;
+pub mod imports;
 mod keys;
 pub mod lead;
 mod level;

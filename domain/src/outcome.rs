@@ -362,6 +362,18 @@ pub enum Rejection {
     #[n(102)]
     #[error("the pending item is closed, or has changed")]
     PendingChanged,
+    /// The undo of an import took the registration out of use.
+    #[n(110)]
+    #[error("the patient was withdrawn when their import was undone")]
+    PatientWithdrawn,
+    /// An import takes writes from its announcement until its undo begins.
+    #[n(111)]
+    #[error("the import was not announced, or is being undone")]
+    ImportClosed,
+    /// The object was retracted or undone, and imports write to its successor.
+    #[n(112)]
+    #[error("this id was retracted, or its import was undone")]
+    Superseded,
 }
 
 /// Kinds of objects, for messages.
@@ -395,6 +407,8 @@ pub enum What {
     Store,
     #[n(12)]
     Person,
+    #[n(13)]
+    Import,
 }
 
 impl std::fmt::Display for What {
@@ -413,6 +427,7 @@ impl std::fmt::Display for What {
             Self::Part => "the part of the manifest",
             Self::Store => "the chunk store",
             Self::Person => "the person",
+            Self::Import => "the import",
         })
     }
 }
@@ -456,6 +471,8 @@ pub enum Field {
     Medium,
     #[n(40)]
     Reason,
+    #[n(41)]
+    Source,
 }
 
 impl std::fmt::Display for Field {
@@ -478,6 +495,7 @@ impl std::fmt::Display for Field {
             Self::Visit => "the visit",
             Self::Medium => "the medium",
             Self::Reason => "the reason",
+            Self::Source => "the source or its interval",
         })
     }
 }
@@ -542,6 +560,9 @@ impl Rejection {
             Self::NeedsApproval => 1820,
             Self::Delivered => 1821,
             Self::PendingChanged => 1822,
+            Self::PatientWithdrawn => 1240,
+            Self::ImportClosed => 1830,
+            Self::Superseded => 1831,
         }
     }
 
@@ -601,6 +622,9 @@ impl Rejection {
             Self::NeedsApproval => "a manager or a clinician applies or discards it: `plantao pending`",
             Self::Delivered => "ask what became of it: `plantao outbox result`",
             Self::PendingChanged => "look at the list again: `plantao pending`",
+            Self::PatientWithdrawn => "search for the patient again, or register them anew",
+            Self::ImportClosed => "start the import again; `plantao import list` shows those that were undone",
+            Self::Superseded => "run the import again: it then writes under a new id",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {

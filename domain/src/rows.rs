@@ -7,8 +7,8 @@
 //! 10 to 1b  members, keys, lead, level      40 to 45  agenda                60, 61    answers
 //! 1c, 1d    archive                         1e, 1f    certificates          90 to 94  notices; a0 to a3  people
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
-//! 30 to 33  patients                        58 to 5a  consents              80 to 8f, b0, b1  images; 81, 82: members
-//! d0 to d4  provisional work
+//! 30 to 33  patients                        58 to 5c  consents              80 to 8f, b0, b1  images; 81, 82: members
+//! c0 to c4  imports                         d0 to d4  provisional work
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.
@@ -23,6 +23,7 @@ pub use crate::certificates::rows::*;
 pub use crate::consents::rows::*;
 pub use crate::directory::rows::*;
 pub use crate::images::rows::*;
+pub use crate::imports::rows::*;
 pub use crate::keys::rows::*;
 pub use crate::lead::rows::*;
 pub use crate::level::{level_key, level_row as level};
@@ -44,6 +45,7 @@ pub mod prefix {
     pub use crate::consents::rows::prefix::*;
     pub use crate::directory::rows::prefix::*;
     pub use crate::images::rows::prefix::*;
+    pub use crate::imports::rows::prefix::*;
     pub use crate::keys::rows::prefix::*;
     pub use crate::lead::rows::prefix::*;
     pub use crate::level::prefix::*;
@@ -66,6 +68,7 @@ pub fn is_put_once(key: &[u8]) -> bool {
             | prefix::RECORD_BY_PATIENT
             | prefix::CONSENT_VERSION
             | prefix::CONSENT_BY_PATIENT
+            | prefix::CONSENT_UNDONE
             | prefix::OUTCOME_EXPIRY
             | prefix::AUDIT
             | prefix::AUDIT_BY_PATIENT

@@ -7,7 +7,7 @@
 //!   └──────────┴──────────┴───────────────┴─► Rejection: nothing is written but the answer and the trail
 //! ```
 
-use crate::id::{NodeId, PatientId, UnitId};
+use crate::id::{ImportId, NodeId, PatientId, UnitId};
 use crate::level::{LEVEL_FIRST, Leveled};
 use crate::outcome::Rejection;
 use crate::terms::Actor;
@@ -103,6 +103,8 @@ pub(crate) struct Case<'a> {
     pub(crate) via: NodeId,
     /// When a unit that was cut off took the command; never after `at`.
     pub(crate) made_at: Option<ClusterTime>,
+    /// The import that carries the command, or whose undo does.
+    pub(crate) import: Option<ImportId>,
 }
 
 /// What a rule allows, and the rows that it writes.

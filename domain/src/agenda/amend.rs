@@ -13,7 +13,7 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// Eighty characters of four bytes, padded and sealed.
-const SERVICE_BYTES_MAX: usize = 1_024;
+pub(super) const SERVICE_BYTES_MAX: usize = 1_024;
 
 /// Gives a booking a new version that differs in one detail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

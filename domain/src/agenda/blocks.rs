@@ -11,7 +11,7 @@ use crate::outcome::{Field, Rejection, Resource};
 use crate::row::{key, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
-use crate::time::Interval;
+use crate::time::{ClusterTime, Interval};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -32,6 +32,13 @@ pub struct Block {
     /// Sealed under the unit's key.
     #[n(2)]
     pub reason: Sealed,
+}
+
+impl Block {
+    /// The next change of its row drops a block that ended a month ago.
+    pub(crate) const fn is_outdated(&self, now: ClusterTime) -> bool {
+        self.during.end.millis() <= now.millis() - KEPT_MS
+    }
 }
 
 /// Adds or removes a block.
@@ -66,8 +73,16 @@ pub(super) fn room_blocks_key(id: RoomId) -> Vec<u8> {
 
 /// The blocks that overlap `during`.
 pub fn blocks(view: &dyn View, resource: Resource, during: Interval) -> Result<Vec<Block>, ViewFault> {
-    let all: Vec<Block> = blocks_key(resource).map_or(Ok(None), |key| read(view, &key))?.unwrap_or_default();
+    let all = all_blocks(view, resource)?;
     Ok(all.into_iter().filter(|block| block.during.start < during.end && during.start < block.during.end).collect())
+}
+
+pub(crate) fn block(view: &dyn View, resource: Resource, id: AppointmentId) -> Result<Option<Block>, ViewFault> {
+    Ok(all_blocks(view, resource)?.into_iter().find(|block| block.id == id))
+}
+
+fn all_blocks(view: &dyn View, resource: Resource) -> Result<Vec<Block>, ViewFault> {
+    Ok(blocks_key(resource).map_or(Ok(None), |key| read(view, &key))?.unwrap_or_default())
 }
 
 impl BlockTime {
@@ -109,7 +124,7 @@ impl Rule for BlockTime {
         let key =
             self.unit(case.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
         let mut all: Vec<Block> = read(case.view, &key)?.unwrap_or_default();
-        all.retain(|block| block.id != self.block.id && block.during.end.millis() > case.at.millis() - KEPT_MS);
+        all.retain(|block| block.id != self.block.id && !block.is_outdated(case.at));
         if !self.remove {
             if self.keep_bookings != Some(true)
                 && let Some(holder) = first_overlap(case.view, self.resource, self.block.during, None)?

@@ -50,9 +50,7 @@ impl Rule for Book<'_> {
             return if same { Ok(Done::unchanged(row.version)) } else { Err(exists.into()) };
         }
         check_places(case.view, self.slot)?;
-        if patients::rows::patient(case.view, patient)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Patient }.into());
-        }
+        patients::check_active(case.view, patient)?;
         check_vacancy(case.view, self.slot, patient, self.overlap, None)?;
         let row = AppointmentRow {
             patient,

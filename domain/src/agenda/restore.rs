@@ -14,6 +14,7 @@ use crate::bounds::{contents, hold, ids, times};
 use crate::directory;
 use crate::id::{AppointmentId, RestoreId, UnitId};
 use crate::outcome::{Field, Rejection, What};
+use crate::patients;
 use crate::row::put;
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{AppointmentState, Sealed};
@@ -154,6 +155,7 @@ impl Rule for ReturnAppointments<'_> {
             };
             if Occupancy::of(row.state) == Occupancy::Held {
                 check_places(&after, &row.slot)?;
+                patients::check_active(case.view, row.patient)?;
                 if let Some((resource, holder)) = holders(&after, id, row.patient, &then)?.first().copied() {
                     return Err(Rejection::SlotTaken { resource, holder }.into());
                 }

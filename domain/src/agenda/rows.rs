@@ -474,6 +474,18 @@ pub(super) fn free(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> 
     Ok(changes)
 }
 
+/// Takes a cancelled booking out of the agendas of its unit, professional and room. Its patient's agenda keeps it, because the
+/// trail finds there who has seen the patient's name.
+pub(crate) fn unlist(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {
+    let mut changes = Changes::new();
+    if let Some(row) = appointment(view, id)? {
+        for of in agendas(&row).into_iter().filter(|of| !matches!(of, AgendaOf::Patient(_))) {
+            delete(&mut changes, agenda_key(of, Occupancy::Freed, row.slot.interval, id));
+        }
+    }
+    Ok(changes)
+}
+
 /// What changes when a booking takes a slot after it left its own ([`free`]). Its version is the caller's to add.
 pub(super) fn take(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();

@@ -4,7 +4,9 @@ use super::Command;
 use crate::outcome::Rejection;
 use crate::rule::{Case, Right, Rule, Ruling};
 use crate::view::{View, ViewFault};
-use crate::{agenda, audit, consents, directory, images, lead, members, patients, provisional, records, upgrade};
+use crate::{
+    agenda, audit, consents, directory, images, imports, lead, members, patients, provisional, records, upgrade,
+};
 
 impl Command {
     /// Hands the command to its area.
@@ -144,6 +146,17 @@ impl Command {
             Self::NoteDelivery(command) => ask(command),
             Self::ResolvePending(command) => ask(command),
             Self::ServeUnit(command) => ask(command),
+            Self::Import { import, deed, command } => ask(&imports::Imported {
+                import: *import,
+                deed: *deed,
+                rule: &**command,
+                targets: command.targets(*deed),
+            }),
+            Self::NoteImport(command) => ask(command),
+            Self::PutAppointment(command) => ask(command),
+            Self::NoteObjection(command) => ask(command),
+            Self::BeginUndo(command) => ask(command),
+            Self::WithdrawPatient(command) => ask(command),
         }
     }
 

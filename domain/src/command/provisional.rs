@@ -7,8 +7,8 @@ use crate::time::ClusterTime;
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder};
 
-/// The number of [`Command::Deliver`].
-const DELIVER: u32 = 95;
+/// The numbers of [`Command::Deliver`] and [`Command::Import`].
+const CARRIERS: [u32; 2] = [95, 100];
 
 impl Command {
     /// `None` for a command that always needs a majority.
@@ -33,10 +33,10 @@ impl Command {
         })
     }
 
-    /// The command that a delivery carries, or this one.
+    /// The command that a delivery or an import carries, or this one.
     pub fn carried_mut(&mut self) -> &mut Self {
         match self {
-            Self::Deliver { command, .. } => command,
+            Self::Deliver { command, .. } | Self::Import { command, .. } => command,
             other => other,
         }
     }
@@ -50,12 +50,12 @@ impl Command {
     }
 }
 
-/// Refuses a delivery inside a delivery, of which one entry could nest enough to overflow the stack.
+/// Refuses a carrier inside a carrier, of which one entry could nest enough to overflow the stack.
 pub(super) fn decode_carried<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
     let mut ahead = decoder.probe();
     ahead.array()?;
-    if ahead.u32()? == DELIVER {
-        return Err(Error::message("a delivery inside a delivery"));
+    if CARRIERS.contains(&ahead.u32()?) {
+        return Err(Error::message("a carried command carries another"));
     }
     Command::decode(decoder, context).map(Box::new)
 }

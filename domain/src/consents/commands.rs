@@ -69,9 +69,7 @@ impl Rule for GrantConsent<'_> {
         if directory::rows::unit(case.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: What::Unit }.into());
         }
-        if patients::rows::patient(case.view, patient)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Patient }.into());
-        }
+        patients::check_active(case.view, patient)?;
         let purposes = self.purposes.to_vec();
         let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
         let step = ConsentVersionRow { at: case.at, by: case.actor.id, revokes: false, content: self.content.clone() };

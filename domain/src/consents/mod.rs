@@ -1,6 +1,7 @@
 //! Consents: given once, taken back at most once, never undone; each step stays as it was written.
 
 mod commands;
+mod objection;
 mod rights;
 pub(crate) mod rows;
 
@@ -8,3 +9,4 @@ pub(crate) use commands::{GrantConsent, RevokeConsent};
 pub(crate) use rights::scope;
 
 pub use commands::{PURPOSES_MAX, covers};
+pub use objection::NoteObjection;

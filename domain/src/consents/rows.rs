@@ -4,9 +4,12 @@
 //! 58 consent[16]                      ConsentRow
 //! 59 consent[16] | version u32        ConsentVersionRow
 //! 5a patient[16] | consent[16]        mark
+//! 5b patient[16]                      ObjectionRow
+//! 5c consent[16]                      mark: the undo of an import revoked it
 //! ```
 
 use crate::id::{ActorId, ConsentId, PatientId, UnitId};
+use crate::patients::rows::same_person;
 use crate::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix_of, read};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
@@ -19,6 +22,8 @@ pub(crate) mod prefix {
     pub const CONSENT: u8 = 0x58;
     pub const CONSENT_VERSION: u8 = 0x59;
     pub const CONSENT_BY_PATIENT: u8 = 0x5a;
+    pub const OBJECTION: u8 = 0x5b;
+    pub const CONSENT_UNDONE: u8 = 0x5c;
 }
 
 /// What a consent covers.
@@ -130,4 +135,41 @@ pub fn consents_of_patient(
             Ok((id, row))
         })
         .collect()
+}
+
+pub(crate) fn undone_key(id: ConsentId) -> Vec<u8> {
+    key(prefix::CONSENT_UNDONE, &[id.as_bytes()])
+}
+
+/// Whether the undo of an import revoked this consent, and not the patient.
+pub(crate) fn is_undone(view: &dyn View, id: ConsentId) -> Result<bool, ViewFault> {
+    Ok(view.get(&undone_key(id))?.is_some())
+}
+
+/// That another program has a consent of the patient that is refused, withdrawn, limited or not understood.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ObjectionRow {
+    /// When it was noted.
+    #[n(0)]
+    pub at: ClusterTime,
+    /// By whom.
+    #[n(1)]
+    pub by: ActorId,
+    /// In which unit.
+    #[n(2)]
+    pub unit: UnitId,
+}
+
+pub(super) fn objection_key(patient: PatientId) -> Vec<u8> {
+    key(prefix::OBJECTION, &[patient.as_bytes()])
+}
+
+/// Whether an objection is noted for any registration of this person.
+pub fn has_objection(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    for id in same_person(view, patient)? {
+        if view.get(&objection_key(id))?.is_some() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }

@@ -1,5 +1,6 @@
 //! The commit: the one place where an image becomes visible.
 
+use super::consent::check_consent;
 use super::limits::{PARTS_MAX, RECEIPTS_MAX, SITES_MIN, check_content};
 use super::manifest::{ManifestPart, PART_CHUNKS_MAX, PART_OF_THUMBNAIL, part_count};
 use super::placement::Books;
@@ -8,7 +9,7 @@ use super::rights::upon_upload;
 use super::rows::{self, ImageRow, PartOf, PartRow, UploadRow, UploadState};
 use super::shelf::Shelf;
 use super::status;
-use super::upload::{check_consent, check_patient, put_part};
+use super::upload::{check_patient, put_part};
 use crate::bounds::hold;
 use crate::id::{ImageId, UploadId};
 use crate::outcome::{Field, Rejection, What};
@@ -64,7 +65,7 @@ impl Rule for CommitUpload<'_> {
     }
 }
 
-/// What is decided, in this order: the intent is open, its lease is not over, the consent still covers clinical images,
+/// What is decided, in this order: the intent is open, its lease is not over, the patient still allows the image,
 /// each part is there, and each has receipts of current stores on [`SITES_MIN`] sites.
 fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>) -> Ruling {
     let view = case.view;
@@ -75,7 +76,7 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
         return Err(Rejection::LeaseOver.into());
     }
     check_patient(view, row.patient)?;
-    check_consent(view, case.at, row.shelf(), row.consent.zip(row.patient))?;
+    check_consent(view, case.at, row.shelf(), (row.patient, row.consent))?;
 
     let mut changes = Changes::new();
     let mut books = Books::new(view);

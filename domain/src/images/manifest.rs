@@ -45,6 +45,12 @@ pub enum MediaType {
     /// A document: any bytes, which no node decodes. From level 5 on.
     #[n(5)]
     Document,
+    /// `image/tiff`. From level 5 on.
+    #[n(6)]
+    Tiff,
+    /// `image/bmp`. From level 5 on.
+    #[n(7)]
+    Bmp,
 }
 
 /// One chunk of a manifest.

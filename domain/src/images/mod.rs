@@ -15,6 +15,7 @@
 //! unlink them under that tombstone.
 
 mod commit;
+mod consent;
 mod gc;
 mod limits;
 mod manifest;
@@ -35,12 +36,13 @@ pub(crate) use receipts::PutReceipts;
 pub(crate) use rights::{document_scope, scope, unit_document_scope};
 pub(crate) use upload::{AbandonUpload, ExpireIntents, OpenUpload, PutManifestPart, RenewIntent};
 
+pub use consent::{needs_consent, read_block};
 pub use gc::{ChunkEpoch, gc_epoch, may_unlink};
 pub use limits::*;
 pub use manifest::*;
 pub use receipts::Receipt;
 pub use rights::{is_limited_to_terms, opens_term};
 pub use shelf::{KIND_OF_TERM, Shelf};
-pub use status::{Copies, Holder, Holders, ImageStatus, read_block};
+pub use status::{Copies, Holder, Holders, ImageStatus};
 pub use upload::NewImage;
 pub use withdrawal::{RESTORABLE_MS, Reinstate, Withdraw};

@@ -2,7 +2,7 @@
 //!
 //! | shelf | sealed with the key of | consent | taken out of use by |
 //! |---|---|---|---|
-//! | images | the patient | needed | withdrawal with a reason |
+//! | images | the patient | needed, except in an import | withdrawal with a reason |
 //! | documents | the patient | a signed term may name one | withdrawal with a reason |
 //! | unit's documents | the unit | none | removal, which can be undone for 30 days |
 

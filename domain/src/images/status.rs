@@ -1,18 +1,13 @@
-//! How safe an image is, computed from receipts of current stores, and whether it may be read. A receipt says that the
+//! How safe an image is, computed from receipts of current stores. A receipt says that the
 //! bytes were durable when it was given; whether they still are is for the scrub of each node to say.
 
 use super::limits::{COPIES_WANTED, SITES_MIN};
-use super::rows::{self, ImageRow, PartOf, PartRow, ReceiptRow};
-use super::shelf::Shelf;
-use crate::consents::rows::{Purpose, consent, consents_of_patient};
-use crate::id::PatientId;
+use super::rows::{self, PartOf, PartRow, ReceiptRow};
 use crate::id::{DiskId, NodeId, StoreIncarnation, UploadId};
+use crate::members;
 use crate::members::rows::StoreRow;
-use crate::outcome::Rejection;
 use crate::row::PAGE_ROWS_MAX;
-use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
-use crate::{consents, members};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A node with a chunk store that counts.
@@ -148,40 +143,4 @@ pub enum ImageStatus {
     Replicated,
     /// One of them off-site.
     Protected,
-}
-
-/// Whether a withdrawal or a revoked consent blocks reading a file at an instant, and with what answer. A consent that ran out blocks
-/// new images only: what was taken under it belongs to the record. A later consent of the same patient to clinical
-/// images lifts the block.
-pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
-    if image.withdrawal.is_some() {
-        return Ok(Some(Rejection::FileWithdrawn));
-    }
-    let (Shelf::Images, Some(linked), Some(patient)) = (image.shelf(), image.consent, image.patient) else {
-        return Ok(None);
-    };
-    let linked = consent(view, linked)?;
-    if linked.is_some_and(|row| row.revoked_at.is_none_or(|revoked| at < revoked)) {
-        return Ok(None);
-    }
-    for patient in crate::patients::rows::same_person(view, patient)? {
-        if allows_images(view, patient, at)? {
-            return Ok(None);
-        }
-    }
-    Ok(Some(Rejection::Revoked))
-}
-
-fn allows_images(view: &dyn View, patient: PatientId, at: ClusterTime) -> Result<bool, ViewFault> {
-    let mut after = None;
-    loop {
-        let page = consents_of_patient(view, patient, after, PAGE_ROWS_MAX)?;
-        if page.iter().any(|(_, row)| consents::covers(row, Purpose::ClinicalImages, at)) {
-            return Ok(true);
-        }
-        match page.last() {
-            Some((last, _)) if page.len() == PAGE_ROWS_MAX => after = Some(*last),
-            _ => return Ok(false),
-        }
-    }
 }

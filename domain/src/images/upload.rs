@@ -1,5 +1,6 @@
 //! The life of an upload until it is committed: intent, lease, parts of the manifest, and its end without an image.
 
+use super::consent::check_consent;
 use super::limits::{EXPIRED_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_content, check_lease, check_placement};
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, fits, part_digest};
 use super::placement;
@@ -7,7 +8,6 @@ use super::rights::{upon, upon_upload};
 use super::rows::{self, ChunkRow, ImagesHead, PartOf, PartRow, UploadRow, UploadState};
 use super::shelf::Shelf;
 use crate::bounds::{hold, ids, is_kind, times};
-use crate::consents::rows::{Purpose, consent};
 use crate::id::*;
 use crate::level::{LEVEL_FIRST, LEVEL_HISTORIES};
 use crate::outcome::{Field, Rejection, What};
@@ -18,7 +18,7 @@ use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
-use crate::{agenda, consents, directory, patients};
+use crate::{agenda, directory, patients};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -37,7 +37,8 @@ pub struct NewImage {
     /// At which visit, one of the same patient.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// The consent that covers clinical images of this patient. Of documents, only a signed term may name one.
+    /// The consent that covers clinical images of this patient. Only an import may leave it out. Of documents, only a
+    /// signed term may name one.
     #[n(4)]
     pub consent: Option<ConsentId>,
     /// What kind of image, e.g. `before`: letters and digits, 1 to 64.
@@ -59,11 +60,16 @@ pub struct NewImage {
 }
 
 impl NewImage {
+    /// Whether it is an image that names no consent.
+    pub const fn lacks_consent(&self) -> bool {
+        matches!(self.shelf(), Shelf::Images) && self.consent.is_none()
+    }
+
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.image.is_nil()])?;
         hold(is_kind(&self.kind), Field::Kind)?;
         match self.shelf() {
-            Shelf::Images => hold(self.patient.is_some() && self.consent.is_some(), Field::Id)?,
+            Shelf::Images => hold(self.patient.is_some(), Field::Id)?,
             Shelf::Documents | Shelf::UnitDocuments => hold(self.consent.is_none() || self.is_term(), Field::Kind)?,
         }
         hold(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
@@ -107,7 +113,11 @@ impl Rule for OpenUpload<'_> {
     }
 
     fn level(&self) -> u32 {
-        if self.image.shelf() == Shelf::Images { LEVEL_FIRST } else { LEVEL_HISTORIES }
+        match self.image.media_type {
+            _ if self.image.lacks_consent() => LEVEL_HISTORIES,
+            MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
+            MediaType::Document | MediaType::Tiff | MediaType::Bmp => LEVEL_HISTORIES,
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -120,6 +130,7 @@ impl Rule for OpenUpload<'_> {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (id, new) = (*self.upload, self.image);
         let view = case.view;
+        hold(!new.lacks_consent() || case.import.is_some(), Field::Id)?;
         if let Some(row) = rows::upload(view, id)? {
             return match (is_same(&row, new), row.state) {
                 (false, _) => Err(Rejection::Exists { what: What::Upload }.into()),
@@ -299,38 +310,11 @@ pub(super) fn check_new(view: &dyn View, at: ClusterTime, new: &NewImage) -> Res
             return Err(Rejection::Invalid { field: Field::Visit }.into());
         }
     }
-    check_consent(view, at, new.shelf(), new.consent.zip(new.patient))
+    check_consent(view, at, new.shelf(), (new.patient, new.consent))
 }
 
 pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), Stop> {
-    match patient {
-        Some(id) if patients::rows::patient(view, id)?.is_none() => {
-            Err(Rejection::Unknown { what: What::Patient }.into())
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Refuses another patient's consent and, for an image, one that does not cover clinical images now.
-pub(super) fn check_consent(
-    view: &dyn View,
-    at: ClusterTime,
-    shelf: Shelf,
-    named: Option<(ConsentId, PatientId)>,
-) -> Result<(), Stop> {
-    let Some((id, patient)) = named else { return Ok(()) };
-    let row = consent(view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
-    if !patients::rows::same_person(view, patient)?.contains(&row.patient) {
-        return Err(Rejection::NotCovered.into());
-    }
-    if shelf != Shelf::Images {
-        // A term proves what was signed, also after the consent has ended.
-        return Ok(());
-    }
-    if row.revoked_at.is_some() {
-        return Err(Rejection::Revoked.into());
-    }
-    if consents::covers(&row, Purpose::ClinicalImages, at) { Ok(()) } else { Err(Rejection::NotCovered.into()) }
+    patient.map_or(Ok(()), |id| patients::check_active(view, id).map(drop))
 }
 
 /// An upload that takes parts and ends in a commit or without one.

@@ -5,8 +5,9 @@ use super::rights::{document_scope, scope, unit_document_scope};
 use super::rows::{self, ImageRow};
 use super::shelf::Shelf;
 use super::upload::{NewImage, check_new};
+use crate::bounds::hold;
 use crate::id::{ActorId, ImageId, UploadId};
-use crate::outcome::Rejection;
+use crate::outcome::{Field, Rejection};
 use crate::row::put;
 use crate::rule::Stop;
 use crate::terms::{Actor, Sealed};
@@ -28,7 +29,9 @@ impl NewImage {
         if !reach.covers(actor, Some(self.unit)) {
             return Ok(Some(Rejection::Denied));
         }
-        match self.check_limits().map_err(Stop::from).and_then(|()| check_new(view, at, self)) {
+        // No import writes to an outbox.
+        let limits = hold(!self.lacks_consent(), Field::Id).and_then(|()| self.check_limits());
+        match limits.map_err(Stop::from).and_then(|()| check_new(view, at, self)) {
             Ok(()) => Ok(None),
             Err(Stop::Rejected(rejection)) => Ok(Some(rejection)),
             Err(Stop::Fault(fault)) => Err(fault),

@@ -4,6 +4,7 @@ use super::limits::check_content;
 use super::rights::upon_image;
 use super::rows::{self, ImageRow, Withdrawal};
 use super::shelf::Shelf;
+use super::upload::check_patient;
 use crate::id::ImageId;
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Rejection, What};
@@ -95,6 +96,7 @@ impl Rule for Reinstate {
         if row.withdrawal.is_none() {
             return Ok(Done::unchanged(1));
         }
+        check_patient(case.view, row.patient)?;
         if row.restorable_until().is_some_and(|until| case.at >= until) {
             return Err(Rejection::RemovedForGood.into());
         }

@@ -43,6 +43,9 @@ impl Rule for RegisterPatient<'_> {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (id, unit) = (*self.patient, *self.unit);
         if let Some(row) = rows::patient(case.view, id)? {
+            if row.withdrawn_at.is_some() {
+                return Err(Rejection::PatientWithdrawn.into());
+            }
             let first = rows::patient_version(case.view, id, 1)?;
             let same = row.unit == unit && first.is_some_and(|first| first.tokens == self.tokens);
             let exists = Rejection::Exists { what: What::Patient };
@@ -53,7 +56,7 @@ impl Rule for RegisterPatient<'_> {
         }
         keys::check_wrapped(case.view, self.key)?;
         check_unique(case.view, id, self.tokens)?;
-        let row = PatientRow { unit, version: 1, registered_at: case.at };
+        let row = PatientRow { unit, version: 1, registered_at: case.at, withdrawn_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_key(id), &row);
         put(&mut changes, rows::patient_version_key(id, 1), &version(case, self.tokens, self.content));
@@ -90,7 +93,7 @@ impl Rule for AmendPatient<'_> {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let id = *self.patient;
-        let row = rows::patient(case.view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+        let row = check_active(case.view, id)?;
         if row.version != *self.seen_version {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
@@ -104,6 +107,21 @@ impl Rule for AmendPatient<'_> {
         write_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), self.tokens);
         Ok(Done::changed(next, changes))
     }
+}
+
+/// The row of a patient who takes new work.
+pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, Stop> {
+    let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+    if row.withdrawn_at.is_some() { Err(Rejection::PatientWithdrawn.into()) } else { Ok(row) }
+}
+
+/// What changes when a registration goes out of use. No token finds it any more, so its CPF is free.
+pub(crate) fn withdraw(case: &Case<'_>, id: PatientId, row: PatientRow) -> Result<Changes, ViewFault> {
+    let current = rows::patient_version(case.view, id, row.version)?;
+    let mut changes = Changes::new();
+    write_tokens(&mut changes, id, current.as_ref().map_or(&[], |version| &version.tokens), &[]);
+    put(&mut changes, rows::patient_key(id), &PatientRow { withdrawn_at: Some(case.at), ..row });
+    Ok(changes)
 }
 
 fn right(action: Action, id: PatientId) -> Right {

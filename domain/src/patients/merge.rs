@@ -1,10 +1,11 @@
 //! Two registrations of one person. A merge links them and rewrites nothing, so it can be undone.
 
+use super::commands::check_active;
 use super::rows;
 use crate::bounds::{NO_TOKEN, hold};
 use crate::id::PatientId;
 use crate::level::LEVEL_PEOPLE;
-use crate::outcome::{Field, Rejection, What};
+use crate::outcome::{Field, Rejection};
 use crate::row::put;
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Tag;
@@ -52,7 +53,7 @@ impl Rule for Merge {
         let (mut group, mut changes) = (rows::same_person(case.view, self.main)?, Changes::new());
         let mut about = Vec::new();
         for (id, other) in [(self.duplicate, self.main), (self.main, self.duplicate)] {
-            let row = rows::patient(case.view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+            let row = check_active(case.view, id)?;
             about.push(About {
                 object: Object::Patient(other),
                 patient: Some(id),
@@ -91,7 +92,7 @@ fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
 }
 
 /// Merged registrations may hold one CPF, and two patients may not.
-fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), Stop> {
+pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), Stop> {
     let Some(token) = cpf(view, leaving)? else { return Ok(()) };
     for id in staying {
         if cpf(view, *id)? == Some(token) {

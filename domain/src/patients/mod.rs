@@ -9,7 +9,8 @@ mod merge;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::{AmendPatient, RegisterPatient};
+pub(crate) use commands::{AmendPatient, RegisterPatient, check_active, withdraw};
+pub(crate) use merge::check_separable;
 pub(crate) use rights::scope;
 
 pub use commands::TOKENS_MAX;

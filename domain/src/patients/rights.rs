@@ -6,10 +6,12 @@ use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{Amend, Create, Read};
+    use Action::{Amend, Create, Read, Withdraw};
     match (role, action) {
         (Role::Reception | Role::Clinician | Role::Manager | Role::Integration | Role::Dpo, Read) => Scope::Network,
-        (Role::Reception | Role::Clinician | Role::Manager | Role::Integration, Create | Amend) => Scope::OwnUnit,
+        (Role::Reception | Role::Clinician | Role::Manager | Role::Integration, Create | Amend | Withdraw) => {
+            Scope::OwnUnit
+        }
         (Role::Manager | Role::Integration, Action::Merge | Action::Separate) => Scope::OwnUnit,
         _ => Scope::Nowhere,
     }

@@ -35,6 +35,9 @@ pub struct PatientRow {
     /// When they were registered.
     #[n(2)]
     pub registered_at: ClusterTime,
+    /// When the undo of an import took the registration out of use; final.
+    #[n(3)]
+    pub withdrawn_at: Option<ClusterTime>,
 }
 
 /// One version of a patient's demographics; never written again.
@@ -75,6 +78,11 @@ pub fn patient(view: &dyn View, id: PatientId) -> Result<Option<PatientRow>, Vie
     read(view, &patient_key(id))
 }
 
+/// Whether the undo of an import took this registration out of use.
+pub fn is_withdrawn(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
+    Ok(patient(view, id)?.is_some_and(|row| row.withdrawn_at.is_some()))
+}
+
 /// Key of one version of a patient.
 pub fn patient_version_key(id: PatientId, version: u32) -> Vec<u8> {
     key(prefix::PATIENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
@@ -85,14 +93,26 @@ pub fn patient_version(view: &dyn View, id: PatientId, version: u32) -> Result<O
     read(view, &patient_version_key(id, version))
 }
 
-/// Patients in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Patients who are not withdrawn, in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn patients(
     view: &dyn View,
-    after: Option<PatientId>,
+    mut after: Option<PatientId>,
     limit: usize,
 ) -> Result<Vec<(PatientId, PatientRow)>, ViewFault> {
-    let found = by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
-    found.into_iter().map(|(id, key, value)| Ok((PatientId::from_bytes(id), decode(&key, &value)?))).collect()
+    let (limit, mut page) = (limit.min(PAGE_ROWS_MAX), Vec::new());
+    while page.len() < limit {
+        let found = by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
+        for (id, key, value) in &found {
+            let (id, row) = (PatientId::from_bytes(*id), decode::<PatientRow>(key, value)?);
+            page.extend(row.withdrawn_at.is_none().then_some((id, row)));
+            after = Some(id);
+        }
+        if found.len() < limit {
+            break;
+        }
+    }
+    page.truncate(limit);
+    Ok(page)
 }
 
 /// Key of the row by which a token finds a patient.

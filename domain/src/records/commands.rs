@@ -53,9 +53,7 @@ impl Rule for AddRecord<'_> {
         if directory::rows::unit(case.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: What::Unit }.into());
         }
-        if patients::rows::patient(case.view, patient)?.is_none() {
-            return Err(Rejection::Unknown { what: What::Patient }.into());
-        }
+        patients::check_active(case.view, patient)?;
         let row = RecordRow { patient, unit, kind: self.kind.to_owned(), authored_at, version: 1, withdrawn_in: None };
         let version = RecordVersionRow {
             at: case.at,
@@ -175,6 +173,7 @@ impl Rule for Withdraw {
         if row.withdrawn_in.is_none() == self.undo {
             return Ok(Done::unchanged(row.version));
         }
+        patients::check_active(case.view, row.patient)?;
         let withdrawn_in = (!self.undo).then_some(row.version.saturating_add(1));
         Ok(self.amendment().next_version(case, RecordRow { withdrawn_in, ..row }))
     }

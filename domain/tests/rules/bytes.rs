@@ -199,7 +199,13 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::PENDING => check::<rows::PendingRow>(value),
         prefix::PENDING_STEP => check::<rows::StepRow>(value),
         prefix::SERVED_UNIT => check::<plantao_domain::UnitId>(value),
+        prefix::OBJECTION => check::<rows::ObjectionRow>(value),
+        prefix::IMPORT => check::<rows::ImportRow>(value),
+        prefix::IMPORT_MARK => check::<rows::ImportMark>(value),
+        prefix::IMPORT_ITEM => check::<rows::ImportItem>(value),
+        prefix::IMPORT_SOURCE => check::<rows::StoredSource>(value),
         prefix::UPLOAD_LEASE
+        | prefix::IMPORT_BY_TIME
         | prefix::PENDING_BY_UNIT
         | prefix::UPLOAD_BY_PATIENT
         | prefix::UPLOAD_CLOSED
@@ -211,6 +217,7 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         | prefix::ROOM_BY_UNIT
         | prefix::RECORD_BY_PATIENT
         | prefix::CONSENT_BY_PATIENT
+        | prefix::CONSENT_UNDONE
         | prefix::OUTCOME_EXPIRY
         | prefix::AGENDA
         | prefix::AUDIT_BY_PATIENT => assert!(value.is_empty(), "its key says everything"),

@@ -103,6 +103,7 @@ fn items() -> BTreeSet<String> {
         (World::newest(), crate::people::samples()),
         (World::begun_at(5), crate::upkeep::samples()),
         (World::begun_at(5), crate::provisional::samples()),
+        (crate::documents::network(), crate::imports::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -156,6 +157,8 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::documents::REFUSALS);
     refusals.extend(crate::archive::REFUSALS);
     refusals.extend(crate::provisional::REFUSALS);
+    refusals.extend(crate::imports::REFUSALS);
+    refusals.extend([Rejection::Unknown { what: Import }, Rejection::Invalid { field: Field::Source }]);
     refusals.extend(crate::certificates::REFUSALS);
     refusals.extend(crate::upkeep::refusals());
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);

@@ -194,7 +194,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         NoteOutage(_) | QueueNotice(_) | NoteSent(_) | NoteServed(_) => Role::Node,
         InvitePerson(_) | ManagePerson(_) | ReviewEmergency(_) => Role::Manager,
         Authenticate(_) | NoteName(_) | NoteDelivery(_) | ServeUnit(_) => Role::Node,
-        Deliver { command, .. } => return entitled(command),
+        Deliver { command, .. } | Import { command, .. } => return entitled(command),
         BreakGlass(_) => return signed_in(9, Role::Clinician),
         SetMail(_) => Role::Operator,
         OpenUpload { image, .. } if image.patient.is_none() => Role::Integration,

@@ -80,6 +80,7 @@ names! {
     OUTBOX_OLDEST = "plantao_outbox_oldest_seconds", gauge, Seconds, "Age of the oldest request that waits; 0 without any.";
     OUTBOX_MIRROR_FAILING = "plantao_outbox_mirror_failing", gauge, Count, "1 while the outbox's mirror cannot be written.";
     PENDING_ITEMS = "plantao_pending_items", gauge, Count, "Pending items of all units that wait for a person.";
+    SOURCES_LATE = "plantao_sources_late", gauge, Count, "Sources of regular imports whose next export is overdue.";
     TASK_FAILURES = "plantao_task_failures_total", counter, Count, "Failures of background tasks, by task.";
     UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Since this process started.";
 }

@@ -57,6 +57,7 @@ use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
 use plantao_proto::public::v1::file_service_server::FileServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
+use plantao_proto::public::v1::import_service_server::ImportServiceServer;
 use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as PublicOutboxServer;
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
@@ -130,6 +131,7 @@ impl App {
             .add_service(FileServiceServer::new(services.clone()))
             .add_service(AuditServiceServer::new(services.clone()))
             .add_service(HistoryServiceServer::new(services.clone()))
+            .add_service(ImportServiceServer::new(services.clone()))
             .add_service(
                 ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
             )

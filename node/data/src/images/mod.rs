@@ -210,6 +210,8 @@ pub const fn content_type(media_type: MediaType) -> ContentType {
         MediaType::Dicom => ContentType::Dicom,
         MediaType::Webp => ContentType::Webp,
         MediaType::Heic => ContentType::Heic,
+        MediaType::Tiff => ContentType::Tiff,
+        MediaType::Bmp => ContentType::Bmp,
         MediaType::Document => ContentType::Document,
     }
 }

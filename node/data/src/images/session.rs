@@ -322,9 +322,12 @@ impl Session {
     }
 }
 
-/// Whether a patient's document begins like a picture, and is no photographed paper.
+/// Whether a patient's document begins like a picture, and is no photographed paper. Scanners write TIFF and BMP,
+/// so those may be documents of any kind.
 pub(super) fn is_photograph_in_disguise(shelf: Shelf, kind: &str, first_chunk: &[u8]) -> bool {
-    shelf == Shelf::Documents && !KINDS_OF_PAPERS.contains(&kind) && ContentType::sniff(first_chunk).is_some()
+    let is_picture =
+        ContentType::sniff(first_chunk).is_some_and(|found| !matches!(found, ContentType::Tiff | ContentType::Bmp));
+    shelf == Shelf::Documents && !KINDS_OF_PAPERS.contains(&kind) && is_picture
 }
 
 /// What an ingest error means for the sender of chunk `sequence`.

@@ -244,7 +244,8 @@ impl Images {
     ) -> Result<Envelope, Error> {
         let actor = self.requests().caller(caller).await?;
         let command = self.opening(begin.upload, begin.image, &begin.content).await?;
-        Ok(self.requests().request(actor, header, "BeginUpload", canonical, command)?)
+        let canonical = caller.canonical(canonical);
+        Ok(self.requests().request(actor, header, "BeginUpload", &canonical, command.within(caller.import))?)
     }
 
     pub(super) async fn opening(
@@ -281,7 +282,7 @@ impl Images {
         let mut written = decided(requests.write_request(intent).await.map_err(Error::from))?;
         let mut moved_to = None;
         for _ in 0..CHOSEN_AGAIN_MAX {
-            let Command::OpenUpload { image, placement, .. } = &mut command else { break };
+            let Command::OpenUpload { image, placement, .. } = command.carried_mut() else { break };
             if !placement::is_refused(&written.outcome) {
                 break;
             }

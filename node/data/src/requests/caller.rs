@@ -10,7 +10,8 @@ use plantao_client_core::transport::Leaf;
 use plantao_domain::command::Through;
 use plantao_domain::people::NoteName;
 use plantao_domain::upgrade::LEVEL_PEOPLE;
-use plantao_domain::{Actor, ActorId, Command, Rejection, Role, UnitId, rows};
+use plantao_domain::{Actor, ActorId, Command, ImportId, Rejection, Role, UnitId, rows};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// Who calls the public port.
@@ -22,6 +23,8 @@ pub struct Caller {
     pub unit: Option<String>,
     /// The call opts in to provisional work.
     pub accepts_provisional: bool,
+    /// The import that its writes belong to. Such a call never opts in to provisional work.
+    pub import: Option<ImportId>,
 }
 
 #[derive(Clone)]
@@ -31,6 +34,11 @@ pub enum Named {
 }
 
 impl Caller {
+    /// What the tag of a request covers. The same message in another import is another request.
+    pub(crate) fn canonical<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
+        self.import.map_or(Cow::Borrowed(message), |import| [message, import.as_bytes()].concat().into())
+    }
+
     /// Only our own page handles passwords and sessions.
     pub fn check_is_page(&self) -> Result<(), Error> {
         if self.leaf.identity.kind() == Some(Kind::Web) { Ok(()) } else { Err(Error::Denied) }

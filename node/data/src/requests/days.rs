@@ -8,7 +8,7 @@ use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AuditFrom, PAGE_ROWS_MAX};
-use plantao_domain::{Actor, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
+use plantao_domain::{Actor, AppointmentId, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 
 const BOOKINGS_MAX: usize = 3 * PAGE_ROWS_MAX;
@@ -18,6 +18,8 @@ const CHANGES_MAX: usize = 256;
 pub struct Days {
     /// Each with its service, and with the time of arrival while the patient is in the clinic.
     pub bookings: Vec<(Booking, String, Option<ClusterTime>)>,
+    /// The bookings that an import made an encaixe.
+    pub imported_encaixes: BTreeSet<AppointmentId>,
     /// Name and phone numbers.
     pub patients: BTreeMap<PatientId, (String, Vec<String>)>,
     pub blocks: Vec<(Resource, Block, String)>,
@@ -48,6 +50,9 @@ impl Requests {
                 if let std::collections::btree_map::Entry::Vacant(unknown) = open.patients.entry(row.patient) {
                     unknown.insert(or_erased(self.contact_of(row.patient))?);
                 }
+            }
+            if self.is_imported_encaixe(unit, id, row.encaixe.as_ref()) {
+                open.imported_encaixes.insert(id);
             }
             let is_here = row.state == AppointmentState::Arrived;
             let arrival = if is_here { check_in(self.view(), id, &row)? } else { None };

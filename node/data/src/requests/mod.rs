@@ -20,6 +20,7 @@ mod error;
 pub mod files;
 pub mod former_names;
 mod images;
+pub mod imports;
 mod keys;
 mod late;
 mod merges;

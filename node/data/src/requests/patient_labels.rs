@@ -8,11 +8,12 @@
 //!       ─► the secret id
 //! ```
 //! The secret id is tried first. If an older client later registers the same label under its public hash, the label
-//! still leads to the original chart.
+//! still leads to the original chart. The label of a patient whose import was undone leads to the successor of that id.
 
 use super::{Error, Requests};
 use plantao_client_core::id::{Id, LabelKind, id_for_label};
 use plantao_domain::audit::{Module, Object};
+use plantao_domain::imports::{Subject, current_subject};
 use plantao_domain::{Actor, PatientId, rows};
 
 impl Requests {
@@ -22,7 +23,11 @@ impl Requests {
     /// The caller may not read patients, or this node has no keys.
     pub async fn resolve_patient_labels(&self, actor: &Actor, labels: &[String]) -> Result<Vec<PatientId>, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
-        labels.iter().map(|label| self.patient_of_label(label)).collect()
+        let current = |label: &String| {
+            let subject = current_subject(self.view(), Subject::Patient(self.patient_of_label(label)?))?;
+            Ok(PatientId::from_bytes(subject.id()))
+        };
+        labels.iter().map(current).collect()
     }
 
     fn patient_of_label(&self, label: &str) -> Result<PatientId, Error> {

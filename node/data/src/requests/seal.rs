@@ -37,7 +37,7 @@ impl Requests {
     }
 
     /// An empty text stays an empty frame: there is nothing to hide in it, and rules ask whether it is empty.
-    fn seal_text(&self, key: &DataKey, binding: Binding<'_>, text: &str) -> Sealed {
+    pub(super) fn seal_text(&self, key: &DataKey, binding: Binding<'_>, text: &str) -> Sealed {
         if text.is_empty() { Sealed::default() } else { self.seal(key, binding, text.as_bytes()) }
     }
 
@@ -48,6 +48,16 @@ impl Requests {
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.keyring().open(key, &binding.context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
+    }
+
+    /// Whether `reason` is the one that an import gives an encaixe. It only chooses a label, so a frame that does not open
+    /// counts as another reason.
+    pub(super) fn is_imported_encaixe(&self, unit: UnitId, id: AppointmentId, reason: Option<&Sealed>) -> bool {
+        let Some(frame) = reason else { return false };
+        let Ok(Some(key)) = self.key(KeyOwner::Unit(unit)) else { return false };
+        let binding =
+            Binding { owner: Owner::Unit(unit), object: id.as_bytes(), version: ENCAIXE_VERSION, kind: Kind::Reason };
+        self.open(&key, binding, frame).is_ok_and(|text| *text == super::imports::ENCAIXE_REASON.as_bytes())
     }
 
     pub(super) fn open_directory(
@@ -113,7 +123,7 @@ impl Requests {
     }
 
     /// The row of a version that the caller saw, perhaps on a node that is ahead of this one.
-    async fn seen_row<T>(
+    pub(super) async fn seen_row<T>(
         &self,
         version: u32,
         find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
@@ -155,7 +165,7 @@ impl Requests {
         Ok(tokens)
     }
 
-    async fn overlap(
+    pub(super) async fn overlap(
         &self,
         unit: UnitId,
         appointment: AppointmentId,
@@ -340,6 +350,6 @@ impl Requests {
     }
 }
 
-fn of_patient(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> Binding<'_> {
+pub(super) fn of_patient(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> Binding<'_> {
     Binding { owner: Owner::Patient(patient), object, version, kind }
 }

@@ -8,7 +8,9 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_domain::command::{Envelope, Tag};
 use plantao_domain::planted::{Bug, planted};
-use plantao_domain::{Actor, ClusterTime, Command, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade};
+use plantao_domain::{
+    Actor, ClusterTime, Command, ImportId, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade,
+};
 use plantao_node_raft::consensus::ForwardError;
 use plantao_node_store::crypto::Keyring;
 
@@ -73,7 +75,8 @@ impl Requests {
         Box::pin(async move {
             let _permit = self.admit()?;
             let actor = self.caller(caller).await?;
-            let tag = self.with_keys(|| tag(self.keyring(), &actor, method, canonical))?;
+            let canonical = caller.canonical(canonical);
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
             match self.send_or_keep(caller, Offer { header, tag, actor, draft }).await {
                 // Found out by reading at the read index: the same answer as from the log, without an entry.
                 Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
@@ -85,16 +88,17 @@ impl Requests {
     pub(super) async fn send_or_keep(&self, caller: &Caller, offer: Offer) -> Result<Written, Error> {
         match self.offer(caller, offer).await? {
             Taken::Answered(written) => Ok(written),
-            Taken::Passed(offer) => self.without_forecast().send(*offer).await,
+            Taken::Passed(offer) => self.without_forecast().send(*offer, caller.import).await,
         }
     }
 
-    pub(super) async fn send(&self, Offer { header, tag, actor, draft }: Offer) -> Result<Written, Error> {
+    pub(super) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
+        let Offer { header, tag, actor, draft } = offer;
         let command = self.command(draft).await?;
         if let Command::MergePatients(merge) = &command {
             Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
         }
-        self.propose(envelope(self.node(), header, tag, actor, command)).await
+        self.propose(envelope(self.node(), header, tag, actor, command.within(import))).await
     }
 
     /// Proposes a finished envelope, here or at the leader.

@@ -84,7 +84,7 @@ macro_rules! ids {
 ids!(
     unit_id -> UnitId, patient_id -> PatientId, practitioner_id -> PractitionerId, room_id -> RoomId,
     appointment_id -> AppointmentId, record_id -> RecordId, consent_id -> ConsentId, actor_id -> ActorId,
-    request_id -> RequestId, image_id -> ImageId, upload_id -> UploadId,
+    request_id -> RequestId, image_id -> ImageId, upload_id -> UploadId, import_id -> ImportId,
 );
 
 /// `None` when the field is empty.

@@ -12,6 +12,7 @@ mod directory;
 mod files;
 mod history;
 mod images;
+mod imports;
 mod outbox;
 mod patients;
 mod people;

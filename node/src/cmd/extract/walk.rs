@@ -73,6 +73,36 @@ struct Change<'a> {
     reason: Option<(u32, &'a Sealed)>,
 }
 
+/// A row that leaves the extract together with its patient, when the undo of an import has withdrawn them.
+trait OfPatient {
+    fn patient(&self, _id: [u8; 16]) -> Option<PatientId> {
+        None
+    }
+}
+
+impl OfPatient for UnitRow {}
+impl OfPatient for PractitionerRow {}
+impl OfPatient for RoomRow {}
+/// It still waits for a person.
+impl OfPatient for rows::PendingRow {}
+
+impl OfPatient for PatientRow {
+    fn patient(&self, id: [u8; 16]) -> Option<PatientId> {
+        Some(PatientId::from_bytes(id))
+    }
+}
+
+macro_rules! of_patient {
+    ($($row:ty),*) => {$(
+        impl OfPatient for $row {
+            fn patient(&self, _: [u8; 16]) -> Option<PatientId> {
+                self.patient.into()
+            }
+        }
+    )*};
+}
+of_patient!(AppointmentRow, rows::ConsentRow, rows::RecordRow, rows::ImageRow);
+
 impl<'a> Walk<'a> {
     pub(super) fn new(plain: Plaintext<'a>, out: Output, chunks: Chunks<'a>, versions: Versions) -> Self {
         Self { plain, out, chunks, versions, directory: BTreeMap::new(), found: Found::default() }
@@ -92,15 +122,20 @@ impl<'a> Walk<'a> {
         Ok(self.found)
     }
 
-    /// Writes the items of one kind, apart from those of erased patients, and counts them.
-    fn each<T: for<'b> Decode<'b, ()>>(
+    /// Writes the items of one kind, apart from those of erased or withdrawn patients, and counts them.
+    fn each<T: OfPatient + for<'b> Decode<'b, ()>>(
         &mut self,
         kind: u8,
         write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
     ) -> Result<u64> {
         let (mut count, progress) = (0, Progress::new());
         for item in scan(self.plain.view(), kind) {
-            let (id, row) = item?;
+            let (id, row): (_, T) = item?;
+            if let Some(patient) = row.patient(id)
+                && rows::is_withdrawn(self.plain.view(), patient)?
+            {
+                continue;
+            }
             match write(self, id, &row) {
                 Ok(()) => count += 1,
                 Err(error) if matches!(error.downcast_ref(), Some(Error::Erased)) => {

@@ -80,7 +80,7 @@ impl Requests {
             }
             let request_id = derived_request("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
-            let written = self.send(Offer { header: Header { request_id, ..header }, tag, actor, draft }).await?;
+            let written = self.send(Offer { header: Header { request_id, ..header }, tag, actor, draft }, None).await?;
             self.applied(written).await?.confirmed()?;
         }
         Ok(())

@@ -17,10 +17,10 @@ use crate::requests::{Consistency, Draft, Error, Header, Requests, Written};
 use futures_util::{StreamExt, stream};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module};
-use plantao_domain::command::{Envelope, KeyOwner};
+use plantao_domain::command::{Envelope, KeyOwner, Returned};
 use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, LEVEL_OF_VERSIONS};
-use plantao_domain::{Actor, ClusterTime, Command, Outcome, RequestId, RestoreId};
+use plantao_domain::{Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId};
 use tokio::sync::mpsc;
 
 /// Plans in a row that bring nothing.
@@ -88,6 +88,50 @@ impl Requests {
         }
         Err(Error::Busy)
     }
+
+    /// The command that brings bookings back. The key of `unit` seals the reason.
+    pub(in crate::requests) async fn returning(
+        &self,
+        restore: RestoreId,
+        (unit, reason): (UnitId, &str),
+        at: ClusterTime,
+        items: Vec<Returned>,
+    ) -> Result<Command, Error> {
+        let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+        let reason = self.seal(&key, reason_of(&restore, unit), reason.as_bytes());
+        Ok(Command::ReturnAppointments { restore, unit, reason, at, items })
+    }
+
+    /// A new version of a record, with the document of version `to`, and in the chart if that one was.
+    pub(in crate::requests) fn record_as_it_was(
+        &self,
+        patient: PatientId,
+        id: RecordId,
+        (seen_version, to): (u32, u32),
+        reason: String,
+    ) -> Result<Draft, Error> {
+        let was_withdrawn = self.was_withdrawn(id, to)?;
+        Ok(if was_withdrawn == self.was_withdrawn(id, seen_version)? {
+            Draft::AmendRecord { id, seen_version, reason, document: self.old_record(patient, id, to)? }
+        } else {
+            Draft::WithdrawRecord { id, seen_version, reason, undo: !was_withdrawn, document_of: to }
+        })
+    }
+
+    /// A new version of a patient, with the demographics of version `to`.
+    pub(in crate::requests) fn patient_as_it_was(
+        &self,
+        id: PatientId,
+        (seen_version, to): (u32, u32),
+        reason: String,
+    ) -> Result<Draft, Error> {
+        // Below this level a patient's version has no reason.
+        let reason = if self.level()? >= LEVEL_OF_VERSIONS { reason } else { String::new() };
+        let mut content = self.old_patient(id, to)?;
+        // An empty name removes a social name that was added since.
+        content.social_name.get_or_insert_default();
+        Ok(Draft::AmendPatient { id, seen_version, content, reason })
+    }
 }
 
 /// One round of writes.
@@ -119,14 +163,9 @@ impl Writer<'_> {
         // The caller may restore in the units of all its items.
         let may = |unit: &_| decide(&self.actor, Module::Agenda, Action::Restore, Some(*unit)) == Decision::Allowed;
         let unit = items.iter().map(|item| item.unit).find(may).ok_or(Error::Denied)?;
-        let key = requests.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
-        let command = Command::ReturnAppointments {
-            restore: self.restore.id,
-            unit,
-            reason: requests.seal(&key, reason_of(&self.restore.id, unit), self.restore.reason.as_bytes()),
-            at: self.restore.at,
-            items: items.iter().filter_map(|item| returned(item)).collect(),
-        };
+        let Restore { id, reason, at, .. } = self.restore;
+        let returned = items.iter().filter_map(|item| returned(item)).collect();
+        let command = requests.returning(*id, (unit, reason), *at, returned).await?;
         let (header, canonical) = self.request(items);
         let tag = requests.with_keys(|| tag(requests.keyring(), &self.actor, "ReturnAppointments", &canonical))?;
         match requests.propose(envelope(requests.node(), header, tag, self.actor, command)).await {
@@ -152,27 +191,10 @@ impl Writer<'_> {
 
     async fn return_document(&self, item: Item) -> Result<(Item, Written), Error> {
         let requests = self.requests;
-        let (seen_version, to) = (item.seen, item.to.unwrap_or(item.seen));
+        let (versions, reason) = ((item.seen, item.to.unwrap_or(item.seen)), self.restore.reason.clone());
         let draft = match item.subject {
-            Subject::Record { id, .. }
-                if requests.was_withdrawn(id, to)? != requests.was_withdrawn(id, seen_version)? =>
-            {
-                let (reason, undo) = (self.restore.reason.clone(), !requests.was_withdrawn(id, to)?);
-                Draft::WithdrawRecord { id, seen_version, reason, undo, document_of: to }
-            }
-            Subject::Record { id, .. } => {
-                let document = requests.old_record(item.patient, id, to)?;
-                Draft::AmendRecord { id, seen_version, reason: self.restore.reason.clone(), document }
-            }
-            _ => {
-                // Below this level a patient's version has no reason.
-                let has_reason = requests.level()? >= LEVEL_OF_VERSIONS;
-                let reason = if has_reason { self.restore.reason.clone() } else { String::new() };
-                let mut content = requests.old_patient(item.patient, to)?;
-                // An empty name removes a social name that was added since.
-                content.social_name.get_or_insert_default();
-                Draft::AmendPatient { id: item.patient, seen_version, content, reason }
-            }
+            Subject::Record { id, .. } => requests.record_as_it_was(item.patient, id, versions, reason)?,
+            _ => requests.patient_as_it_was(item.patient, versions, reason)?,
         };
         let (header, canonical) = self.request(&[&item]);
         let written = requests.write(self.caller, header, "ApplyRestore", &canonical, draft).await?;

@@ -23,6 +23,8 @@ pub struct BookingVersion {
     pub reason: String,
     /// Empty, too, if the caller may not read patients.
     pub service: String,
+    /// It is an encaixe with the reason that an import gives.
+    pub is_imported_encaixe: bool,
 }
 
 /// The stored versions of a booking.
@@ -66,6 +68,7 @@ impl Requests {
             }
             versions.push(BookingVersion {
                 version: self.shown_version(Object::Appointment(id), version),
+                is_imported_encaixe: self.is_imported_encaixe(kept.slot.unit, id, kept.encaixe.as_ref()),
                 row: kept,
                 reason,
                 service,

@@ -50,16 +50,20 @@ pub(crate) fn move_draft(request: &v1::MoveAppointmentRequest) -> Checked<Draft>
     })
 }
 
-pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checked<Draft> {
+pub(crate) fn state(state: i32) -> Checked<command::AppointmentState> {
     use v1::AppointmentState as Wire;
-    let state = match Wire::try_from(request.state) {
+    Ok(match Wire::try_from(state) {
         Ok(Wire::Booked) => command::AppointmentState::Booked,
         Ok(Wire::Arrived) => command::AppointmentState::Arrived,
         Ok(Wire::Closed) => command::AppointmentState::Closed,
         Ok(Wire::Cancelled) => command::AppointmentState::Cancelled,
         Ok(Wire::NoShow) => command::AppointmentState::NoShow,
         Ok(Wire::Unspecified) | Err(_) => return invalid("state", "is no state that this version knows"),
-    };
+    })
+}
+
+pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checked<Draft> {
+    let state = state(request.state)?;
     Ok(Draft::State {
         id: appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,
@@ -135,8 +139,9 @@ pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Check
     }
 }
 
-pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
-    let v1::Block { id, resource, start_ms, end_ms, reason } = request.block.clone().unwrap_or_default();
+/// Whose time a block takes, when, and why.
+pub(crate) fn block_parts(block: Option<&v1::Block>) -> Checked<(Resource, Interval, String)> {
+    let v1::Block { resource, start_ms, end_ms, reason, .. } = block.cloned().unwrap_or_default();
     let resource = resource.unwrap_or_default();
     let resource = match resource.kind() {
         v1::ResourceKind::Practitioner => Resource::Practitioner(practitioner_id("block.resource", &resource.id)?),
@@ -145,15 +150,21 @@ pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
     };
     let during =
         Interval { start: super::time("block.start_ms", start_ms)?, end: super::time("block.end_ms", end_ms)? };
-    let block = Block { id: appointment_id("block.id", &id)?, during, reason: Sealed::default() };
+    Ok((resource, during, line("block.reason", &reason, 0, 80)?))
+}
+
+pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
+    let (resource, during, reason) = block_parts(request.block.as_ref())?;
+    let id = request.block.as_ref().map_or(&[][..], |block| &block.id);
+    let block = Block { id: appointment_id("block.id", id)?, during, reason: Sealed::default() };
     let blocking =
         BlockTime { resource, block, remove: request.remove, keep_bookings: request.keep_bookings.then_some(true) };
-    Ok(Draft::Block(blocking, line("block.reason", &reason, 0, 80)?))
+    Ok(Draft::Block(blocking, reason))
 }
 
 pub(crate) fn days(
     requests: &Requests,
-    Days { bookings, patients, blocks, has_more }: Days,
+    Days { bookings, imported_encaixes, patients, blocks, has_more }: Days,
     as_of: Option<v1::AsOf>,
 ) -> v1::OpenAgendaResponse {
     let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
@@ -164,6 +175,7 @@ pub(crate) fn days(
             phones,
             service,
             arrived_ms: arrived_at.map_or(0, ClusterTime::millis),
+            is_imported_encaixe: imported_encaixes.contains(&id),
         }
     });
     v1::OpenAgendaResponse { as_of, items: items.collect(), blocks: self::blocks(blocks), more: has_more }

@@ -97,6 +97,7 @@ pub(super) fn history(
         slot: Some(common::wire_slot(&one.row.slot)),
         state: common::appointment_state(one.row.state).into(),
         encaixe: one.row.encaixe.is_some(),
+        is_imported_encaixe: one.is_imported_encaixe,
         author_name: author_names.get(&one.row.by).cloned().unwrap_or_default(),
         confirmed: one.row.confirmed_at.is_some(),
         service: one.service,

@@ -10,7 +10,7 @@ use plantao_domain::command::Sealed;
 use plantao_domain::images::{CHUNK_BYTES, Copies, Holders, ImageStatus, MediaType, NewImage};
 use plantao_domain::rows::{ImageCursor, ImageRow, UploadState};
 pub(super) use plantao_domain::{Actor, NodeId, UploadId};
-use plantao_domain::{AppointmentId, ImageId, View};
+use plantao_domain::{AppointmentId, ImageId, ImportId, View};
 use plantao_node_data::images::{Begin, Class, CopyReport, Error, Finished, Reader, UploadView, Variant};
 use plantao_node_data::requests::{self, ImageContent, Reading};
 use plantao_node_store::chunks::content_type::ContentType;
@@ -36,12 +36,14 @@ pub(super) fn status(error: &Error) -> Status {
     error_status(grpc, error.to_string(), error.code(), error.help(), true)
 }
 
-const MEDIA_TYPES: [(MediaType, v1::MediaType); 6] = [
+const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [
     (MediaType::Jpeg, v1::MediaType::Jpeg),
     (MediaType::Png, v1::MediaType::Png),
     (MediaType::Dicom, v1::MediaType::Dicom),
     (MediaType::Webp, v1::MediaType::Webp),
     (MediaType::Heic, v1::MediaType::Heic),
+    (MediaType::Tiff, v1::MediaType::Tiff),
+    (MediaType::Bmp, v1::MediaType::Bmp),
     (MediaType::Document, v1::MediaType::Document),
 ];
 
@@ -64,6 +66,8 @@ fn wire_content_type(kind: ContentType) -> i32 {
         ContentType::Dicom => v1::MediaType::Dicom,
         ContentType::Webp => v1::MediaType::Webp,
         ContentType::Heic => v1::MediaType::Heic,
+        ContentType::Tiff => v1::MediaType::Tiff,
+        ContentType::Bmp => v1::MediaType::Bmp,
         ContentType::Document => v1::MediaType::Document,
     }
     .into()
@@ -76,7 +80,7 @@ pub(super) fn sha256(field: &'static str, bytes: &[u8]) -> Checked<[u8; 32]> {
     }
 }
 
-pub(in crate::api) fn begin(request: &v1::BeginUploadRequest) -> Checked<Begin> {
+pub(in crate::api) fn begin(request: &v1::BeginUploadRequest, import: Option<ImportId>) -> Checked<Begin> {
     if request.bytes == 0 {
         return invalid("bytes", "must not be zero: an image has at least one byte");
     }
@@ -92,12 +96,14 @@ pub(in crate::api) fn begin(request: &v1::BeginUploadRequest) -> Checked<Begin> 
     }
     // An image needs both ids, and is refused by the name of the field if one is empty.
     let is_given = |id: &Bytes| !id.is_empty() || request.media_type() != v1::MediaType::Document;
+    // Only an import brings images without a consent.
+    let has_consent = is_given(&request.consent_id) && !(request.consent_id.is_empty() && import.is_some());
     let image = NewImage {
         image: image_id("image_id", &request.image_id)?,
         patient: is_given(&request.patient_id).then(|| patient_id("patient_id", &request.patient_id)).transpose()?,
         unit: unit_id("unit_id", &request.unit_id)?,
         visit,
-        consent: is_given(&request.consent_id).then(|| consent_id("consent_id", &request.consent_id)).transpose()?,
+        consent: has_consent.then(|| consent_id("consent_id", &request.consent_id)).transpose()?,
         kind: request.kind.clone(),
         media_type: media_type(request.media_type)?,
         bytes: request.bytes,

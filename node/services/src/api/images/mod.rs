@@ -73,7 +73,7 @@ impl v1::image_service_server::ImageService for ImageServices {
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
-        let begin = convert::begin(&message).map_err(refuse_request)?;
+        let begin = convert::begin(&message, who.import).map_err(refuse_request)?;
         let canonical = message.encode_to_vec();
         let (written, view) = self.images.begin(&who, header, &canonical, begin).await.map_err(refuse)?;
         let upload = view.map(convert::wire_upload);
@@ -150,7 +150,7 @@ impl v1::image_service_server::ImageService for ImageServices {
         };
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
-        let begin = convert::begin(&message).map_err(refuse_request)?;
+        let begin = convert::begin(&message, who.import).map_err(refuse_request)?;
         let upload = begin.upload;
         let canonical = message.encode_to_vec();
         let (announced, taking) = self.images.begin_ahead(&who, header, &canonical, begin).await;

@@ -101,7 +101,7 @@ pub(super) fn file_chunk(request: v1::KeepFileRequest) -> Checked<FileChunk> {
     let request = request_id("file.header.request_id", &header.request_id)?;
     // The delivery makes an upload of its own.
     file.upload_id = file.image_id.clone();
-    Ok(FileChunk { request, file: begin(&file)?, sequence, data })
+    Ok(FileChunk { request, file: begin(&file, None)?, sequence, data })
 }
 
 /// Of what describes it, only the digest that the caller has just sent: this is no read.

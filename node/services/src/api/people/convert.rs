@@ -39,13 +39,19 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
         }),
         _ => return invalid(USER_ID_KEY, "comes with plantao-user-role and plantao-user-name-bin"),
     };
+    let import = match text(plantao_proto::imports::KEY).map(str::parse::<plantao_domain::ImportId>) {
+        None => None,
+        Some(Ok(import)) => Some(import),
+        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, "is no UUID"),
+    };
     Ok(Caller {
+        import,
         leaf: peer.leaf.clone(),
         person,
         unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
         accepts_provisional: match text(provisional::KEY) {
             None => false,
-            Some(provisional::OPT_IN) => true,
+            Some(provisional::OPT_IN) => import.is_none(),
             Some(_) => return invalid(provisional::KEY, "must be 1, or be left out"),
         },
     })

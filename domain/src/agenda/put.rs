@@ -1,0 +1,145 @@
+//! Makes a booking as the source of an import has it: slot, state, confirmation and service in one version. The life cycle
+//! does not bind it, because the source went through the steps.
+
+use super::amend::SERVICE_BYTES_MAX;
+use super::rows::{self, AppointmentRow, Occupancy, Service};
+use super::slot::{self, Overlap, Slot};
+use super::vacancy::{check_places, check_vacancy};
+use crate::bounds::{contents, hold, ids};
+use crate::id::{AppointmentId, PatientId};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Field, Rejection, What};
+use crate::patients;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::{AppointmentState, Sealed};
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A new booking, or a new version of one. Only an import sends it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PutAppointment {
+    /// Its id.
+    #[n(0)]
+    pub appointment: AppointmentId,
+    /// The version that the caller saw; 0 for a new booking.
+    #[n(1)]
+    pub seen_version: u32,
+    /// For whom. It never changes.
+    #[n(2)]
+    pub patient: PatientId,
+    /// Where and when.
+    #[n(3)]
+    pub slot: Slot,
+    /// Where it is in its life.
+    #[n(4)]
+    pub state: AppointmentState,
+    /// The patient has promised to come.
+    #[n(5)]
+    pub is_confirmed: bool,
+    /// Sealed for the new version; `None` keeps the service that the booking or its document has.
+    #[n(6)]
+    pub service: Option<Sealed>,
+    /// Whether it may overlap. A booking that keeps its slot stays an *encaixe* if it was one.
+    #[n(7)]
+    pub overlap: Overlap,
+    /// The document of a new booking.
+    #[n(8)]
+    pub content: Sealed,
+}
+
+/// Whether a booking comes to hold a slot that it does not hold yet. Only then must the slot be free.
+pub fn takes_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
+    let holds_it = before.is_some_and(|row| row.slot == *slot && Occupancy::of(row.state) == Occupancy::Held);
+    Occupancy::of(state) == Occupancy::Held && !holds_it
+}
+
+impl Rule for PutAppointment {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let row = rows::appointment(view, self.appointment)?;
+        let action = match &row {
+            _ if self.overlap != Overlap::Refuse && self.kept_encaixe(row.as_ref()).is_none() => Action::Encaixe,
+            Some(_) => Action::Restore,
+            None => Action::Create,
+        };
+        Ok(Right {
+            unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
+            also: Some(self.slot.unit),
+            patient: Some(row.map_or(self.patient, |row| row.patient)),
+            ..Right::new(Module::Agenda, action, Object::Appointment(self.appointment))
+        })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.appointment.is_nil()])?;
+        contents(&[&self.content])?;
+        hold(self.service.as_ref().is_none_or(|text| text.0.len() <= SERVICE_BYTES_MAX), Field::Content)?;
+        slot::check(&self.slot, &self.overlap)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        hold(case.import.is_some(), Field::Kind)?;
+        let id = self.appointment;
+        let before = rows::appointment(case.view, id)?;
+        let after = self.row(case, before.as_ref());
+        match &before {
+            None if self.seen_version != 0 => return Err(Rejection::Unknown { what: What::Appointment }.into()),
+            None => {}
+            Some(row) if self.changes_nothing(row, &after) => return Ok(Done::unchanged(row.version)),
+            Some(row) if self.seen_version == 0 || row.patient != self.patient => {
+                return Err(Rejection::Exists { what: What::Appointment }.into());
+            }
+            Some(row) if row.version != self.seen_version => {
+                return Err(Rejection::StaleVersion { current: row.version }.into());
+            }
+            Some(_) => {}
+        }
+        let takes_slot = takes_slot(before.as_ref(), &self.slot, self.state);
+        if takes_slot || before.as_ref().is_none_or(|row| row.slot != self.slot) {
+            check_places(case.view, &self.slot)?;
+        }
+        patients::check_active(case.view, self.patient)?;
+        if takes_slot {
+            check_vacancy(case.view, &self.slot, self.patient, &Overlap::with(after.encaixe.clone()), Some(id))?;
+        }
+        Ok(Done::changed(after.version, rows::write(case, id, before.as_ref(), &after)?))
+    }
+}
+
+impl PutAppointment {
+    fn kept_encaixe<'a>(&self, before: Option<&'a AppointmentRow>) -> Option<&'a Sealed> {
+        before.filter(|row| row.slot == self.slot)?.encaixe.as_ref()
+    }
+
+    /// Sealed texts never compare, so a repeated creation is the same whatever its service is.
+    fn changes_nothing(&self, before: &AppointmentRow, after: &AppointmentRow) -> bool {
+        let shape = |row: &AppointmentRow| (row.patient, row.slot, row.state, row.confirmed_at, row.encaixe.is_some());
+        let keeps_service = self.seen_version == 0 || (self.seen_version == before.version && self.service.is_none());
+        keeps_service && shape(before) == shape(after)
+    }
+
+    fn row(&self, case: &Case<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
+        let version = before.map_or(0, |row| row.version).saturating_add(1);
+        let service = self.service.clone().map(|text| Service { version, text });
+        let promised_at = before.filter(|row| row.slot.interval.start == self.slot.interval.start);
+        AppointmentRow {
+            patient: self.patient,
+            slot: self.slot,
+            encaixe: self.kept_encaixe(before).or(self.overlap.reason()).cloned(),
+            state: self.state,
+            version,
+            booked_at: before.map_or(case.at, |row| row.booked_at),
+            booked_by: before.map_or(case.actor.id, |row| row.booked_by),
+            changed_at: case.at,
+            changed_by: case.actor.id,
+            content: before.map_or(&self.content, |row| &row.content).clone(),
+            state_reason: before.filter(|row| row.state == self.state).and_then(|row| row.state_reason.clone()),
+            service: service.or_else(|| before.and_then(|row| row.service.clone())),
+            confirmed_at: self.is_confirmed.then(|| promised_at.and_then(|row| row.confirmed_at).unwrap_or(case.at)),
+        }
+    }
+}

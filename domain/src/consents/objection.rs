@@ -1,0 +1,50 @@
+//! That another program has a consent of a patient that is refused, withdrawn, limited or not understood. Nothing removes the note.
+
+use super::rows::{self, ObjectionRow};
+use crate::id::{PatientId, UnitId};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Rejection, What};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use crate::{directory, patients};
+use minicbor::{Decode, Encode};
+
+/// From now on, no photograph of the patient enters without a consent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteObjection {
+    /// Who objects.
+    #[n(0)]
+    pub patient: PatientId,
+    /// Who learnt of it.
+    #[n(1)]
+    pub unit: UnitId,
+}
+
+impl Rule for NoteObjection {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right {
+            unit: Some(self.unit),
+            patient: Some(self.patient),
+            ..Right::new(Module::Consents, Action::Revoke, Object::Many)
+        })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        directory::rows::unit(case.view, self.unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+        patients::check_active(case.view, self.patient)?;
+        let key = rows::objection_key(self.patient);
+        if case.view.get(&key)?.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        Ok(Done::row(key, &ObjectionRow { at: case.at, by: case.actor.id, unit: self.unit }))
+    }
+}

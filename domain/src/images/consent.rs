@@ -1,0 +1,99 @@
+//! Which consent an image needs to be stored, and to be read.
+//!
+//! | the image | is stored if | closes, unless a valid consent covers clinical images, if |
+//! |---|---|---|
+//! | names a consent | that consent covers clinical images now | that consent is revoked |
+//! | names none | an import brings it, and the patient has no objection and no revoked consent | an objection is noted, or a consent to clinical images is revoked |
+//!
+//! Every check spans all registrations of the person.
+
+use super::rows::ImageRow;
+use super::shelf::Shelf;
+use crate::consents::covers;
+use crate::consents::rows::{ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_undone};
+use crate::id::{ConsentId, PatientId};
+use crate::outcome::{Rejection, What};
+use crate::patients::rows::same_person;
+use crate::row::PAGE_ROWS_MAX;
+use crate::rule::Stop;
+use crate::time::ClusterTime;
+use crate::view::{View, ViewFault};
+
+/// Refuses another patient's consent. For an image, it also refuses what the table above does not allow.
+pub(super) fn check_consent(
+    view: &dyn View,
+    at: ClusterTime,
+    shelf: Shelf,
+    (patient, named): (Option<PatientId>, Option<ConsentId>),
+) -> Result<(), Stop> {
+    let Some(patient) = patient else { return Ok(()) };
+    let Some(id) = named else {
+        let is_refused = shelf == Shelf::Images && needs_consent(view, patient)?;
+        return if is_refused { Err(Rejection::NotCovered.into()) } else { Ok(()) };
+    };
+    let row = consent(view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
+    if !same_person(view, patient)?.contains(&row.patient) {
+        return Err(Rejection::NotCovered.into());
+    }
+    if shelf != Shelf::Images {
+        // A term proves what was signed, also after the consent has ended.
+        return Ok(());
+    }
+    if row.revoked_at.is_some() {
+        return Err(Rejection::Revoked.into());
+    }
+    if covers(&row, Purpose::ClinicalImages, at) { Ok(()) } else { Err(Rejection::NotCovered.into()) }
+}
+
+/// Whether even an import needs a consent for this patient's images. Any revocation counts, because the purpose that another
+/// program gave a consent may be wrong.
+pub fn needs_consent(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    Ok(has_objection(view, patient)? || has_revoked(view, patient, &|row| row.revoked_at.is_some())?)
+}
+
+/// Whether a withdrawal or the patient's will blocks reading a file at an instant, and with what answer. A consent that ran out
+/// blocks new images only: what was taken under it belongs to the record.
+pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
+    if image.withdrawal.is_some() {
+        return Ok(Some(Rejection::FileWithdrawn));
+    }
+    let (Shelf::Images, Some(patient)) = (image.shelf(), image.patient) else { return Ok(None) };
+    let is_revoked = |row: &ConsentRow| row.revoked_at.is_some_and(|revoked| revoked <= at);
+    let is_closed = match image.consent {
+        Some(linked) => consent(view, linked)?.is_none_or(|row| is_revoked(&row)),
+        None => {
+            let is_about_images = |row: &ConsentRow| is_revoked(row) && row.purposes.contains(&Purpose::ClinicalImages);
+            has_objection(view, patient)? || has_revoked(view, patient, &is_about_images)?
+        }
+    };
+    if !is_closed || any_consent(view, patient, &|_, row| Ok(covers(row, Purpose::ClinicalImages, at)))? {
+        return Ok(None);
+    }
+    Ok(Some(Rejection::Revoked))
+}
+
+/// A revocation by the undo of an import is not the patient's, and does not count.
+fn has_revoked(view: &dyn View, patient: PatientId, is_meant: &dyn Fn(&ConsentRow) -> bool) -> Result<bool, ViewFault> {
+    any_consent(view, patient, &|id, row| Ok(is_meant(row) && !is_undone(view, id)?))
+}
+
+type Test<'a> = &'a dyn Fn(ConsentId, &ConsentRow) -> Result<bool, ViewFault>;
+
+fn any_consent(view: &dyn View, patient: PatientId, test: Test<'_>) -> Result<bool, ViewFault> {
+    for registration in same_person(view, patient)? {
+        let mut after = None;
+        loop {
+            let page = consents_of_patient(view, registration, after, PAGE_ROWS_MAX)?;
+            for (id, row) in &page {
+                if test(*id, row)? {
+                    return Ok(true);
+                }
+            }
+            match page.last() {
+                Some((last, _)) if page.len() == PAGE_ROWS_MAX => after = Some(*last),
+                _ => break,
+            }
+        }
+    }
+    Ok(false)
+}

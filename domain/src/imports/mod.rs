@@ -1,0 +1,27 @@
+//! Imports from other software: which objects an import wrote, and how it is undone (docs/decisions/import-marks.md).
+//!
+//! ```text
+//! NoteImport ─► Import { Write | Retract, command } … ─► NoteImport, finished
+//!                   └ the command's own rule, and in the same entry: the object's mark, an item of the import
+//! BeginUndo ─► for each item, newest first: `Undo::fate` ─► Import { Undo, command } ─► the mark goes back, the item goes
+//! ```
+//! A *mark* says which import wrote an object last, and which version that was. Any later version is the staff's work, so no
+//! other rule needs to know of imports. An id is *superseded* when its object was retracted, or created and undone: the
+//! next import then writes to the id's successor.
+
+mod marking;
+mod note;
+pub(crate) mod rows;
+mod sources;
+mod standing;
+mod undo;
+mod withdrawal;
+
+pub(crate) use marking::{Imported, Target};
+
+pub use marking::Deed;
+pub use note::{BeginUndo, EVERY_MS_MAX, NoteImport, is_source_name};
+pub use rows::{Detail, Subject};
+pub use standing::{Standing, block_standing, current_subject, standing};
+pub use undo::{Fate, Left, Undo};
+pub use withdrawal::WithdrawPatient;

@@ -1,0 +1,274 @@
+//! Rows of imports.
+//!
+//! ```text
+//! c0 import[16]                               ImportRow
+//! c1 begun[8] | import[16]                    mark
+//! c2 stage u8 | object[16]                    ImportMark
+//! c3 import[16] | stage u8 | !number u64      ImportItem: in the order of an undo
+//! c4 name                                     StoredSource
+//! ```
+
+use crate::agenda::BlockTime;
+use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, prefix_of, read};
+use crate::terms::Actor;
+use crate::time::ClusterTime;
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+pub use super::sources::{SOURCES_MAX, SourceRow, StoredSource, regular_sources};
+
+/// First bytes of keys; see the module's table.
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const IMPORT: u8 = 0xc0;
+    pub const IMPORT_BY_TIME: u8 = 0xc1;
+    pub const IMPORT_MARK: u8 = 0xc2;
+    pub const IMPORT_ITEM: u8 = 0xc3;
+    pub const IMPORT_SOURCE: u8 = 0xc4;
+}
+
+/// One run of an importer.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ImportRow {
+    /// The name of its source, in clear; may be empty.
+    #[n(0)]
+    pub source: String,
+    /// It applies corrections.
+    #[n(1)]
+    pub is_update: bool,
+    /// Who announced it. Nobody else writes in it.
+    #[n(2)]
+    pub author: Actor,
+    /// When it was announced.
+    #[n(3)]
+    pub begun_at: ClusterTime,
+    /// When the newest of its files was written.
+    #[n(4)]
+    pub exported_at: Option<ClusterTime>,
+    /// It has read its files to their end.
+    #[n(5)]
+    pub is_finished: bool,
+    /// Rows and files that needed attention.
+    #[n(6)]
+    pub problems: u64,
+    /// Objects that it created.
+    #[n(7)]
+    pub created: u64,
+    /// Objects that it changed.
+    #[n(8)]
+    pub changed: u64,
+    /// The number of its newest item.
+    #[n(9)]
+    pub items: u64,
+    /// The units in which it wrote.
+    #[n(10)]
+    pub units: Vec<UnitId>,
+    /// When its undo began. It takes no writes from then on.
+    #[n(11)]
+    pub undone_at: Option<ClusterTime>,
+}
+
+impl ImportRow {
+    /// An actor of one unit sees the imports that were made there, or wrote there.
+    pub fn is_seen_by(&self, actor: &Actor) -> bool {
+        actor.unit.is_none_or(|own| self.author.unit == Some(own) || self.units.contains(&own))
+    }
+}
+
+/// What an import can write.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Subject {
+    /// An image or a document.
+    #[n(0)]
+    File(#[n(0)] ImageId),
+    /// A booking.
+    #[n(1)]
+    Booking(#[n(0)] AppointmentId),
+    /// Blocked time of one professional or room.
+    #[n(2)]
+    Block(#[n(0)] AppointmentId),
+    /// A record.
+    #[n(3)]
+    Record(#[n(0)] RecordId),
+    /// A consent.
+    #[n(4)]
+    Consent(#[n(0)] ConsentId),
+    /// That this registration was merged into another.
+    #[n(5)]
+    Merge(#[n(0)] PatientId),
+    /// A registration.
+    #[n(6)]
+    Patient(#[n(0)] PatientId),
+}
+
+impl Subject {
+    /// The id of its object.
+    pub const fn id(self) -> [u8; 16] {
+        match self {
+            Self::File(id) => *id.as_bytes(),
+            Self::Booking(id) | Self::Block(id) => *id.as_bytes(),
+            Self::Record(id) => *id.as_bytes(),
+            Self::Consent(id) => *id.as_bytes(),
+            Self::Merge(id) | Self::Patient(id) => *id.as_bytes(),
+        }
+    }
+
+    /// An undo goes by stage, so that nothing is withdrawn before what depends on it.
+    pub const fn stage(self) -> u8 {
+        match self {
+            Self::File(_) => 0,
+            Self::Booking(_) => 1,
+            Self::Block(_) => 2,
+            Self::Record(_) => 3,
+            Self::Consent(_) => 4,
+            Self::Merge(_) => 5,
+            Self::Patient(_) => 6,
+        }
+    }
+}
+
+/// What an import wrote last of one object.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ImportMark {
+    /// `None` for an object whose only import was undone, or that no import wrote.
+    #[n(0)]
+    pub import: Option<ImportId>,
+    /// The number of its item in that import; 0 once the staff's work came after the item, so that no undo reaches it.
+    #[n(1)]
+    pub item: u64,
+    /// The object's version after that write, or after the undo that brought it back.
+    #[n(2)]
+    pub version: u32,
+    /// Set if `version` carries work of the staff: the earlier version that the source had brought.
+    #[n(3)]
+    pub overruled: Option<u32>,
+    /// Imports write to the id's successor.
+    #[n(4)]
+    pub is_superseded: bool,
+    /// For objects that keep no versions.
+    #[n(5)]
+    pub detail: Option<Detail>,
+}
+
+impl ImportMark {
+    /// Version 1 counts as imported, because imports below format level 5 left no marks.
+    pub(super) const NONE: Self =
+        Self { import: None, item: 0, version: 1, overruled: None, is_superseded: false, detail: None };
+}
+
+/// What a mark needs to tell whether an object without versions is still as it was written.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Detail {
+    /// The command that set or removed a block.
+    #[n(0)]
+    Block(#[n(0)] BlockTime),
+    /// The main registration of a merge.
+    #[n(1)]
+    Main(#[n(0)] PatientId),
+    /// The time of a file's intent. A file whose upload began later is another's.
+    #[n(2)]
+    Intent(#[n(0)] ClusterTime),
+}
+
+/// What one import did to one object, in one write or in several with no other in between. An undo deletes the row.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ImportItem {
+    /// From 1, in the order of the log.
+    #[n(0)]
+    pub number: u64,
+    /// The object.
+    #[n(1)]
+    pub subject: Subject,
+    /// The mark that describes the object as it was before, with that version. `None` for a new object.
+    #[n(2)]
+    pub before: Option<ImportMark>,
+    /// The version after the import's last write.
+    #[n(3)]
+    pub after: u32,
+    /// False for the merge of a patient whom the same import wrote: people count that patient once.
+    #[n(4)]
+    pub is_counted: bool,
+}
+
+impl ImportItem {
+    /// Its place among the items of its import.
+    pub const fn cursor(&self) -> ItemCursor {
+        ItemCursor { stage: self.subject.stage(), number: self.number }
+    }
+}
+
+/// A place in the items of an import: the last one of a page.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ItemCursor {
+    /// See [`Subject::stage`].
+    pub stage: u8,
+    /// That of the item.
+    pub number: u64,
+}
+
+pub(super) fn import_key(id: ImportId) -> Vec<u8> {
+    key(prefix::IMPORT, &[id.as_bytes()])
+}
+
+/// An import.
+pub fn import(view: &dyn View, id: ImportId) -> Result<Option<ImportRow>, ViewFault> {
+    read(view, &import_key(id))
+}
+
+pub(super) fn import_by_time_key(begun_at: ClusterTime, id: ImportId) -> Vec<u8> {
+    key(prefix::IMPORT_BY_TIME, &[&begun_at.to_key(), id.as_bytes()])
+}
+
+/// Imports, the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn imports(
+    view: &dyn View,
+    after: Option<(ClusterTime, ImportId)>,
+    limit: usize,
+) -> Result<Vec<(ImportId, ImportRow)>, ViewFault> {
+    let mut range = KeyRange::with_start(key(prefix::IMPORT_BY_TIME, &[]));
+    if let Some((begun_at, id)) = after {
+        range = range.before(import_by_time_key(begun_at, id));
+    }
+    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    found
+        .iter()
+        .map(|(mark, _)| {
+            let id = ImportId::from_bytes(last_id(mark)?);
+            Ok((id, import(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
+        })
+        .collect()
+}
+
+pub(super) fn mark_key(subject: Subject) -> Vec<u8> {
+    key(prefix::IMPORT_MARK, &[&[subject.stage()], &subject.id()])
+}
+
+/// The stored mark of an object. [`standing`](crate::imports::standing) says what it means now.
+pub fn import_mark(view: &dyn View, subject: Subject) -> Result<Option<ImportMark>, ViewFault> {
+    read(view, &mark_key(subject))
+}
+
+pub(super) fn item_key(import: ImportId, at: ItemCursor) -> Vec<u8> {
+    key(prefix::IMPORT_ITEM, &[import.as_bytes(), &[at.stage], &(!at.number).to_be_bytes()])
+}
+
+/// One item that is not undone.
+pub fn import_item(view: &dyn View, import: ImportId, at: ItemCursor) -> Result<Option<ImportItem>, ViewFault> {
+    read(view, &item_key(import, at))
+}
+
+/// The items that are not undone, by stage and the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn import_items(
+    view: &dyn View,
+    import: ImportId,
+    after: Option<ItemCursor>,
+    limit: usize,
+) -> Result<Vec<ImportItem>, ViewFault> {
+    let mut range = KeyRange::with_start(key(prefix::IMPORT_ITEM, &[import.as_bytes()]));
+    if let Some(after) = after {
+        range = range.after(&item_key(import, after));
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    found.iter().map(|(key, value)| decode(key, value)).collect()
+}

@@ -1,0 +1,131 @@
+//! Named sources, and when each is expected again.
+
+use super::rows::{ImportRow, prefix};
+use crate::bounds::hold;
+use crate::outcome::Field;
+use crate::row::{KeyRange, decode, delete, key, put, read};
+use crate::rule::{Case, Stop};
+use crate::time::ClusterTime;
+use crate::view::{Changes, Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Sources that the network remembers. A new one takes the place of the oldest that is not expected again.
+pub const SOURCES_MAX: usize = 256;
+
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+/// Days are counted in Brasília's time, because a rule knows no time zones.
+const ZONE_OFFSET_MS: i64 = -3 * 60 * 60 * 1_000;
+/// Updates on so many days in a row make a source regular.
+const DAYS_TO_REGULAR: u32 = 3;
+
+/// A source that is expected again.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SourceRow {
+    /// Within this time.
+    pub every_ms: i64,
+    /// The time of its newest export that was imported to the end, or since when it is expected.
+    pub last: ClusterTime,
+}
+
+impl SourceRow {
+    /// Half the interval is grace, because a nightly export does not end at the same minute each night.
+    pub const fn is_late(&self, now: ClusterTime) -> bool {
+        now.millis().saturating_sub(self.last.millis()) > self.every_ms.saturating_add(self.every_ms / 2)
+    }
+}
+
+/// The stored row of any named source.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StoredSource {
+    /// `None` while nothing is known. 0 says that somebody ended the expectation, so it does not come back by itself.
+    #[n(0)]
+    every_ms: Option<i64>,
+    #[n(1)]
+    first_seen_at: ClusterTime,
+    /// Of the newest export that was imported to the end.
+    #[n(2)]
+    exported_at: Option<ClusterTime>,
+    /// The last day on which an update finished.
+    #[n(3)]
+    day: i64,
+    #[n(4)]
+    days_in_a_row: u32,
+}
+
+impl StoredSource {
+    fn last(&self) -> ClusterTime {
+        self.exported_at.unwrap_or(self.first_seen_at)
+    }
+
+    fn regular(&self) -> Option<SourceRow> {
+        self.every_ms.filter(|every_ms| *every_ms > 0).map(|every_ms| SourceRow { every_ms, last: self.last() })
+    }
+
+    fn count_update(&mut self, at: ClusterTime) {
+        let day = at.millis().saturating_add(ZONE_OFFSET_MS).div_euclid(DAY_MS);
+        self.days_in_a_row = match day.saturating_sub(self.day) {
+            0 => self.days_in_a_row.max(1),
+            1 => self.days_in_a_row.saturating_add(1),
+            _ => 1,
+        };
+        self.day = day;
+        if self.days_in_a_row >= DAYS_TO_REGULAR {
+            self.every_ms.get_or_insert(DAY_MS);
+        }
+    }
+}
+
+/// The sources that are expected again, by name.
+pub fn regular_sources(view: &dyn View) -> Result<Vec<(String, SourceRow)>, ViewFault> {
+    Ok(all(view)?.into_iter().filter_map(|(name, source)| Some((name, source.regular()?))).collect())
+}
+
+/// Notes what an import says of its source. `every_ms` is `None` to keep the expectation as it is.
+pub(super) fn note(
+    case: &Case<'_>,
+    import: &ImportRow,
+    every_ms: Option<i64>,
+    changes: &mut Changes,
+) -> Result<(), Stop> {
+    if import.source.is_empty() {
+        return Ok(());
+    }
+    let mut source = match read(case.view, &source_key(&import.source))? {
+        Some(source) => source,
+        None if make_room(case.view, changes)? => StoredSource { first_seen_at: case.at, ..StoredSource::default() },
+        // The import itself may go on, but nobody must believe that the network watches its source.
+        None => return Ok(hold(every_ms.unwrap_or(0) == 0, Field::Source)?),
+    };
+    source.every_ms = every_ms.or(source.every_ms);
+    if import.is_finished {
+        source.exported_at = source.exported_at.max(Some(import.exported_at.unwrap_or(case.at)));
+        if import.is_update {
+            source.count_update(case.at);
+        }
+    }
+    put(changes, source_key(&import.source), &source);
+    Ok(())
+}
+
+fn make_room(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> {
+    let known = all(view)?;
+    if known.len() < SOURCES_MAX {
+        return Ok(true);
+    }
+    let oldest = known.iter().filter(|(_, source)| source.regular().is_none()).min_by_key(|(_, source)| source.last());
+    if let Some((name, _)) = oldest {
+        delete(changes, source_key(name));
+    }
+    Ok(oldest.is_some())
+}
+
+fn source_key(name: &str) -> Vec<u8> {
+    key(prefix::IMPORT_SOURCE, &[name.as_bytes()])
+}
+
+fn all(view: &dyn View) -> Result<Vec<(String, StoredSource)>, ViewFault> {
+    let range = KeyRange::with_start(source_key(""));
+    let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
+    let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
+    found.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+}

@@ -1,0 +1,150 @@
+//! How an object stands to its mark: whether it is still as an import wrote it, and which id an import writes to.
+//!
+//! Objects without versions get them here:
+//! ```text
+//! file     0 not committed, 1 in use, 2 withdrawn
+//! merge    0 separate, 1 merged
+//! block    that of its mark while it is as the mark has it, and one more otherwise
+//! ```
+
+use super::rows::{self, Detail, ImportItem, ImportMark, ItemCursor, Subject};
+use crate::agenda::{self, BlockTime};
+use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId};
+use crate::outcome::Resource;
+use crate::view::{View, ViewFault};
+use crate::{audit, consents, digest, images, patients, records};
+
+/// Successors that one lookup follows: more corrections and undos than one object ever has.
+const SUCCESSORS_MAX: usize = 256;
+
+/// An object's version now, and its mark.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Standing {
+    /// 0 if the object does not exist.
+    pub version: u32,
+    /// An object that no import wrote has a mark without an import, for version 1.
+    pub mark: ImportMark,
+}
+
+impl Standing {
+    /// Whether the object holds work that no import brought.
+    pub const fn is_changed_by_staff(&self) -> bool {
+        self.version != 0 && (self.version != self.mark.version || self.mark.overruled.is_some())
+    }
+
+    /// The version that holds what a source brought last.
+    pub fn imported_version(&self) -> u32 {
+        self.mark.overruled.unwrap_or(self.mark.version)
+    }
+
+    /// Whether an import or its undo took the object out of use, and nobody has brought it back.
+    pub(super) const fn is_gone(&self) -> bool {
+        self.mark.is_superseded && self.version == self.mark.version
+    }
+
+    /// The mark that says the same, and names the current version.
+    pub(super) fn as_mark(&self) -> ImportMark {
+        let overruled = self.is_changed_by_staff().then(|| self.imported_version());
+        let item = if self.version == self.mark.version { self.mark.item } else { 0 };
+        ImportMark { version: self.version, item, overruled, ..self.mark.clone() }
+    }
+
+    /// The item of `import` that an undo would take back now: nobody has changed the object since.
+    pub(super) fn open_item(
+        &self,
+        view: &dyn View,
+        import: ImportId,
+        subject: Subject,
+    ) -> Result<Option<ImportItem>, ViewFault> {
+        if self.mark.import != Some(import) || self.version != self.mark.version {
+            return Ok(None);
+        }
+        rows::import_item(view, import, ItemCursor { stage: subject.stage(), number: self.mark.item })
+    }
+}
+
+/// How an object stands. A block without a mark is found only by [`block_standing`].
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn standing(view: &dyn View, subject: Subject) -> Result<Standing, ViewFault> {
+    let mark = rows::import_mark(view, subject)?.unwrap_or(ImportMark::NONE);
+    let version = match (subject, &mark.detail) {
+        (Subject::File(id), _) => return file_standing(view, id, mark),
+        (Subject::Patient(id), _) => patients::rows::patient(view, id)?.map_or(0, |row| row.version),
+        (Subject::Record(id), _) => records::rows::record(view, id)?.map_or(0, |row| row.version),
+        (Subject::Consent(id), _) => consents::rows::consent(view, id)?.map_or(0, |row| row.version),
+        (Subject::Booking(id), _) => agenda::rows::appointment(view, id)?.map_or(0, |row| row.version),
+        (Subject::Merge(id), Some(Detail::Main(main))) => {
+            patients::rows::same_person(view, *main)?.contains(&id).into()
+        }
+        (Subject::Block(_), Some(Detail::Block(written))) => {
+            mark.version.saturating_add((!is_as_written(view, written)?).into())
+        }
+        (Subject::Merge(_) | Subject::Block(_), _) => 0,
+    };
+    Ok(Standing { version, mark })
+}
+
+/// As [`standing`], and finds a block without a mark among those of `resource`.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn block_standing(view: &dyn View, id: AppointmentId, resource: Resource) -> Result<Standing, ViewFault> {
+    let marked = standing(view, Subject::Block(id))?;
+    if marked.version != 0 {
+        return Ok(marked);
+    }
+    let Some(block) = agenda::block(view, resource, id)? else { return Ok(marked) };
+    let found = BlockTime { resource, block, remove: false, keep_bookings: None };
+    Ok(Standing { version: 1, mark: ImportMark { detail: Some(Detail::Block(found)), ..ImportMark::NONE } })
+}
+
+/// The subject that an import writes to: this one, or its first successor that is not superseded.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn current_subject(view: &dyn View, mut subject: Subject) -> Result<Subject, ViewFault> {
+    for _ in 0..SUCCESSORS_MAX {
+        if !rows::import_mark(view, subject)?.is_some_and(|mark| mark.is_superseded) {
+            break;
+        }
+        subject = successor(subject);
+    }
+    Ok(subject)
+}
+
+fn successor(subject: Subject) -> Subject {
+    let digest = digest::of_bytes(&[&b"successor"[..], &subject.id()].concat());
+    let id = digest.first_chunk().copied().unwrap_or_default();
+    match subject {
+        Subject::File(_) => Subject::File(ImageId::from_bytes(id)),
+        Subject::Booking(_) => Subject::Booking(AppointmentId::from_bytes(id)),
+        Subject::Block(_) => Subject::Block(AppointmentId::from_bytes(id)),
+        Subject::Record(_) => Subject::Record(RecordId::from_bytes(id)),
+        Subject::Consent(_) => Subject::Consent(ConsentId::from_bytes(id)),
+        Subject::Merge(_) => Subject::Merge(PatientId::from_bytes(id)),
+        Subject::Patient(_) => Subject::Patient(PatientId::from_bytes(id)),
+    }
+}
+
+fn file_standing(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<Standing, ViewFault> {
+    let upload = match images::rows::image_claim(view, id)? {
+        Some(upload) => images::rows::upload(view, upload)?,
+        None => None,
+    };
+    // The import's upload was given up, and somebody else sent a file under the same id.
+    let is_anothers =
+        matches!((&mark.detail, upload), (Some(Detail::Intent(at)), Some(upload)) if upload.opened_at > *at);
+    let version = images::rows::image(view, id)?.map_or(0, |row| 1 + u32::from(row.withdrawal.is_some()));
+    Ok(Standing { version, mark: if is_anothers { ImportMark::NONE } else { mark } })
+}
+
+fn is_as_written(view: &dyn View, written: &BlockTime) -> Result<bool, ViewFault> {
+    Ok(match agenda::block(view, written.resource, written.block.id)? {
+        Some(block) => !written.remove && block == written.block,
+        None => {
+            written.remove || written.block.is_outdated(audit::rows::trail_head(view)?.last_time.unwrap_or_default())
+        }
+    })
+}

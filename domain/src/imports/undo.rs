@@ -1,0 +1,269 @@
+//! What the undo of an import does with each item. It only reads rows; the rules still decide each write.
+//!
+//! The answer for an item is the same whether the items before it were undone already or only will be. So a dry run needs no
+//! memory, and predicts what the undo does.
+
+use super::rows::{Detail, ImportItem, Subject};
+use super::standing::standing;
+use super::withdrawal::has_only;
+use crate::agenda::{self, BlockTime, Earlier, RETURNED_MAX, Returned, rows::Occupancy};
+use crate::bounds::NO_TOKEN;
+use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId, UploadId};
+use crate::patients::{self, Merge};
+use crate::row::PAGE_ROWS_MAX;
+use crate::rule::Stop;
+use crate::terms::Tag;
+use crate::trail::{Action, Module};
+use crate::view::{View, ViewFault};
+use crate::{consents, images, records};
+
+/// Patients who wait for each other's CPF, one behind the other. Each step is one level of recursion.
+const CPF_CHAIN_MAX: u32 = 16;
+
+/// What becomes of one item. Versions are those that the plan saw.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Fate {
+    /// The file never arrived, so there is nothing to undo.
+    Void,
+    Leave(Left),
+    AbandonUpload(UploadId),
+    WithdrawFile(ImageId),
+    /// The item's booking, and those that must leave its old slot in the same entry.
+    ReturnBookings {
+        unit: UnitId,
+        items: Vec<Returned>,
+    },
+    /// Removes a new block, or sets one as it was.
+    Block(BlockTime),
+    WithdrawRecord {
+        id: RecordId,
+        seen: u32,
+    },
+    RestoreRecord {
+        id: RecordId,
+        patient: PatientId,
+        seen: u32,
+        to: u32,
+    },
+    RevokeConsent {
+        id: ConsentId,
+        seen: u32,
+    },
+    Separate(Merge),
+    WithdrawPatient(PatientId),
+    RestorePatient {
+        id: PatientId,
+        seen: u32,
+        to: u32,
+    },
+}
+
+/// Why an item stays.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Left {
+    /// Staff or a later import changed it, or gave the patient something that stays.
+    Changed,
+    /// A revocation is never taken back.
+    Revoked,
+    /// Its old slot or its old CPF is another's now.
+    Taken,
+    /// The caller may not change it.
+    Denied,
+}
+
+/// The undo of one import, by one caller.
+pub struct Undo<'a> {
+    /// The rows as they are now.
+    pub view: &'a dyn View,
+    /// Which import.
+    pub import: ImportId,
+    /// Whether the caller has a right in a unit; `None` asks for the caller's own unit.
+    pub may: &'a dyn Fn(Module, Action, Option<UnitId>) -> bool,
+}
+
+type Planned = Result<Fate, ViewFault>;
+
+impl Undo<'_> {
+    /// What becomes of `item`.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn fate(&self, item: &ImportItem) -> Planned {
+        self.fate_within(item, CPF_CHAIN_MAX)
+    }
+
+    fn fate_within(&self, item: &ImportItem, depth: u32) -> Planned {
+        let now = standing(self.view, item.subject)?;
+        let is_open =
+            now.open_item(self.view, self.import, item.subject)?.is_some_and(|open| open.number == item.number);
+        let (seen, to) = (now.version, item.before.as_ref().map(|before| before.version));
+        match (item.subject, now.mark.detail) {
+            (Subject::File(_), _) if now.mark.import != Some(self.import) => Ok(Fate::Void),
+            (Subject::File(id), _) if now.version == 0 => self.upload(id),
+            // A consent changes only by its revocation.
+            (Subject::Consent(_), _) if !is_open || to.is_some() => Ok(Fate::Leave(Left::Revoked)),
+            _ if !is_open => Ok(Fate::Leave(Left::Changed)),
+            (Subject::File(id), _) => self.file(id),
+            (Subject::Booking(id), _) => self.bookings(id),
+            (Subject::Block(_), Some(Detail::Block(written))) => self.block(item, written),
+            (Subject::Record(id), _) => self.record(id, seen, to),
+            (Subject::Consent(id), _) => {
+                let unit = consents::rows::consent(self.view, id)?.map(|row| row.unit);
+                Ok(self.if_allowed(Module::Consents, Action::Revoke, unit, Fate::RevokeConsent { id, seen }))
+            }
+            (Subject::Merge(duplicate), Some(Detail::Main(main))) => self.merge(duplicate, main),
+            (Subject::Patient(id), _) => match to {
+                Some(to) => self.changed_patient(item, Fate::RestorePatient { id, seen, to }, (id, to), depth),
+                None => self.new_patient(id),
+            },
+            (Subject::Block(_) | Subject::Merge(_), _) => Ok(Fate::Leave(Left::Changed)),
+        }
+    }
+
+    fn if_allowed(&self, module: Module, action: Action, unit: Option<UnitId>, fate: Fate) -> Fate {
+        if (self.may)(module, action, unit) { fate } else { Fate::Leave(Left::Denied) }
+    }
+
+    fn open_item(&self, subject: Subject) -> Result<Option<ImportItem>, ViewFault> {
+        standing(self.view, subject)?.open_item(self.view, self.import, subject)
+    }
+
+    /// An upload that is still open could be committed after the undo.
+    fn upload(&self, id: ImageId) -> Planned {
+        let Some(upload) = images::rows::image_claim(self.view, id)? else { return Ok(Fate::Void) };
+        let Some(row) = images::rows::upload(self.view, upload)? else { return Ok(Fate::Void) };
+        Ok(self.if_allowed(row.shelf().module(), Action::Discard, Some(row.unit), Fate::AbandonUpload(upload)))
+    }
+
+    fn file(&self, id: ImageId) -> Planned {
+        let Some(row) = images::rows::image(self.view, id)? else { return Ok(Fate::Void) };
+        Ok(self.if_allowed(row.shelf().module(), Action::Withdraw, Some(row.unit), Fate::WithdrawFile(id)))
+    }
+
+    /// Collects the bookings that hold the old slot, then those that hold theirs, and so on. All must be able to go back.
+    fn bookings(&self, first: AppointmentId) -> Planned {
+        let (mut wanted, mut items, mut unit) = (vec![first], Vec::new(), None);
+        while let Some(id) = wanted.get(items.len()).copied() {
+            let leave = |why| Ok(Fate::Leave(if id == first { why } else { Left::Taken }));
+            let row = agenda::rows::appointment(self.view, id)?;
+            let Some((item, row)) = self.open_item(Subject::Booking(id))?.zip(row) else { return leave(Left::Changed) };
+            let version = item.before.map(|before| before.version);
+            let then = version.map(|to| agenda::rows::appointment_version(self.view, id, to)).transpose()?.flatten();
+            let units = [Some(row.slot.unit), then.as_ref().map(|then| then.slot.unit)];
+            if !units.into_iter().flatten().all(|unit| (self.may)(Module::Agenda, Action::Restore, Some(unit))) {
+                return leave(Left::Denied);
+            }
+            if let Some(then) = then.filter(|then| Occupancy::of(then.state) == Occupancy::Held) {
+                if agenda::is_retired(self.view, &then.slot)? || patients::rows::is_withdrawn(self.view, row.patient)? {
+                    return leave(Left::Taken);
+                }
+                for (_, holder) in agenda::holders(self.view, id, row.patient, &then)? {
+                    if !wanted.contains(&holder) {
+                        wanted.push(holder);
+                    }
+                }
+            }
+            if wanted.len() > RETURNED_MAX {
+                return leave(Left::Taken);
+            }
+            unit.get_or_insert(row.slot.unit);
+            let to = version.map_or(Earlier::Cancelled, Earlier::Version);
+            items.push(Returned { appointment: id, seen_version: row.version, to });
+        }
+        Ok(Fate::ReturnBookings { unit: unit.unwrap_or_default(), items })
+    }
+
+    fn block(&self, item: &ImportItem, written: BlockTime) -> Planned {
+        let command = match item.before.as_ref().and_then(|before| before.detail.clone()) {
+            // Bookings that were made meanwhile stay, as they do when a professional falls ill.
+            Some(Detail::Block(before)) => BlockTime { keep_bookings: Some(true), ..before },
+            _ => BlockTime { remove: true, ..written },
+        };
+        Ok(self.if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, Fate::Block(command)))
+    }
+
+    fn record(&self, id: RecordId, seen: u32, to: Option<u32>) -> Planned {
+        let Some(row) = records::rows::record(self.view, id)? else { return Ok(Fate::Leave(Left::Changed)) };
+        let (action, fate) = match to {
+            None => (Action::Withdraw, Fate::WithdrawRecord { id, seen }),
+            Some(_) if patients::rows::is_withdrawn(self.view, row.patient)? => return Ok(Fate::Leave(Left::Changed)),
+            Some(to) => (Action::Amend, Fate::RestoreRecord { id, patient: row.patient, seen, to }),
+        };
+        Ok(self.if_allowed(Module::Records, action, Some(row.unit), fate))
+    }
+
+    fn merge(&self, duplicate: PatientId, main: PatientId) -> Planned {
+        for id in [duplicate, main] {
+            if !(self.may)(Module::Patients, Action::Separate, self.unit_of(id)?) {
+                return Ok(Fate::Leave(Left::Denied));
+            }
+        }
+        let mut staying = patients::rows::same_person(self.view, main)?;
+        staying.retain(|id| *id != duplicate);
+        match patients::check_separable(self.view, duplicate, &staying) {
+            Ok(()) => Ok(Fate::Separate(Merge { duplicate, main, undo: true })),
+            Err(Stop::Rejected(_)) => Ok(Fate::Leave(Left::Taken)),
+            Err(Stop::Fault(fault)) => Err(fault),
+        }
+    }
+
+    fn new_patient(&self, id: PatientId) -> Planned {
+        let mut is_alone = true;
+        if !self.goes(Subject::Merge(id))? {
+            for other in patients::rows::same_person(self.view, id)? {
+                is_alone &= other == id || self.goes(Subject::Merge(other))?;
+            }
+        }
+        if !is_alone || !has_only(self.view, id, &|subject| self.goes(subject))? {
+            return Ok(Fate::Leave(Left::Changed));
+        }
+        Ok(self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of(id)?, Fate::WithdrawPatient(id)))
+    }
+
+    /// Whether an object is out of use for good once this undo has passed it.
+    fn goes(&self, subject: Subject) -> Result<bool, ViewFault> {
+        let now = standing(self.view, subject)?;
+        if let (Subject::File(id), 0) = (subject, now.version) {
+            return Ok(now.mark.import == Some(self.import) && !matches!(self.upload(id)?, Fate::Leave(_)));
+        }
+        match now.open_item(self.view, self.import, subject)? {
+            _ if now.is_gone() => Ok(true),
+            Some(item) if item.before.is_none() => Ok(!matches!(self.fate(&item)?, Fate::Leave(_))),
+            _ => Ok(false),
+        }
+    }
+
+    fn changed_patient(&self, item: &ImportItem, fate: Fate, (id, to): (PatientId, u32), depth: u32) -> Planned {
+        if let Some(cpf) = self.cpf_of(id, to)? {
+            let own = patients::rows::same_person(self.view, id)?;
+            for (holder, token) in patients::rows::patients_by_token(self.view, &cpf, None, PAGE_ROWS_MAX)? {
+                if token.unique && !own.contains(&holder) && !self.frees(holder, cpf, item, depth)? {
+                    return Ok(Fate::Leave(Left::Taken));
+                }
+            }
+        }
+        Ok(self.if_allowed(Module::Patients, Action::Amend, None, fate))
+    }
+
+    /// Whether this undo takes a CPF from its holder before it comes to `waiting`.
+    fn frees(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
+        let item = self.open_item(Subject::Patient(holder))?.filter(|item| item.number > waiting.number);
+        let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
+        Ok(match self.fate_within(&item, depth)? {
+            Fate::WithdrawPatient(_) => true,
+            Fate::RestorePatient { to, .. } => self.cpf_of(holder, to)? != Some(cpf),
+            _ => false,
+        })
+    }
+
+    fn cpf_of(&self, id: PatientId, version: u32) -> Result<Option<Tag>, ViewFault> {
+        let first =
+            patients::rows::patient_version(self.view, id, version)?.and_then(|row| row.tokens.first().copied());
+        Ok(first.filter(|token| *token != NO_TOKEN))
+    }
+
+    fn unit_of(&self, id: PatientId) -> Result<Option<UnitId>, ViewFault> {
+        Ok(patients::rows::patient(self.view, id)?.map(|row| row.unit))
+    }
+}

@@ -1,0 +1,109 @@
+//! Withdraws a patient whom an import registered, once nothing else refers to the registration. Nothing is deleted.
+
+use super::rows::Subject;
+use super::standing::standing;
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
+use crate::bounds::hold;
+use crate::consents::rows as consents;
+use crate::id::PatientId;
+use crate::images::rows::{self as images, ImageCursor};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Field, Rejection};
+use crate::patients;
+use crate::records::rows::{self as records, RecordCursor};
+use crate::row::PAGE_ROWS_MAX;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::{ClusterTime, Interval};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The patient leaves searches and lists, frees their CPF, and takes no new work. Only the undo of an import sends it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct WithdrawPatient(#[n(0)] pub PatientId);
+
+impl Rule for WithdrawPatient {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right {
+            unit: patients::rows::patient(view, self.0)?.map(|row| row.unit),
+            patient: Some(self.0),
+            ..Right::new(Module::Patients, Action::Withdraw, Object::Patient(self.0))
+        })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        hold(case.import.is_some(), Field::Kind)?;
+        let (view, row) = (case.view, patients::check_active(case.view, self.0)?);
+        let is_alone = patients::rows::same_person(view, self.0)?.len() == 1;
+        if !is_alone || !has_only(view, self.0, &|subject| Ok(standing(view, subject)?.is_gone()))? {
+            return Err(Rejection::StillInUse.into());
+        }
+        Ok(Done::changed(row.version, patients::withdraw(case, self.0, row)?))
+    }
+}
+
+/// Whether each booking, record, consent, file and open upload of one registration `fits`.
+pub(super) fn has_only(
+    view: &dyn View,
+    patient: PatientId,
+    fits: &dyn Fn(Subject) -> Result<bool, ViewFault>,
+) -> Result<bool, ViewFault> {
+    let (order, limit) = (Order::Ascending, PAGE_ROWS_MAX);
+    let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+    let bookings = |after| {
+        let page = agenda::agenda(view, AgendaOf::Patient(patient), ever, AgendaShow::All, after, limit)?;
+        let cursor =
+            |appointment, row: agenda::AppointmentRow| AgendaCursor { start: row.slot.interval.start, appointment };
+        Ok(page.into_iter().map(|(id, row)| (Subject::Booking(id), cursor(id, row))).collect())
+    };
+    let records = |after| {
+        let page = records::records_of_patient(view, patient, None, order, after, limit)?;
+        let cursor = |record, row: records::RecordRow| RecordCursor { authored_at: row.authored_at, record };
+        Ok(page.into_iter().map(|(id, row)| (Subject::Record(id), cursor(id, row))).collect())
+    };
+    let consents = |after| {
+        let page = consents::consents_of_patient(view, patient, after, limit)?;
+        Ok(page.into_iter().map(|(id, _)| (Subject::Consent(id), id)).collect())
+    };
+    let files = |page: Vec<(_, images::ImageRow)>| {
+        page.into_iter().map(|(image, row)| (Subject::File(image), ImageCursor { at: row.taken_at, image })).collect()
+    };
+    for (_, upload) in images::open_uploads_of_patient(view, patient, limit)? {
+        if !fits(Subject::File(upload.image))? {
+            return Ok(false);
+        }
+    }
+    Ok(all_fit(bookings, fits)?
+        && all_fit(records, fits)?
+        && all_fit(consents, fits)?
+        && all_fit(|after| images::images_of_patient(view, patient, None, order, after, limit).map(files), fits)?
+        && all_fit(|after| images::documents_of_patient(view, patient, order, after, limit).map(files), fits)?)
+}
+
+/// Goes through a list page by page. Each entry comes with the cursor that leads beyond it.
+fn all_fit<C: Copy>(
+    page: impl Fn(Option<C>) -> Result<Vec<(Subject, C)>, ViewFault>,
+    fits: &dyn Fn(Subject) -> Result<bool, ViewFault>,
+) -> Result<bool, ViewFault> {
+    let mut after = None;
+    loop {
+        let entries = page(after)?;
+        for (subject, cursor) in &entries {
+            if !fits(*subject)? {
+                return Ok(false);
+            }
+            after = Some(*cursor);
+        }
+        if entries.len() < PAGE_ROWS_MAX {
+            return Ok(true);
+        }
+    }
+}

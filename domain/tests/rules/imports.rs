@@ -1,0 +1,465 @@
+//! Imports: what their writes leave behind, and what their undo takes back.
+
+use crate::documents::network;
+use crate::world::*;
+use plantao_domain::agenda::{Block, BlockTime, PutAppointment, blocks};
+use plantao_domain::command::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
+use plantao_domain::command::{Overlap, Slot};
+use plantao_domain::consents::NoteObjection;
+use plantao_domain::imports::{
+    BeginUndo, Deed, Fate, Left, NoteImport, Subject, Undo, WithdrawPatient, current_subject, standing,
+};
+use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::patients::Merge;
+use plantao_domain::rows::{AgendaOf, AgendaShow};
+use plantao_domain::*;
+use proptest::prelude::*;
+
+pub(crate) const REFUSALS: [Rejection; 3] =
+    [Rejection::PatientWithdrawn, Rejection::ImportClosed, Rejection::Superseded];
+
+const DAY: i64 = 24 * HOUR;
+
+fn import(n: u8) -> ImportId {
+    ImportId::from_bytes(id(17, n))
+}
+
+fn note(n: u8) -> NoteImport {
+    let (import, source) = (import(n), "antigo".to_owned());
+    NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 }
+}
+
+fn within(n: u8, command: Command) -> Command {
+    command.within(Some(import(n)))
+}
+
+fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> PutAppointment {
+    PutAppointment {
+        appointment: appointment(n),
+        seen_version,
+        patient: patient(n),
+        slot,
+        state,
+        is_confirmed: false,
+        service: None,
+        overlap: Overlap::Refuse,
+        content: sealed("document"),
+    }
+}
+
+/// Booking `n` is of patient `n`.
+fn put(n: u8, seen_version: u32, hour: i64, state: AppointmentState) -> Command {
+    Command::PutAppointment(putting(n, seen_version, at(hour), state))
+}
+
+fn at(hour: i64) -> Slot {
+    slot(1, 1, 1, hours(hour, hour + 1))
+}
+
+fn amend_record(n: u8, seen_version: u32) -> Command {
+    Command::AmendRecord { record: record(n), seen_version, reason: sealed("why"), content: sealed("new") }
+}
+
+fn withdraw_record(record: RecordId, seen_version: u32, undo: bool) -> Command {
+    let (reason, content) = (sealed("why"), sealed("same"));
+    Command::WithdrawRecord(records::Withdraw { record, seen_version, reason, content, undo })
+}
+
+fn amend_patient(patient: PatientId, seen_version: u32, tokens: Vec<command::Tag>) -> Command {
+    Command::AmendPatient { patient, seen_version, tokens, content: sealed("new"), reason: None }
+}
+
+fn revoke(consent: ConsentId, seen_version: u32) -> Command {
+    Command::RevokeConsent { consent, seen_version, reason: sealed("") }
+}
+
+fn block(hour: i64, remove: bool) -> Command {
+    let block = Block { id: appointment(90), during: hours(hour, hour + 1), reason: sealed("holiday") };
+    Command::BlockTime(BlockTime { resource: Resource::Room(room(1)), block, remove, keep_bookings: None })
+}
+
+fn merge(duplicate: u8, main: u8) -> Command {
+    Command::MergePatients(Merge { duplicate: patient(duplicate), main: patient(main), undo: false })
+}
+
+/// Imports 1 to 3 are announced.
+fn importing() -> World {
+    let mut world = network();
+    all_done(&mut world, [1, 2, 3].map(|n| Command::NoteImport(note(n))));
+    world
+}
+
+#[track_caller]
+fn all_done(world: &mut World, commands: impl IntoIterator<Item = Command>) {
+    for command in commands {
+        let outcome = world.send(command.clone());
+        assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
+    }
+}
+
+/// What a node would send for a fate.
+fn command_for(world: &World, fate: Fate) -> Option<Command> {
+    Some(match fate {
+        Fate::Void | Fate::Leave(_) | Fate::AbandonUpload(_) => return None,
+        Fate::WithdrawFile(image) => Command::WithdrawFile(images::Withdraw { image, reason: Some(sealed("why")) }),
+        Fate::ReturnBookings { unit, items } => {
+            Command::ReturnAppointments { restore: restore(1), unit, reason: sealed("why"), at: time(START), items }
+        }
+        Fate::Block(blocking) => Command::BlockTime(blocking),
+        Fate::WithdrawRecord { id, seen } => withdraw_record(id, seen, false),
+        Fate::RestoreRecord { id, seen, to, .. } => {
+            let is_withdrawn =
+                |version| rows::record_version(&world.rows, id, version).unwrap().unwrap().withdrawn_in.is_some();
+            if is_withdrawn(seen) == is_withdrawn(to) {
+                Command::AmendRecord { record: id, seen_version: seen, reason: sealed("why"), content: sealed("old") }
+            } else {
+                withdraw_record(id, seen, is_withdrawn(seen))
+            }
+        }
+        Fate::RevokeConsent { id, seen } => revoke(id, seen),
+        Fate::Separate(merge) => Command::MergePatients(merge),
+        Fate::WithdrawPatient(id) => Command::WithdrawPatient(WithdrawPatient(id)),
+        Fate::RestorePatient { id, seen, to } => {
+            amend_patient(id, seen, rows::patient_version(&world.rows, id, to).unwrap().unwrap().tokens)
+        }
+    })
+}
+
+/// Undoes an import, holds it to its dry run, and gives what stays.
+#[track_caller]
+fn undo(world: &mut World, n: u8) -> Vec<(Subject, Left)> {
+    let [foreseen, stays] = foresee_and_undo(world, n);
+    assert_eq!(stays, foreseen, "the dry run foresees it");
+    stays
+}
+
+/// What stays by the dry run, and what stays in fact.
+#[track_caller]
+fn foresee_and_undo(world: &mut World, n: u8) -> [Vec<(Subject, Left)>; 2] {
+    let import = import(n);
+    let fate = |world: &World, item| Undo { view: &world.rows, import, may: &|_, _, _| true }.fate(item).unwrap();
+    let left = |item: &rows::ImportItem, fate: &Fate| match fate {
+        Fate::Leave(why) => Some((item.subject, *why)),
+        _ => None,
+    };
+    let items = rows::import_items(&world.rows, import, None, 1_000).unwrap();
+    let foreseen: Vec<_> = items.iter().filter_map(|item| left(item, &fate(world, item))).collect();
+    world.send(Command::BeginUndo(BeginUndo(import)));
+    let mut stays = Vec::new();
+    for item in &items {
+        if rows::import_item(&world.rows, import, item.cursor()).unwrap().is_none() {
+            continue;
+        }
+        let fate = fate(world, item);
+        stays.extend(left(item, &fate));
+        let command = match fate {
+            Fate::AbandonUpload(upload) => Some(Command::AbandonUpload { upload }),
+            fate => command_for(world, fate).map(|command| command.for_import(import, Deed::Undo)),
+        };
+        match command.map(|command| world.send(command)) {
+            None | Some(Outcome::Confirmed { changed: true, .. }) => {}
+            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, Left::Taken)),
+            Some(outcome) => panic!("{item:?}: {outcome:?}"),
+        }
+    }
+    [foreseen, stays]
+}
+
+fn is_changed_by_staff(world: &World, subject: Subject) -> bool {
+    standing(&world.rows, subject).unwrap().is_changed_by_staff()
+}
+
+fn slot_of(world: &World, n: u8) -> (Slot, AppointmentState) {
+    let row = rows::appointment(&world.rows, appointment(n)).unwrap().unwrap();
+    (row.slot, row.state)
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let finished = NoteImport { exported_at: Some(time(START)), every_ms: Some(DAY), is_finished: true, ..note(1) };
+    let confirmed =
+        PutAppointment { is_confirmed: true, service: Some(sealed("service")), ..putting(1, 0, at(1), Booked) };
+    vec![
+        Command::NoteImport(note(1)),
+        within(1, register_patient(9, 1, vec![tag(9)])),
+        within(1, Command::PutAppointment(confirmed.clone())),
+        Command::PutAppointment(confirmed),
+        within(1, block(5, false)),
+        within(1, register_patient(8, 1, vec![])),
+        within(1, merge(8, 1)),
+        within(1, open_upload(1, 1, 1)),
+        revoke(consent(2), 1).for_import(import(1), Deed::Retract),
+        Command::NoteObjection(NoteObjection { patient: patient(3), unit: unit(1) }),
+        Command::NoteImport(finished),
+        Command::BeginUndo(BeginUndo(import(1))),
+        Command::WithdrawPatient(WithdrawPatient(patient(9))),
+        Command::WithdrawPatient(WithdrawPatient(patient(9))).for_import(import(1), Deed::Undo),
+    ]
+}
+
+#[test]
+fn an_import_takes_writes_of_its_author_from_its_announcement_until_its_undo() {
+    let mut world = network();
+    let write = |n| within(1, add_record(n, 1, 1));
+    assert_eq!(world.send(write(1)), rejected(Rejection::ImportClosed));
+    all_done(&mut world, [Command::NoteImport(note(1))]);
+    assert_eq!(world.send_as(signed_in(2, Role::Clinician), write(1)), rejected(Rejection::Denied));
+    assert_eq!(
+        world.send_as(who(Role::Manager, None), write(1)),
+        rejected(Rejection::Denied),
+        "the command's right stays"
+    );
+
+    let (plain, wrapped) = (world.envelope(add_record(1, 1, 1)), world.envelope(write(1)));
+    let wrapped = Envelope { request_id: plain.request_id, ..wrapped };
+    let (expected, applied) = (world.clone().apply(&plain), world.apply(&wrapped));
+    assert_eq!((applied.outcome, applied.audit), (expected.outcome, expected.audit));
+
+    let before = world.objects();
+    assert_eq!((world.send(write(1)), world.objects()), (confirmed(1, false), before));
+    all_done(&mut world, [within(1, amend_record(1, 1)), within(1, amend_patient(patient(1), 1, vec![tag(1)]))]);
+    let row = rows::import(&world.rows, import(1)).unwrap().unwrap();
+    assert_eq!((row.created, row.changed), (1, 1), "an object counts once");
+    all_done(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
+    assert_eq!(world.send(write(2)), rejected(Rejection::ImportClosed));
+}
+
+#[test]
+fn what_needs_an_import_is_refused_without_one_and_no_carrier_carries_another() {
+    let mut world = importing();
+    let invalid = rejected(Rejection::Invalid { field: Field::Kind });
+    assert_eq!(world.send(put(1, 0, 1, Booked)), invalid);
+    assert_eq!(world.send(Command::WithdrawPatient(WithdrawPatient(patient(4)))), invalid);
+    assert_eq!(world.send(add_record(1, 1, 1).for_import(import(1), Deed::Retract)), invalid);
+    let nested = world.envelope(within(1, add_record(1, 1, 1)).for_import(import(1), Deed::Write));
+    assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
+    let too_early = World::newest().send(Command::NoteImport(note(1)));
+    assert_eq!(too_early, rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+}
+
+#[test]
+fn work_of_the_staff_stays_known_through_a_withdrawal_and_its_undo() {
+    let (mut world, subject) = (importing(), Subject::Record(record(1)));
+    all_done(&mut world, [within(1, add_record(1, 1, 1))]);
+    assert!(!is_changed_by_staff(&world, subject));
+    all_done(&mut world, [amend_record(1, 1), within(2, withdraw_record(record(1), 2, false))]);
+    assert!(is_changed_by_staff(&world, subject));
+    assert_eq!(undo(&mut world, 2), []);
+    let now = standing(&world.rows, subject).unwrap();
+    assert_eq!((now.version, now.imported_version(), now.is_changed_by_staff()), (4, 1, true));
+    assert_eq!(undo(&mut world, 1), [(subject, Left::Changed)]);
+}
+
+#[test]
+fn an_undo_never_reaches_past_work_of_the_staff_that_lies_between_two_imports() {
+    let mut world = importing();
+    all_done(&mut world, [add_record(1, 1, 1), amend_record(1, 1), within(1, withdraw_record(record(1), 2, false))]);
+    all_done(&mut world, [amend_record(1, 3), within(2, withdraw_record(record(1), 4, true))]);
+    assert_eq!(undo(&mut world, 2), []);
+    assert_eq!(undo(&mut world, 1), [(Subject::Record(record(1)), Left::Changed)]);
+}
+
+#[test]
+fn a_booking_is_put_in_any_state_and_needs_a_free_slot_only_to_hold_it() {
+    let mut world = importing();
+    all_done(
+        &mut world,
+        [put(1, 0, 1, Closed), put(2, 0, 1, Cancelled), put(3, 0, 1, NoShow)].map(|put| within(1, put)),
+    );
+    let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(1) };
+    assert_eq!(world.send(within(1, put(2, 1, 1, Booked))), rejected(taken));
+    assert_eq!(world.send(within(2, put(1, 0, 1, Closed))), confirmed(1, false));
+    assert_eq!(world.send(within(2, put(1, 7, 2, Closed))), rejected(Rejection::StaleVersion { current: 1 }));
+    let of_another = PutAppointment { patient: patient(2), ..putting(1, 1, at(1), Closed) };
+    let exists = rejected(Rejection::Exists { what: What::Appointment });
+    assert_eq!(world.send(within(2, Command::PutAppointment(of_another))), exists);
+
+    let (program, denied) = (who(Role::Integration, None), rejected(Rejection::Denied));
+    let encaixe = |seen, hour, state| {
+        within(2, Command::PutAppointment(PutAppointment { overlap: encaixe(), ..putting(2, seen, at(hour), state) }))
+    };
+    assert_eq!(world.send_as(program, encaixe(1, 1, Booked)), denied);
+    assert_eq!(world.send_as(who(Role::Manager, None), encaixe(1, 1, Booked)), confirmed(2, true));
+    assert_eq!(world.send_as(program, within(2, put(2, 2, 1, Arrived))), confirmed(3, true));
+    assert!(rows::appointment(&world.rows, appointment(2)).unwrap().unwrap().encaixe.is_some(), "it kept its slot");
+    assert_eq!(world.send_as(program, encaixe(3, 5, Booked)), denied, "another slot is another encaixe");
+}
+
+#[test]
+fn a_booking_that_a_clinician_imports_opens_no_chart_to_them() {
+    let (mut world, reader) = (network(), signed_in(9, Role::Clinician));
+    for command in [Command::NoteImport(note(1)), put(4, 0, -2, Booked), put(4, 1, -2, Arrived), put(4, 2, -2, Closed)]
+    {
+        assert!(matches!(world.send_as(reader, within(1, command)), Outcome::Confirmed { .. }));
+        assert!(!people::may_open_chart(&world.rows, &reader, patient(4), time(START), DAY).unwrap());
+    }
+    let colleague = signed_in(8, Role::Clinician);
+    assert!(people::may_open_chart(&world.rows, &colleague, patient(4), time(START), DAY).unwrap());
+}
+
+#[test]
+fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() {
+    let mut world = importing();
+    let booking = PutAppointment { patient: patient(9), ..putting(1, 0, at(1), Booked) };
+    let new = [register_patient(9, 1, vec![tag(9)]), add_record(1, 9, 1), grant(9, 9, 1), open_upload(1, 1, 9)];
+    let more = [Command::PutAppointment(booking), block(5, false), register_patient(8, 1, vec![]), merge(8, 9)];
+    all_done(&mut world, new.into_iter().chain(more).map(|command| within(1, command)));
+    assert_eq!(undo(&mut world, 1), []);
+
+    let view = &world.rows;
+    assert_eq!(rows::patients(view, None, 100).unwrap().len(), 4);
+    assert_eq!(rows::agenda(view, AgendaOf::Unit(unit(1)), hours(0, 9), AgendaShow::All, None, 9).unwrap(), []);
+    assert_eq!(blocks(view, Resource::Room(room(1)), hours(0, 9)).unwrap(), []);
+    for subject in [Subject::Patient(patient(9)), Subject::Record(record(1)), Subject::Booking(appointment(1))] {
+        let next = current_subject(view, subject).unwrap();
+        assert_eq!((next == subject, standing(view, next).unwrap().version), (false, 0));
+    }
+    for work in
+        [add_record(2, 9, 1), book(2, 9, at(3), Overlap::Refuse), withdraw_record(record(1), 2, true), merge(9, 1)]
+    {
+        assert_eq!(world.send(work), rejected(Rejection::PatientWithdrawn));
+    }
+    assert_eq!(world.send(within(2, add_record(1, 9, 1))), rejected(Rejection::Superseded));
+    all_done(&mut world, [register_patient(7, 1, vec![tag(9)])]);
+    assert_eq!(undo(&mut world, 1), []);
+}
+
+#[test]
+fn what_a_later_import_or_the_staff_did_stays_until_that_is_undone() {
+    let mut world = importing();
+    let first = [register_patient(8, 1, vec![]), register_patient(9, 1, vec![]), add_record(1, 9, 1)];
+    all_done(&mut world, first.map(|command| within(1, command)));
+    all_done(&mut world, [within(2, amend_record(1, 1)), within(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
+    let [record, eight, nine] =
+        [Subject::Record(record(1)), Subject::Patient(patient(8)), Subject::Patient(patient(9))];
+    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, Left::Changed)));
+    assert_eq!(undo(&mut world, 2), [(Subject::Consent(consent(1)), Left::Revoked)]);
+    assert!(!is_changed_by_staff(&world, record));
+    assert_eq!(undo(&mut world, 1), [(eight, Left::Changed)]);
+}
+
+#[test]
+fn swapped_slots_and_a_cpf_go_back_unless_they_were_given_away() {
+    let mut world = importing();
+    all_done(&mut world, [1, 2, 3].map(|n| book(n, n, at(n.into()), Overlap::Refuse)));
+    let swap = [put(1, 1, 1, Cancelled), put(2, 1, 1, Booked), put(1, 2, 2, Booked), put(3, 1, 7, Booked)];
+    let cpfs = [amend_patient(patient(1), 1, vec![tag(11)]), register_patient(9, 1, vec![tag(1)])];
+    all_done(&mut world, swap.into_iter().chain(cpfs).map(|command| within(1, command)));
+    all_done(&mut world, [within(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
+    all_done(&mut world, [book(4, 4, at(3), Overlap::Refuse), register_patient(8, 1, vec![tag(2)])]);
+    let taken = [Subject::Booking(appointment(3)), Subject::Patient(patient(2))];
+    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, Left::Taken)));
+    assert_eq!([1, 2, 3].map(|n| slot_of(&world, n)), [1, 2, 7].map(|hour| (at(hour), Booked)));
+    assert_eq!(rows::patients_by_token(&world.rows, &tag(1), None, 9).unwrap()[0].0, patient(1));
+    assert!(!is_changed_by_staff(&world, Subject::Booking(appointment(1))), "the next import applies again");
+}
+
+#[test]
+fn a_retraction_frees_an_id_and_its_undo_takes_it_again() {
+    let mut world = importing();
+    let subjects = [Subject::Record(record(1)), Subject::Block(appointment(90))];
+    all_done(&mut world, [within(1, add_record(1, 1, 1)), within(1, block(5, false))]);
+    let retractions = [withdraw_record(record(1), 1, false), block(5, true)];
+    all_done(&mut world, retractions.clone().map(|command| command.for_import(import(2), Deed::Retract)));
+    for (subject, again) in subjects.into_iter().zip(retractions) {
+        assert_ne!(current_subject(&world.rows, subject).unwrap(), subject);
+        assert_eq!(world.send(again.for_import(import(2), Deed::Retract)), confirmed(2, false));
+    }
+    assert_eq!(undo(&mut world, 2), []);
+    for subject in subjects {
+        assert_eq!(current_subject(&world.rows, subject).unwrap(), subject);
+        assert!(!is_changed_by_staff(&world, subject));
+    }
+    all_done(&mut world, [block(6, false)]);
+    assert_eq!(undo(&mut world, 1), [(subjects[1], Left::Changed)]);
+}
+
+#[test]
+fn updates_on_three_days_in_a_row_make_a_source_regular_until_somebody_ends_that() {
+    let (mut world, mut n) = (network(), 0);
+    let mut night = |world: &mut World, days, every_ms| {
+        (world.now, n) = (world.now + days * DAY, n + 1);
+        let exported_at = Some(time(world.now + 9 * DAY));
+        world.send(Command::NoteImport(NoteImport { is_finished: true, every_ms, exported_at, ..note(n) }));
+        rows::regular_sources(&world.rows).unwrap()
+    };
+    for days in [0, 1, 2, 0, 1] {
+        assert_eq!(night(&mut world, days, None), []);
+    }
+    let (_, source) = night(&mut world, 1, None).remove(0);
+    assert_eq!((source.every_ms, source.last), (DAY, time(world.now)), "an export is never of the future");
+    assert_eq!([36, 37].map(|hours| source.is_late(time(world.now + hours * HOUR))), [false, true]);
+    for every_ms in [Some(0), None, None, None] {
+        assert_eq!(night(&mut world, 1, every_ms), []);
+    }
+}
+
+#[test]
+fn a_full_table_of_sources_forgets_none_that_is_expected() {
+    let mut world = network();
+    let mut send = |n: usize, every_ms| {
+        let import = ImportId::from_bytes(*request(n as u64).as_bytes());
+        world.send(Command::NoteImport(NoteImport { import, source: format!("s{n}"), every_ms, ..note(1) }))
+    };
+    assert_eq!(send(0, None), confirmed(0, true));
+    (1..=rows::SOURCES_MAX).for_each(|n| assert_eq!(send(n, Some(DAY)), confirmed(0, true)));
+    assert_eq!(send(998, Some(DAY)), rejected(Rejection::Invalid { field: Field::Source }));
+    assert_eq!(send(999, None), confirmed(0, true));
+    assert_eq!(rows::regular_sources(&world.rows).unwrap().len(), rows::SOURCES_MAX);
+}
+
+/// Some write upon a few objects, with the version that each has.
+fn some_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
+    let version = |subject| standing(&world.rows, subject).unwrap().version;
+    let (n, new) = (1 + n % 4, 5 + n % 3);
+    match kind % 9 {
+        0..=2 => {
+            let state = [Booked, Booked, Closed, Cancelled][usize::from(other / 8 % 4)];
+            put(n, version(Subject::Booking(appointment(n))), i64::from(other % 5), state)
+        }
+        3 => register_patient(new, 1, vec![tag(other % 8)]),
+        4 => amend_patient(patient(n), version(Subject::Patient(patient(n))), vec![tag(other % 8)]),
+        5 => add_record(n, 3 + other % 5, 1),
+        6 => amend_record(n, version(Subject::Record(record(n)))),
+        7 => withdraw_record(record(n), version(Subject::Record(record(n))), other % 2 == 0),
+        _ => block(i64::from(other % 8), other % 3 == 0),
+    }
+}
+
+/// Each write is of import 1 to 3, or with 0 of the staff.
+fn after_writes(writes: impl IntoIterator<Item = (u8, [u8; 3])>) -> World {
+    let mut world = importing();
+    for (by, raw) in writes {
+        let command = some_write(&world, raw);
+        world.send(if by == 0 { command } else { within(by, command) });
+    }
+    world
+}
+
+proptest! {
+    #[test]
+    fn imports_are_undone_in_any_order_as_their_dry_runs_say(
+        writes in any::<[[[u8; 3]; 8]; 6]>(),
+        order in Just(vec![1_u8, 2, 3]).prop_shuffle(),
+    ) {
+        let turns = [1, 0, 2, 0, 3, 0].into_iter().zip(writes);
+        let mut world = after_writes(turns.flat_map(|(by, writes)| writes.map(|raw| (by, raw))));
+        for n in order {
+            undo(&mut world, n);
+        }
+    }
+
+    /// Another writer can give a slot or a CPF that an import has just freed to an object that the import changes next. Both
+    /// then want it back, and only the undo itself finds that out.
+    #[test]
+    fn of_imports_at_once_a_dry_run_misses_only_that_two_objects_want_one_place(
+        writes in prop::collection::vec((0_u8..4, any::<[u8; 3]>()), 40),
+        order in Just(vec![1_u8, 2, 3]).prop_shuffle(),
+    ) {
+        let mut world = after_writes(writes);
+        for n in order {
+            let [foreseen, mut stays] = foresee_and_undo(&mut world, n);
+            stays.retain(|left| left.1 != Left::Taken || foreseen.contains(left));
+            prop_assert_eq!(stays, foreseen);
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! Images that an import brings without a consent: when they go in, and when they close.
+
+use crate::documents::network;
+use crate::world::*;
+use plantao_domain::command::Purpose;
+use plantao_domain::consents::NoteObjection;
+use plantao_domain::images::{MediaType, gc_epoch, read_block};
+use plantao_domain::imports::{BeginUndo, Deed, NoteImport};
+use plantao_domain::*;
+
+const IMPORT: ImportId = ImportId::from_bytes([1; 16]);
+const LATER_IMPORT: ImportId = ImportId::from_bytes([2; 16]);
+
+/// One program does everything, because only the actor that announced an import writes in it.
+fn send(world: &mut World, command: Command) -> Outcome {
+    world.send_as(
+        Actor { role: Role::Integration, unit: None, id: ActorId::from_bytes([7; 16]), through: None },
+        command,
+    )
+}
+
+#[track_caller]
+fn done(world: &mut World, command: Command) {
+    let outcome = send(world, command);
+    assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{outcome:?}");
+}
+
+/// Patient 1 has consent 1, to treatment and to clinical images.
+fn importing() -> World {
+    let mut world = network();
+    for import in [IMPORT, LATER_IMPORT] {
+        let source = String::new();
+        let note = NoteImport {
+            import,
+            source,
+            is_update: false,
+            exported_at: None,
+            every_ms: None,
+            is_finished: false,
+            problems: 0,
+        };
+        done(&mut world, Command::NoteImport(note));
+    }
+    world
+}
+
+fn open(n: u8) -> Command {
+    let mut command = open_upload(n, n, 1);
+    if let Command::OpenUpload { image, .. } = &mut command {
+        image.consent = None;
+    }
+    command
+}
+
+/// Everything but the commit.
+fn upload_in_import(world: &mut World, n: u8) {
+    done(world, open(n).within(Some(IMPORT)));
+    let (chunks, epoch) = (two_chunks(n, 100 + n), gc_epoch(&world.rows).unwrap());
+    world.send(put_part(n, chunks.clone()));
+    world.send(put_receipts(&[1, 2].map(|node| receipt(n, &chunks, node, node, epoch))));
+}
+
+/// Image 1 is stored.
+fn with_photograph() -> World {
+    let mut world = importing();
+    upload_in_import(&mut world, 1);
+    done(&mut world, commit_upload(1));
+    world
+}
+
+fn is_closed(world: &World) -> bool {
+    let row = rows::image(&world.rows, image(1)).unwrap().unwrap();
+    read_block(&world.rows, &row, time(world.now + HOUR)).unwrap().is_some()
+}
+
+fn revoke(n: u8) -> Command {
+    Command::RevokeConsent { consent: consent(n), seen_version: 1, reason: sealed("") }
+}
+
+fn object(whom: u8) -> Command {
+    Command::NoteObjection(NoteObjection { patient: patient(whom), unit: unit(1) })
+}
+
+#[test]
+fn only_an_import_stores_an_image_without_a_consent() {
+    let mut world = with_photograph();
+    assert!(!is_closed(&world));
+    assert_eq!(send(&mut world, open(2)), rejected(Rejection::Invalid { field: outcome::Field::Id }));
+}
+
+#[test]
+fn a_revocation_or_an_objection_of_any_registration_stops_the_intent_and_the_commit() {
+    for refusal in [revoke(1), revoke(9), object(1), object(9)] {
+        let mut world = importing();
+        done(&mut world, register_patient(9, 1, vec![bounds::NO_TOKEN]));
+        done(&mut world, grant(9, 9, 1));
+        let merge = patients::Merge { duplicate: patient(9), main: patient(1), undo: false };
+        assert!(matches!(world.send(Command::MergePatients(merge)), Outcome::Confirmed { .. }));
+        upload_in_import(&mut world, 1);
+        done(&mut world, refusal);
+        assert_eq!(send(&mut world, commit_upload(1)), rejected(Rejection::NotCovered));
+        assert_eq!(send(&mut world, open(2).within(Some(IMPORT))), rejected(Rejection::NotCovered));
+    }
+}
+
+#[test]
+fn a_revoked_consent_to_images_closes_it_until_there_is_another() {
+    let mut world = with_photograph();
+    done(&mut world, revoke(1));
+    assert!(is_closed(&world));
+    done(&mut world, grant(9, 1, 1));
+    assert!(!is_closed(&world));
+}
+
+#[test]
+fn an_objection_closes_it_and_a_revoked_consent_to_something_else_does_not() {
+    let mut world = with_photograph();
+    world.now = START + 2_000 * HOUR;
+    let mut marketing = grant(8, 1, 1);
+    if let Command::GrantConsent { purposes, .. } = &mut marketing {
+        *purposes = vec![Purpose::Marketing];
+    }
+    done(&mut world, marketing);
+    done(&mut world, revoke(8));
+    assert!(!is_closed(&world), "consent 1 has only run out");
+    done(&mut world, object(1));
+    assert!(is_closed(&world));
+}
+
+#[test]
+fn a_consent_that_an_undo_revoked_is_no_refusal() {
+    let mut world = with_photograph();
+    world.now = START + 2_000 * HOUR;
+    done(&mut world, grant(9, 1, 1).within(Some(LATER_IMPORT)));
+    done(&mut world, Command::BeginUndo(BeginUndo(LATER_IMPORT)));
+    done(&mut world, revoke(9).for_import(LATER_IMPORT, Deed::Undo));
+    assert!(!is_closed(&world));
+    done(&mut world, open(2).within(Some(IMPORT)));
+}
+
+#[test]
+fn tiff_and_bmp_wait_for_level_5() {
+    for media_type in [MediaType::Tiff, MediaType::Bmp] {
+        let mut command = open_upload(1, 1, 1);
+        if let Command::OpenUpload { image, .. } = &mut command {
+            image.media_type = media_type;
+        }
+        assert!(matches!(with_stores(World::begun_at(4)).send(command.clone()), Outcome::Rejected { .. }));
+        assert_eq!(network().send(command), confirmed(0, true));
+    }
+}

@@ -1,0 +1,338 @@
+//! Compares the items of a source with what the network has. It gives out no content, so nothing is noted.
+
+use super::write::Booking;
+use super::{Kind, Rights};
+use crate::requests::people::or_erased;
+use crate::requests::{Error, Requests};
+use plantao_domain::agenda::{self, Slot, takes_slot};
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::imports::{Detail, Standing, Subject, block_standing, current_subject, standing};
+use plantao_domain::outcome::{Resource, What};
+use plantao_domain::rows::{self, AppointmentRow, Occupancy};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::*;
+use plantao_node_base::work;
+use plantao_node_store::crypto::{self, SearchTerm};
+use sha2::{Digest, Sha256};
+
+/// Holders that one finding lists.
+const HOLDERS_MAX: usize = 32;
+
+/// An item as a source has it.
+pub struct Query {
+    pub id: [u8; 16],
+    /// Where it would be written; `None` is the caller's own unit.
+    pub unit: Option<UnitId>,
+    /// Of its document or its bytes; may be empty.
+    pub sha256: Vec<u8>,
+    pub wanted: Wanted,
+}
+
+/// The kind of an item, and what is compared besides its digest.
+pub enum Wanted {
+    /// The CPF may be empty.
+    Patient {
+        cpf: String,
+    },
+    Record,
+    Consent,
+    Booking(Booking),
+    Block {
+        resource: Resource,
+        during: Interval,
+        reason: String,
+    },
+    /// An image or a document.
+    File(Kind),
+    Objection,
+}
+
+/// What the network has for a [`Query`]; `imports.proto` explains each field.
+#[derive(Default)]
+pub struct Finding {
+    pub id: [u8; 16],
+    pub is_denied: bool,
+    pub exists: bool,
+    pub is_same: bool,
+    pub is_changed_by_staff: bool,
+    pub is_of_source: bool,
+    pub version: u32,
+    pub patient: Option<PatientId>,
+    pub unit: Option<UnitId>,
+    pub is_withdrawn: bool,
+    /// Kind and time of a record.
+    pub record: Option<(String, ClusterTime)>,
+    pub cpf_holder: Option<PatientId>,
+    pub slot: Option<Slot>,
+    pub holders: Vec<Holder>,
+}
+
+/// A booking or a block that holds a part of a slot.
+pub struct Holder {
+    pub id: AppointmentId,
+    pub resource: Resource,
+    pub is_block: bool,
+    pub is_of_source: bool,
+}
+
+/// The findings in the order of the queries, and what the network and the caller can do.
+pub struct Comparison {
+    pub findings: Vec<Finding>,
+    pub keeps_imports: bool,
+    pub may_encaixe: bool,
+    pub may_register_places: bool,
+}
+
+impl Requests {
+    /// Writes nothing. An item that the caller may not write is denied, and the others are still compared.
+    ///
+    /// # Errors
+    /// This node has no keys, or cannot read its rows.
+    pub async fn compare_items(&self, actor: &Actor, source: String, queries: Vec<Query>) -> Result<Comparison, Error> {
+        let _permit = self.admit()?;
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        let rights = self.rights_of(actor)?;
+        let comparer = Comparer { requests: self.without_forecast(), rights: rights.clone(), source };
+        let findings =
+            work::blocking(move || queries.iter().map(|query| comparer.find(query)).collect::<Result<_, _>>());
+        Ok(Comparison {
+            findings: findings.await.map_err(|_| Error::Damaged)??,
+            keeps_imports: self.level()? >= LEVEL_HISTORIES,
+            may_encaixe: rights.has(Module::Agenda, Action::Encaixe, None),
+            may_register_places: rights.has(Module::Directory, Action::Create, None),
+        })
+    }
+}
+
+struct Comparer {
+    requests: Requests,
+    rights: Rights,
+    source: String,
+}
+
+impl Comparer {
+    fn view(&self) -> &dyn View {
+        self.requests.view()
+    }
+
+    fn find(&self, query: &Query) -> Result<Finding, Error> {
+        let denied = Finding { is_denied: true, ..Finding::default() };
+        let (id, may) = (query.id, |module, unit| self.rights.has(module, Action::Create, unit));
+        let (module, subject, unit) = match &query.wanted {
+            Wanted::Patient { .. } => (Module::Patients, Subject::Patient(PatientId::from_bytes(id)), query.unit),
+            Wanted::Record => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
+            Wanted::Consent => (Module::Consents, Subject::Consent(ConsentId::from_bytes(id)), query.unit),
+            Wanted::Booking(booking) => {
+                (Module::Agenda, Subject::Booking(AppointmentId::from_bytes(id)), Some(booking.slot.unit))
+            }
+            Wanted::Block { .. } => (Module::Agenda, Subject::Block(AppointmentId::from_bytes(id)), query.unit),
+            Wanted::File(Kind::Image) => (Module::Images, Subject::File(ImageId::from_bytes(id)), query.unit),
+            Wanted::File(_) => (Module::Documents, Subject::File(ImageId::from_bytes(id)), query.unit),
+            Wanted::Objection if may(Module::Consents, query.unit) => return self.objection(PatientId::from_bytes(id)),
+            Wanted::Objection => return Ok(denied),
+        };
+        if !may(module, unit) {
+            return Ok(denied);
+        }
+        let (subject, now) = self.standing(subject, &query.wanted)?;
+        let mut finding = Finding { id: subject.id(), ..Finding::default() };
+        if now.version != 0 {
+            (finding.exists, finding.version) = (true, now.version);
+            finding.is_changed_by_staff = now.is_changed_by_staff();
+            finding.is_of_source = self.is_of_source(&now)?;
+        }
+        let mut module = module;
+        match (subject, &query.wanted) {
+            (Subject::Patient(id), Wanted::Patient { cpf }) => {
+                self.patient(id, &now, query, &mut finding)?;
+                finding.cpf_holder = self.cpf_holder(id, cpf)?;
+                // Patients belong to all units.
+                return Ok(finding);
+            }
+            (Subject::Booking(id), Wanted::Booking(booking)) => self.booking(id, &now, booking, &mut finding)?,
+            _ if now.version == 0 => {}
+            (Subject::Record(id), _) => self.record(id, &now, query, &mut finding)?,
+            (Subject::Consent(id), _) => self.consent(id, query, &mut finding)?,
+            (Subject::File(id), _) => module = self.file(id, query, &mut finding)?,
+            (Subject::Block(_), wanted) => self.block(&now, wanted, &mut finding)?,
+            _ => {}
+        }
+        Ok(if finding.unit.is_none() || may(module, finding.unit) { finding } else { denied })
+    }
+
+    /// At one log index: a version that is read before another import writes, and a mark that is read after, would look like
+    /// work of the staff.
+    fn standing(&self, subject: Subject, wanted: &Wanted) -> Result<(Subject, Standing), Error> {
+        let read = |view: &dyn View| {
+            let subject = current_subject(view, subject)?;
+            let now = match (subject, wanted) {
+                (Subject::Block(id), Wanted::Block { resource, .. }) => block_standing(view, id, *resource)?,
+                _ => standing(view, subject)?,
+            };
+            Ok((subject, now))
+        };
+        let mut found = Err(Error::Damaged);
+        self.requests.read_at_once(&mut |view| found = read(view).map_err(Error::State));
+        found
+    }
+
+    fn is_of_source(&self, standing: &Standing) -> Result<bool, Error> {
+        let Some(import) = standing.mark.import else { return Ok(false) };
+        Ok(rows::import(self.view(), import)?.is_some_and(|row| row.source == self.source))
+    }
+
+    fn objection(&self, patient: PatientId) -> Result<Finding, Error> {
+        let exists = images::needs_consent(self.view(), patient)?;
+        Ok(Finding { id: *patient.as_bytes(), exists, patient: Some(patient), ..Finding::default() })
+    }
+
+    fn patient(&self, id: PatientId, now: &Standing, query: &Query, finding: &mut Finding) -> Result<(), Error> {
+        let Some(row) = rows::patient(self.view(), id)?.filter(|_| now.version != 0) else { return Ok(()) };
+        (finding.patient, finding.unit, finding.is_withdrawn) = (Some(id), Some(row.unit), row.withdrawn_at.is_some());
+        finding.is_same = in_either_version(now, |version| {
+            let Some(kept) = rows::patient_version(self.view(), id, version)? else { return Ok(false) };
+            Ok(has_digest(&self.requests.open_demographics(id, version, &kept.content)?.document, query))
+        })?;
+        Ok(())
+    }
+
+    /// The registration that would refuse this CPF comes before one that a cut-off unit registered beside it.
+    fn cpf_holder(&self, id: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
+        if cpf.is_empty() {
+            return Ok(None);
+        }
+        let token = self.requests.with_keys(|| self.requests.keyring().search_token(SearchTerm::Cpf, cpf))?;
+        let own = rows::same_person(self.view(), id)?;
+        let holders = rows::patients_by_token(self.view(), &token, None, HOLDERS_MAX)?;
+        let others = holders.into_iter().filter(|(holder, _)| !own.contains(holder));
+        Ok(others.min_by_key(|(_, token)| !token.unique).map(|(holder, _)| holder))
+    }
+
+    fn record(&self, id: RecordId, now: &Standing, query: &Query, finding: &mut Finding) -> Result<(), Error> {
+        let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(What::Record))?;
+        (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
+        finding.is_withdrawn = row.withdrawn_in.is_some();
+        finding.is_same = in_either_version(now, |version| {
+            let Some(kept) = rows::record_version(self.view(), id, version)? else { return Ok(false) };
+            let kind = crypto::Kind::Record;
+            Ok(has_digest(
+                &self.requests.open_of_patient(row.patient, id.as_bytes(), version, kind, &kept.content)?,
+                query,
+            ))
+        })?;
+        finding.record = Some((row.kind, row.authored_at));
+        Ok(())
+    }
+
+    fn consent(&self, id: ConsentId, query: &Query, finding: &mut Finding) -> Result<(), Error> {
+        let both = rows::consent(self.view(), id)?.zip(rows::consent_version(self.view(), id, 1)?);
+        let (row, first) = both.ok_or(Error::NotFound(What::Consent))?;
+        (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
+        finding.is_withdrawn = row.revoked_at.is_some();
+        let document =
+            self.requests.open_of_patient(row.patient, id.as_bytes(), 1, crypto::Kind::Consent, &first.content);
+        finding.is_same = or_erased(document.map(|document| has_digest(&document, query)))?;
+        Ok(())
+    }
+
+    /// Gives the module of the stored file, whose right counts too.
+    fn file(&self, id: ImageId, query: &Query, finding: &mut Finding) -> Result<Module, Error> {
+        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(What::Image))?;
+        (finding.patient, finding.unit, finding.version) = (row.patient, Some(row.unit), 1);
+        finding.is_withdrawn = row.withdrawal.is_some();
+        let is_same = || {
+            let key = self.requests.key(row.owner())?.ok_or(Error::Damaged)?;
+            let found = self.requests.open_image_found(&key, id, &row)?;
+            let declared = self.requests.open_image(&key, row.owner(), id, &row.content)?.sha256;
+            Ok(!query.sha256.is_empty() && [found.sha256, found.export_sha256, declared].contains(&query.sha256))
+        };
+        finding.is_same = or_erased(is_same())?;
+        Ok(row.shelf().module())
+    }
+
+    /// A block that the staff removed still exists here, as withdrawn. Otherwise each night would bring it back.
+    fn block(&self, now: &Standing, wanted: &Wanted, finding: &mut Finding) -> Result<(), Error> {
+        let (Some(Detail::Block(written)), Wanted::Block { resource, during, reason }) = (&now.mark.detail, wanted)
+        else {
+            return Ok(());
+        };
+        let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+        let all = agenda::blocks(self.view(), written.resource, ever)?;
+        let current = all.iter().find(|block| block.id == written.block.id);
+        finding.unit = written.unit(self.view())?;
+        finding.is_withdrawn = current.is_none() && (written.remove || finding.is_changed_by_staff);
+        let Some(unit) = finding.unit.filter(|_| written.resource == *resource) else { return Ok(()) };
+        for block in current.into_iter().chain([&written.block]).filter(|block| block.during == *during) {
+            finding.is_same |= self.requests.open_directory(unit, block.id.as_bytes(), &block.reason)?.name == *reason;
+        }
+        Ok(())
+    }
+
+    fn booking(&self, id: AppointmentId, now: &Standing, wanted: &Booking, finding: &mut Finding) -> Result<(), Error> {
+        let row = rows::appointment(self.view(), id)?.filter(|_| now.version != 0);
+        if let Some(row) = &row {
+            (finding.patient, finding.unit, finding.slot) = (Some(row.patient), Some(row.slot.unit), Some(row.slot));
+            finding.is_same = in_either_version(now, |version| self.is_booked_so(id, row, version, wanted))?;
+        }
+        if takes_slot(row.as_ref(), &wanted.slot, wanted.state) {
+            let is_encaixe = row.is_some_and(|row| row.slot == wanted.slot && row.encaixe.is_some());
+            let places = [Resource::Practitioner(wanted.slot.practitioner), Resource::Room(wanted.slot.room)];
+            // The patient comes first, because no encaixe helps there and the list may be cut.
+            let person = rows::same_person(self.view(), wanted.patient)?.into_iter().map(Resource::Patient);
+            for resource in person.chain(places.into_iter().filter(|_| !is_encaixe)) {
+                self.add_holders(id, resource, wanted.slot.interval, &mut finding.holders)?;
+            }
+            finding.holders.truncate(HOLDERS_MAX);
+        }
+        Ok(())
+    }
+
+    fn is_booked_so(
+        &self,
+        id: AppointmentId,
+        row: &AppointmentRow,
+        version: u32,
+        wanted: &Booking,
+    ) -> Result<bool, Error> {
+        let Some(kept) = rows::appointment_version(self.view(), id, version)? else { return Ok(false) };
+        Ok((kept.slot, kept.state, kept.confirmed_at.is_some()) == (wanted.slot, wanted.state, wanted.is_confirmed)
+            && self.requests.service_of(id, row, kept.service.as_ref())? == wanted.service)
+    }
+
+    fn add_holders(
+        &self,
+        own: AppointmentId,
+        resource: Resource,
+        during: Interval,
+        holders: &mut Vec<Holder>,
+    ) -> Result<(), Error> {
+        let view = self.view();
+        // Blocks first, for the same reason as the patient.
+        for block in agenda::blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {
+            let now = standing(view, Subject::Block(block.id))?;
+            let is_of_source = !now.is_changed_by_staff() && self.is_of_source(&now)?;
+            holders.push(Holder { id: block.id, resource, is_block: true, is_of_source });
+        }
+        let held = rows::agenda_entries(view, resource.into(), Occupancy::Held, during, None, HOLDERS_MAX + 1)?;
+        for id in held.into_iter().map(|entry| entry.appointment).filter(|id| *id != own) {
+            let now = standing(view, Subject::Booking(id))?;
+            let slot =
+                |version| Ok::<_, ViewFault>(rows::appointment_version(view, id, version)?.map(|kept| kept.slot));
+            let is_of_source = self.is_of_source(&now)? && slot(now.imported_version())? == slot(now.version)?;
+            holders.push(Holder { id, resource, is_block: false, is_of_source });
+        }
+        Ok(())
+    }
+}
+
+/// Asks the version that a source brought last, and the current one. Content whose key is gone equals nothing.
+fn in_either_version(now: &Standing, is_same: impl Fn(u32) -> Result<bool, Error>) -> Result<bool, Error> {
+    let imported = now.imported_version();
+    Ok(or_erased(is_same(imported))? || (imported != now.version && or_erased(is_same(now.version))?))
+}
+
+fn has_digest(document: &[u8], query: &Query) -> bool {
+    Sha256::digest(document)[..] == query.sha256[..]
+}

@@ -1,0 +1,94 @@
+//! Requests of imports (docs/decisions/import-marks.md): what the network has for the items of a source, the writes that only
+//! an import makes, the list of imports, and their undo.
+
+mod compare;
+mod undo;
+mod write;
+
+pub use compare::{Comparison, Finding, Holder, Query, Wanted};
+pub use undo::{Step, Tally, UndoMode, UndoPart};
+pub use write::{Booking, ImportDraft};
+
+use super::undo::Authors;
+use super::{Error, Requests};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::rows::{self, ImportRow, SourceRow};
+use plantao_domain::{Actor, ClusterTime, ImportId, Role, UnitId};
+
+/// The reason that an importer gives to an *encaixe*.
+pub const ENCAIXE_REASON: &str = "importado";
+
+/// The kinds of objects that people count.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Kind {
+    Patient,
+    Record,
+    Consent,
+    Booking,
+    Block,
+    Image,
+    Document,
+}
+
+/// One page of imports.
+pub struct ImportsPage {
+    pub imports: Vec<(ImportId, ImportRow)>,
+    pub authors: Authors,
+    /// Where the next page begins, if there may be one.
+    pub next: Option<(ClusterTime, ImportId)>,
+    /// Only on the first page.
+    pub sources: Vec<(String, SourceRow)>,
+}
+
+/// A caller in each of their roles.
+#[derive(Clone)]
+struct Rights(Vec<Actor>);
+
+impl Rights {
+    /// `None` asks for the caller's own unit.
+    fn has(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
+        self.0.iter().any(|actor| decide(actor, module, action, unit.or(actor.unit)) == Decision::Allowed)
+    }
+
+    fn may_import(&self) -> bool {
+        self.has(Module::Patients, Action::Create, None)
+    }
+}
+
+impl Requests {
+    /// The newest first. Imports that the caller does not see are left out, so a page may be shorter than asked.
+    ///
+    /// # Errors
+    /// The caller is no operator and may not import.
+    pub async fn list_imports(
+        &self,
+        actor: &Actor,
+        after: Option<(ClusterTime, ImportId)>,
+        limit: usize,
+    ) -> Result<ImportsPage, Error> {
+        if actor.role != Role::Operator {
+            self.importer(actor).await?;
+        }
+        let mut imports = rows::imports(self.view(), after, limit)?;
+        let next = imports.last().filter(|_| imports.len() == limit).map(|(id, row)| (row.begun_at, *id));
+        imports.retain(|(_, row)| actor.role == Role::Operator || row.is_seen_by(actor));
+        let authors = self.author_names(imports.iter().map(|(_, row)| row.author.id))?;
+        let sources = if after.is_none() { rows::regular_sources(self.view())? } else { Vec::new() };
+        Ok(ImportsPage { imports, authors, next, sources })
+    }
+
+    fn rights_of(&self, actor: &Actor) -> Result<Rights, Error> {
+        Ok(Rights([vec![*actor], self.in_other_roles(actor)?].concat()))
+    }
+
+    /// Refuses, and notes the refusal, unless the caller may import.
+    async fn importer(&self, actor: &Actor) -> Result<Rights, Error> {
+        let rights = self.rights_of(actor)?;
+        if !rights.may_import() {
+            self.note(actor, Object::Many, None, None).await?;
+            return Err(Error::Denied);
+        }
+        Ok(rights)
+    }
+}

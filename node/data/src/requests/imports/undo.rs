@@ -1,0 +1,245 @@
+//! Undoes an import in parts. `plantao_domain::imports::Undo` says what becomes of each item; this module seals and sends that.
+//!
+//! ```text
+//! the next items ─► their fates ─► one log entry each ─► applied here ─► the next items … until the part's time is over
+//! ```
+//! An entry deletes its item, so a part that is repeated finds only what is left.
+
+use super::{Kind, Rights};
+use crate::deadline;
+use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests};
+use futures_util::future::try_join_all;
+use plantao_domain::images::Shelf;
+use plantao_domain::imports::{BeginUndo, Deed, Fate, Left, Subject, Undo, WithdrawPatient};
+use plantao_domain::outcome::What;
+use plantao_domain::rows::{self, ImportItem, ItemCursor};
+use plantao_domain::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId, command::Earlier};
+use plantao_node_base::work;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A part takes no further items after this time, so that it ends well within a client's 5 s for one attempt.
+const PART_TIME: Duration = Duration::from_secs(1);
+/// Items that are planned together, and written together unless they may wait for each other.
+const ITEMS_AHEAD: usize = 64;
+/// Ids that one count lists.
+const LISTED_MAX: usize = 20;
+/// Staff read it in the history of each object.
+const REASON: &str = "importação desfeita";
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum UndoMode {
+    /// Writes nothing.
+    Count,
+    Apply,
+}
+
+/// What became of an item.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Step {
+    Withdrawn,
+    Restored,
+    Left(Left),
+}
+
+/// The items of one kind that came to one step.
+#[derive(Default)]
+pub struct Tally {
+    pub count: u64,
+    /// The first of those that stay.
+    pub ids: Vec<[u8; 16]>,
+}
+
+/// One part of an undo.
+#[derive(Default)]
+pub struct UndoPart {
+    pub counts: BTreeMap<(Kind, Step), Tally>,
+    /// Where the next part begins, if there may be one.
+    pub next: Option<ItemCursor>,
+}
+
+impl Requests {
+    /// Undoes or counts the items beyond `after`, for about a second.
+    ///
+    /// # Errors
+    /// The caller may not import or does not see this import, or a write has no answer. What was done until then stays done.
+    pub async fn undo_import(
+        &self,
+        actor: &Actor,
+        import: ImportId,
+        mode: UndoMode,
+        after: Option<ItemCursor>,
+    ) -> Result<UndoPart, Error> {
+        let _permit = self.admit()?;
+        let rights = self.importer(actor).await?;
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        let row = rows::import(self.view(), import)?.filter(|row| row.is_seen_by(actor));
+        let row = row.ok_or(Error::NotFound(What::Import))?;
+        let undoer =
+            Undoer { requests: self.without_forecast(), actor: *actor, rights, import, begun_at: row.begun_at };
+        if mode == UndoMode::Apply
+            && row.undone_at.is_none()
+            && let Some(rejection) = undoer.propose(Command::BeginUndo(BeginUndo(import))).await?
+        {
+            return Err(Error::Rejected(rejection, self.consensus().progress().index));
+        }
+        undoer.part(mode, after).await
+    }
+}
+
+#[derive(Clone)]
+struct Undoer {
+    requests: Requests,
+    actor: Actor,
+    rights: Rights,
+    import: ImportId,
+    begun_at: ClusterTime,
+}
+
+/// Objects and what became of them.
+type Steps = Vec<(Subject, Step)>;
+
+impl Undoer {
+    async fn part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoPart, Error> {
+        let (mut part, end) = (UndoPart::default(), Instant::now() + PART_TIME);
+        loop {
+            let undoer = self.clone();
+            let planned = work::blocking(move || undoer.plan(mode, after)).await.map_err(|_| Error::Damaged)??;
+            let Some((last, _)) = planned.last() else { return Ok(part) };
+            after = Some(last.cursor());
+            let steps = match mode {
+                UndoMode::Count => planned.iter().map(|(item, fate)| foreseen(item, fate)).collect(),
+                UndoMode::Apply => try_join_all(planned.iter().map(|(item, fate)| self.apply(item, fate))).await?,
+            };
+            for (subject, step) in steps.into_iter().flatten() {
+                let tally = part.counts.entry((self.kind_of(subject)?, step)).or_default();
+                tally.count += 1;
+                if matches!(step, Step::Left(_)) && tally.ids.len() < LISTED_MAX {
+                    tally.ids.push(subject.id());
+                }
+            }
+            if Instant::now() >= end {
+                return Ok(UndoPart { next: after, ..part });
+            }
+        }
+    }
+
+    /// The next items that can be written together, each with its fate. Blocks.
+    fn plan(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, Fate)>, Error> {
+        let mut items = rows::import_items(self.requests.view(), self.import, after, ITEMS_AHEAD)?;
+        if mode == UndoMode::Apply {
+            let stage = items.first().map(|item| item.subject.stage());
+            let together =
+                items.iter().take_while(|item| Some(item.subject.stage()) == stage && !may_wait(item)).count();
+            items.truncate(together.max(1));
+        }
+        let may = |module, action, unit| self.rights.has(module, action, unit);
+        let undo = Undo { view: self.requests.view(), import: self.import, may: &may };
+        items.into_iter().map(|item| Ok((item.clone(), undo.fate(&item)?))).collect()
+    }
+
+    async fn apply(&self, item: &ImportItem, fate: &Fate) -> Result<Steps, Error> {
+        let left = |why| Ok(foreseen(item, &Fate::Leave(why)));
+        let command = match Box::pin(self.command(fate.clone())).await {
+            Ok(Some(command)) => command,
+            Ok(None) => return Ok(foreseen(item, fate)),
+            Err(Error::Erased) => return left(Left::Changed),
+            Err(error) => return Err(error),
+        };
+        match (self.propose(command).await?, fate) {
+            // The other bookings of the entry never come up, because their items are gone now.
+            (None, Fate::ReturnBookings { items, .. }) => {
+                let step = |to: &Earlier| if *to == Earlier::Cancelled { Step::Withdrawn } else { Step::Restored };
+                Ok(items.iter().map(|one| (Subject::Booking(one.appointment), step(&one.to))).collect())
+            }
+            (None, _) => Ok(foreseen(item, fate)),
+            // Another undo was faster, and counts it.
+            _ if rows::import_item(self.requests.view(), self.import, item.cursor())?.is_none() => Ok(Steps::new()),
+            (Some(Rejection::Denied), _) => left(Left::Denied),
+            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(Left::Taken),
+            (Some(_), _) => left(Left::Changed),
+        }
+    }
+
+    /// `None` if there is nothing to write.
+    async fn command(&self, fate: Fate) -> Result<Option<Command>, Error> {
+        let (requests, reason) = (&self.requests, REASON.to_owned());
+        let draft = match fate {
+            Fate::Void | Fate::Leave(_) => return Ok(None),
+            Fate::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload { upload })),
+            Fate::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
+            Fate::ReturnBookings { unit, items } => {
+                Draft::Plain(requests.returning(self.restore_id(), (unit, REASON), self.begun_at, items).await?)
+            }
+            Fate::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
+            Fate::WithdrawRecord { id, seen } => {
+                Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
+            }
+            Fate::RestoreRecord { id, patient, seen, to } => {
+                requests.record_as_it_was(patient, id, (seen, to), reason)?
+            }
+            Fate::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
+            Fate::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
+            Fate::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
+            Fate::RestorePatient { id, seen, to } => requests.patient_as_it_was(id, (seen, to), reason)?,
+        };
+        Ok(Some(requests.command(draft).await?.for_import(self.import, Deed::Undo)))
+    }
+
+    /// Gives the refusal, if there is one, once this node has applied the entry.
+    async fn propose(&self, command: Command) -> Result<Option<Rejection>, Error> {
+        let written = self.requests.propose_once(self.actor, command).await?;
+        let applied = self.requests.consensus().wait_applied(written.index, deadline::bounded(REQUEST_TIME_MAX));
+        applied.await.map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        Ok(match written.outcome {
+            Outcome::Rejected(rejection) => Some(rejection),
+            _ => None,
+        })
+    }
+
+    /// A restore belongs to one actor, and several may undo parts of one import.
+    fn restore_id(&self) -> RestoreId {
+        let of = [*self.import.as_bytes(), *self.actor.id.as_bytes()].concat();
+        let digest = blake3::derive_key("plantao 2026-12 restore of an import", &of);
+        RestoreId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
+    }
+
+    fn kind_of(&self, subject: Subject) -> Result<Kind, Error> {
+        Ok(match subject {
+            Subject::File(id) => match rows::image(self.requests.view(), id)?.map(|row| row.shelf()) {
+                Some(Shelf::Documents | Shelf::UnitDocuments) => Kind::Document,
+                Some(Shelf::Images) | None => Kind::Image,
+            },
+            Subject::Booking(_) => Kind::Booking,
+            Subject::Block(_) => Kind::Block,
+            Subject::Record(_) => Kind::Record,
+            Subject::Consent(_) => Kind::Consent,
+            Subject::Merge(_) | Subject::Patient(_) => Kind::Patient,
+        })
+    }
+}
+
+/// Whether it may need a slot, a CPF or a chart that a newer item has to give up first.
+fn may_wait(item: &ImportItem) -> bool {
+    match item.subject {
+        Subject::Booking(_) | Subject::Patient(_) => item.before.is_some(),
+        Subject::Merge(_) => true,
+        _ => false,
+    }
+}
+
+/// What a fate means for the item's own object.
+fn foreseen(item: &ImportItem, fate: &Fate) -> Steps {
+    let step = match fate {
+        _ if !item.is_counted => return Steps::new(),
+        Fate::Void | Fate::AbandonUpload(_) => return Steps::new(),
+        Fate::Leave(why) => Step::Left(*why),
+        Fate::Separate(_) => Step::Restored,
+        _ if item.before.is_some() => Step::Restored,
+        _ => Step::Withdrawn,
+    };
+    vec![(item.subject, step)]
+}

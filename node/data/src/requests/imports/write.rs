@@ -1,0 +1,122 @@
+//! Seals the writes that only an import makes.
+
+use crate::requests::seal::of_patient;
+use crate::requests::service::named_in;
+use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
+use plantao_domain::agenda::{BlockTime, PutAppointment};
+use plantao_domain::command::{AppointmentState, KeyOwner, Sealed, Slot};
+use plantao_domain::imports::{Deed, Detail, Subject};
+use plantao_domain::outcome::What;
+use plantao_domain::{AppointmentId, Command, ConsentId, Outcome, PatientId, RecordId, rows};
+use plantao_node_store::crypto::Kind;
+
+/// What a source says about a booking, besides its document.
+#[derive(Clone)]
+pub struct Booking {
+    pub patient: PatientId,
+    pub slot: Slot,
+    pub state: AppointmentState,
+    pub is_confirmed: bool,
+    pub service: String,
+}
+
+/// A validated request that needs an import. Unlike a [`Draft`], it never waits in an outbox.
+pub enum ImportDraft {
+    /// `seen_version` is 0 for a new booking.
+    Put {
+        id: AppointmentId,
+        seen_version: u32,
+        booking: Booking,
+        encaixe_reason: Option<String>,
+        document: Vec<u8>,
+    },
+    RetractRecord {
+        id: RecordId,
+        seen_version: u32,
+        reason: String,
+    },
+    RetractConsent {
+        id: ConsentId,
+        seen_version: u32,
+        reason: String,
+    },
+    RetractBlock(AppointmentId),
+}
+
+impl Requests {
+    /// As [`Requests::write`].
+    ///
+    /// # Errors
+    /// The call names no import, or as [`Requests::write`].
+    pub async fn write_for_import(
+        &self,
+        caller: &Caller,
+        header: Header,
+        method: &'static str,
+        canonical: &[u8],
+        draft: ImportDraft,
+    ) -> Result<Written, Error> {
+        let Some(import) = caller.import else {
+            return Err(Error::Invalid { field: "plantao-import", why: "is missing: only an import may do this" });
+        };
+        let deed = if matches!(draft, ImportDraft::Put { .. }) { Deed::Write } else { Deed::Retract };
+        match Box::pin(self.import_command(draft)).await {
+            Ok(command) => {
+                self.write(caller, header, method, canonical, Draft::Plain(command.for_import(import, deed))).await
+            }
+            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn import_command(&self, draft: ImportDraft) -> Result<Command, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        match draft {
+            ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
+                let Booking { patient, slot, state, is_confirmed, service } = booking;
+                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+                let binding = |version| of_patient(patient, id.as_bytes(), version, Kind::Appointment);
+                let is_new = seen_version == 0;
+                let kept = if is_new { Some(named_in(&document)) } else { self.seen_service(id, seen_version).await? };
+                let is_other = kept.is_none_or(|kept| kept != service);
+                let has_document = is_new && !document.is_empty();
+                Ok(Command::PutAppointment(PutAppointment {
+                    appointment: id,
+                    seen_version,
+                    patient,
+                    slot,
+                    state,
+                    is_confirmed,
+                    service: is_other.then(|| self.seal_text(&key, binding(seen_version.saturating_add(1)), &service)),
+                    overlap: self.overlap(slot.unit, id, encaixe_reason).await?,
+                    content: if has_document { self.seal(&key, binding(1), &document) } else { Sealed::default() },
+                }))
+            }
+            ImportDraft::RetractRecord { id, seen_version, reason } => {
+                self.command(Draft::WithdrawRecord { id, seen_version, reason, undo: false, document_of: seen_version })
+                    .await
+            }
+            ImportDraft::RetractConsent { id, seen_version, reason } => {
+                self.command(Draft::RevokeConsent { id, seen_version, reason }).await
+            }
+            ImportDraft::RetractBlock(id) => {
+                let written = self.patient_of(What::Appointment, |view| {
+                    Ok(match rows::import_mark(view, Subject::Block(id))?.and_then(|mark| mark.detail) {
+                        Some(Detail::Block(written)) => Some(written),
+                        _ => None,
+                    })
+                });
+                Ok(Command::BlockTime(BlockTime { remove: true, ..written.await? }))
+            }
+        }
+    }
+
+    /// `None` if there is no such version; the rule then says why.
+    async fn seen_service(&self, id: AppointmentId, version: u32) -> Result<Option<String>, Error> {
+        let seen = self.seen_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
+        let both = seen.zip(rows::appointment(self.view(), id)?);
+        both.map(|(seen, row)| self.service_of(id, &row, seen.service.as_ref())).transpose()
+    }
+}

@@ -1,0 +1,246 @@
+//! Converts the messages of imports.
+
+use crate::api::check::{APPOINTMENT_DOCUMENT_BYTES_MAX, REASON_CHARS_MAX, cpf, document, line};
+use crate::api::convert::{self, Checked, bytes16, invalid, optional, wire};
+use bytes::Bytes;
+use plantao_domain::consents::NoteObjection;
+use plantao_domain::imports::{EVERY_MS_MAX, Left, NoteImport, is_source_name};
+use plantao_domain::rows::ItemCursor;
+use plantao_domain::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
+use plantao_node_data::requests::Draft;
+use plantao_node_data::requests::imports::{
+    Booking, Comparison, ENCAIXE_REASON, Finding, ImportDraft, ImportsPage, Kind, Query, Step, UndoPart, Wanted,
+};
+use plantao_node_data::requests::service::SERVICE_CHARS_MAX;
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1;
+
+// The agenda recognises the reason that importers send.
+const _: () = assert!(ENCAIXE_REASON.eq_ignore_ascii_case(plantao_proto::imports::ENCAIXE_REASON));
+
+fn source(field: &'static str, name: &str) -> Checked<String> {
+    if is_source_name(name) {
+        Ok(name.to_owned())
+    } else {
+        invalid(field, "is up to 32 letters, digits, hyphens and dots")
+    }
+}
+
+pub(super) fn note_draft(request: &v1::NoteImportRequest) -> Checked<Draft> {
+    let Some(import) = &request.import else { return invalid("import", "is missing") };
+    match import.every_ms {
+        Some(1..) if import.source.is_empty() => return invalid("import.every_ms", "needs the name of a source"),
+        None | Some(0..=EVERY_MS_MAX) => {}
+        Some(_) => return invalid("import.every_ms", "is negative, or more than 366 days"),
+    }
+    Ok(Draft::Plain(Command::NoteImport(NoteImport {
+        import: convert::import_id("import.id", &import.id)?,
+        source: source("import.source", &import.source)?,
+        is_update: import.is_update,
+        // A file can carry any time, and that must not stop its import.
+        exported_at: ClusterTime::from_millis(import.exported_ms).filter(|at| at.millis() > 0),
+        every_ms: import.every_ms,
+        is_finished: import.is_finished,
+        problems: import.problems,
+    })))
+}
+
+pub(super) fn objection_draft(request: &v1::NoteObjectionRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::NoteObjection(NoteObjection {
+        patient: convert::patient_id("patient_id", &request.patient_id)?,
+        unit: convert::unit_id("unit_id", &request.unit_id)?,
+    })))
+}
+
+fn booking(booking: Option<&v1::Booking>) -> Checked<Booking> {
+    let Some(booking) = booking else { return invalid("booking", "is missing") };
+    Ok(Booking {
+        patient: convert::patient_id("booking.patient_id", &booking.patient_id)?,
+        slot: convert::slot(booking.slot.as_ref())?,
+        state: convert::state(booking.state)?,
+        is_confirmed: booking.confirmed,
+        service: line("booking.service", &booking.service, 0, SERVICE_CHARS_MAX)?,
+    })
+}
+
+pub(super) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDraft> {
+    Ok(ImportDraft::Put {
+        id: convert::appointment_id("appointment_id", &request.appointment_id)?,
+        seen_version: request.seen_version,
+        booking: booking(request.booking.as_ref())?,
+        encaixe_reason: convert::encaixe_reason(&request.encaixe_reason)?,
+        document: document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+    })
+}
+
+pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> Checked<ImportDraft> {
+    let (seen_version, reason) = (request.seen_version, line("reason", &request.reason, 1, REASON_CHARS_MAX)?);
+    Ok(match request.kind() {
+        v1::ItemKind::Record => {
+            ImportDraft::RetractRecord { id: convert::record_id("id", &request.id)?, seen_version, reason }
+        }
+        v1::ItemKind::Consent => {
+            ImportDraft::RetractConsent { id: convert::consent_id("id", &request.id)?, seen_version, reason }
+        }
+        v1::ItemKind::Block => ImportDraft::RetractBlock(convert::appointment_id("id", &request.id)?),
+        _ => return invalid("kind", "is no record, consent or block"),
+    })
+}
+
+/// With the name of their source.
+pub(super) fn queries(request: &v1::CompareItemsRequest) -> Checked<(String, Vec<Query>)> {
+    if request.items.len() > COMPARED_MAX {
+        return invalid("items", "are more than 500");
+    }
+    Ok((source("source", &request.source)?, request.items.iter().map(query).collect::<Checked<_>>()?))
+}
+
+fn query(item: &v1::ItemQuery) -> Checked<Query> {
+    let wanted = match item.kind() {
+        v1::ItemKind::Patient => Wanted::Patient { cpf: cpf("items.cpf", &item.cpf)? },
+        v1::ItemKind::Record => Wanted::Record,
+        v1::ItemKind::Consent => Wanted::Consent,
+        v1::ItemKind::Appointment => Wanted::Booking(booking(item.booking.as_ref())?),
+        v1::ItemKind::Block => {
+            let (resource, during, reason) = convert::block_parts(item.block.as_ref())?;
+            Wanted::Block { resource, during, reason }
+        }
+        v1::ItemKind::Image => Wanted::File(Kind::Image),
+        v1::ItemKind::Document => Wanted::File(Kind::Document),
+        v1::ItemKind::Objection => Wanted::Objection,
+        v1::ItemKind::Unspecified => return invalid("items.kind", "is no kind that this version knows"),
+    };
+    if !matches!(item.sha256.len(), 0 | 32) {
+        return invalid("items.sha256", "must be 32 bytes");
+    }
+    Ok(Query {
+        id: bytes16("items.id", &item.id)?,
+        unit: optional(&item.unit_id, |id| convert::unit_id("items.unit_id", id))?,
+        sha256: item.sha256.to_vec(),
+        wanted,
+    })
+}
+
+fn wire_patient(id: Option<PatientId>) -> Bytes {
+    id.map(|id| wire(id.as_bytes())).unwrap_or_default()
+}
+
+fn wire_unit(id: Option<UnitId>) -> Bytes {
+    id.map(|id| wire(id.as_bytes())).unwrap_or_default()
+}
+
+pub(super) fn comparison(comparison: Comparison, actor: &Actor) -> v1::CompareItemsResponse {
+    v1::CompareItemsResponse {
+        as_of: None,
+        findings: comparison.findings.into_iter().map(finding).collect(),
+        keeps_imports: comparison.keeps_imports,
+        may_encaixe: comparison.may_encaixe,
+        may_register_places: comparison.may_register_places,
+        own_unit_id: wire_unit(actor.unit),
+    }
+}
+
+fn finding(found: Finding) -> v1::ItemFinding {
+    if found.is_denied {
+        return v1::ItemFinding { is_denied: true, ..v1::ItemFinding::default() };
+    }
+    let (record_kind, authored_at) = found.record.unwrap_or_default();
+    let holders = found.holders.iter().map(|holder| v1::Holder {
+        id: wire(holder.id.as_bytes()),
+        resource: convert::resource(holder.resource).kind,
+        is_block: holder.is_block,
+        is_of_source: holder.is_of_source,
+    });
+    v1::ItemFinding {
+        id: wire(&found.id),
+        is_denied: false,
+        exists: found.exists,
+        is_same: found.is_same,
+        is_changed_by_staff: found.is_changed_by_staff,
+        is_of_source: found.is_of_source,
+        version: found.version,
+        patient_id: wire_patient(found.patient),
+        unit_id: wire_unit(found.unit),
+        is_withdrawn: found.is_withdrawn,
+        record_kind,
+        authored_ms: authored_at.millis(),
+        cpf_holder_id: wire_patient(found.cpf_holder),
+        slot: found.slot.as_ref().map(convert::wire_slot),
+        holders: holders.collect(),
+    }
+}
+
+pub(super) fn import_cursor(token: &[u8]) -> Checked<Option<(ClusterTime, ImportId)>> {
+    Ok(convert::place(token)?.map(|(begun_at, id)| (begun_at, ImportId::from_bytes(id))))
+}
+
+pub(super) fn imports(page: ImportsPage, now: ClusterTime) -> v1::ListImportsResponse {
+    let imports = page.imports.into_iter().map(|(id, row)| v1::Import {
+        id: wire(id.as_bytes()),
+        source: row.source,
+        is_update: row.is_update,
+        exported_ms: row.exported_at.map_or(0, ClusterTime::millis),
+        every_ms: None,
+        is_finished: row.is_finished,
+        problems: row.problems,
+        begun_ms: row.begun_at.millis(),
+        created: row.created,
+        changed: row.changed,
+        undone_ms: row.undone_at.map_or(0, ClusterTime::millis),
+        author_name: page.authors.get(&row.author.id).cloned().unwrap_or_default(),
+    });
+    let sources = page.sources.into_iter().map(|(name, row)| v1::RegularSource {
+        name,
+        every_ms: row.every_ms,
+        last_ms: row.last.millis(),
+        is_late: row.is_late(now),
+    });
+    v1::ListImportsResponse {
+        as_of: None,
+        imports: imports.collect(),
+        next_page_token: page.next.map(|(at, id)| convert::place_token(at, id.as_bytes())).unwrap_or_default(),
+        sources: sources.collect(),
+    }
+}
+
+pub(super) fn item_cursor(token: &[u8]) -> Checked<ItemCursor> {
+    let parts = token.split_first().and_then(|(stage, number)| Some((*stage, number.try_into().ok()?)));
+    match parts {
+        Some((stage, number)) => Ok(ItemCursor { stage, number: u64::from_be_bytes(number) }),
+        None => invalid("token", "is not one that was given"),
+    }
+}
+
+pub(super) fn undo_part(part: UndoPart) -> v1::UndoImportResponse {
+    let counts = part.counts.into_iter().map(|((kind, step), tally)| v1::UndoCount {
+        kind: wire_kind(kind).into(),
+        step: wire_step(step).into(),
+        count: tally.count,
+        ids: tally.ids.iter().map(wire).collect(),
+    });
+    let token = |at: ItemCursor| Bytes::from([&[at.stage][..], &at.number.to_be_bytes()].concat());
+    v1::UndoImportResponse { counts: counts.collect(), next_token: part.next.map(token).unwrap_or_default() }
+}
+
+const fn wire_kind(kind: Kind) -> v1::ItemKind {
+    match kind {
+        Kind::Patient => v1::ItemKind::Patient,
+        Kind::Record => v1::ItemKind::Record,
+        Kind::Consent => v1::ItemKind::Consent,
+        Kind::Booking => v1::ItemKind::Appointment,
+        Kind::Block => v1::ItemKind::Block,
+        Kind::Image => v1::ItemKind::Image,
+        Kind::Document => v1::ItemKind::Document,
+    }
+}
+
+const fn wire_step(step: Step) -> v1::UndoStep {
+    match step {
+        Step::Withdrawn => v1::UndoStep::Withdrawn,
+        Step::Restored => v1::UndoStep::Restored,
+        Step::Left(Left::Changed) => v1::UndoStep::LeftChanged,
+        Step::Left(Left::Revoked) => v1::UndoStep::LeftRevoked,
+        Step::Left(Left::Taken) => v1::UndoStep::LeftTaken,
+        Step::Left(Left::Denied) => v1::UndoStep::LeftDenied,
+    }
+}
