@@ -14,12 +14,13 @@
 use super::Lang;
 use std::sync::LazyLock;
 
-/// The entries, by range.
-const SOURCES: [&str; 4] = [
+/// The entries, by subject.
+const SOURCES: [&str; 5] = [
     include_str!("codes/network.txt"),
     include_str!("codes/node.txt"),
     include_str!("codes/data.txt"),
     include_str!("codes/tool.txt"),
+    include_str!("codes/import.txt"),
 ];
 
 /// The manual's page, which has the English that stands beside the errors.
@@ -122,7 +123,11 @@ pub fn find(number: u32) -> Option<&'static Code> {
 
 /// Every code, in order.
 pub fn all() -> impl Iterator<Item = &'static Code> {
-    static CODES: LazyLock<Vec<Code>> = LazyLock::new(|| SOURCES.iter().flat_map(|source| read(source).0).collect());
+    static CODES: LazyLock<Vec<Code>> = LazyLock::new(|| {
+        let mut codes: Vec<Code> = SOURCES.iter().flat_map(|source| read(source).0).collect();
+        codes.sort_by_key(|code| code.number);
+        codes
+    });
     CODES.iter()
 }
 

@@ -6,6 +6,7 @@ use super::{Finding, Lang, Named, Say, Word};
 pub(crate) const fn word(word: Word) -> &'static str {
     match word {
         Word::Archive(word) => word.say(super::Lang::En),
+        Word::Import(word) => word.say(super::Lang::En),
         Word::Outbox(word) => word.say(super::Lang::En),
         Word::See(word) => super::see::word(super::Lang::En, word),
         Word::Lead(word) => word.text(Lang::En),
@@ -280,8 +281,7 @@ pub(crate) fn say(say: &Say) -> String {
             format!("The authority is in {directory}. Its key signs all: keep it off the nodes, with a copy.")
         }
         Say::NothingChanged => "Nothing changed: everything was there already.".to_owned(),
-        Say::ImportDone { issues: 0 } => "Import done.".to_owned(),
-        Say::ImportDone { issues } => format!("Import done; {issues} lines were not taken → -o json lists them"),
+        Say::ImportDone => "Import done.".to_owned(),
         Say::ImportStopped { why } => {
             format!("Import stopped: {why} → plantao status, then repeat it: what is there already stays as it is")
         }

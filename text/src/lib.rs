@@ -22,6 +22,8 @@ pub mod exits;
 pub mod faults;
 pub mod help;
 pub mod histories;
+pub mod images;
+pub mod import;
 pub mod install;
 mod lead;
 pub mod links;

@@ -7,6 +7,7 @@ use super::{Finding, Lang, Named, Say, Word, faults};
 pub(crate) const fn word(word: Word) -> &'static str {
     match word {
         Word::Archive(word) => word.say(Lang::PtBr),
+        Word::Import(word) => word.say(Lang::PtBr),
         Word::Outbox(word) => word.say(Lang::PtBr),
         Word::See(word) => super::see::word(Lang::PtBr, word),
         Word::Lead(word) => word.text(Lang::PtBr),
@@ -317,11 +318,7 @@ pub(crate) fn say(say: &Say) -> String {
             "A autoridade certificadora está em {directory}. A chave dela assina tudo: guarde-a fora dos nós e faça uma cópia."
         ),
         Say::NothingChanged => "Nada mudou: tudo já estava na rede.".to_owned(),
-        Say::ImportDone { issues: 0 } => "Importação concluída.".to_owned(),
-        Say::ImportDone { issues } => {
-            let lines = count(*issues, "linha não foi aceita", "linhas não foram aceitas");
-            format!("Importação concluída; {lines} → lista completa: -o json")
-        }
+        Say::ImportDone => "Importação concluída.".to_owned(),
         Say::ImportStopped { why } => format!(
             "A importação parou: {} → veja plantao status e repita: o que já está na rede não muda",
             portuguese(why)

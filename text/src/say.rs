@@ -160,9 +160,7 @@ pub enum Say {
         directory: String,
     },
     NothingChanged,
-    ImportDone {
-        issues: u64,
-    },
+    ImportDone,
     ImportStopped {
         why: String,
     },

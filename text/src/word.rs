@@ -2,6 +2,7 @@
 
 use crate::LeadWord;
 use crate::archive::ArchiveWord;
+use crate::import::ImportWord;
 use crate::outbox::OutboxWord;
 use crate::see::SeeWord;
 
@@ -199,11 +200,18 @@ pub enum Word {
     Archive(ArchiveWord),
     Lead(LeadWord),
     Outbox(OutboxWord),
+    Import(ImportWord),
 }
 
 impl From<ArchiveWord> for Word {
     fn from(word: ArchiveWord) -> Self {
         Self::Archive(word)
+    }
+}
+
+impl From<ImportWord> for Word {
+    fn from(word: ImportWord) -> Self {
+        Self::Import(word)
     }
 }
 

@@ -87,7 +87,9 @@ fn beside_errors() -> BTreeMap<u32, Beside> {
         sources(&root().join(name), &mut files);
         for path in files {
             let text = std::fs::read_to_string(path).unwrap();
-            let Some(codes) = body(&text, "fn code(&self)") else { continue };
+            let Some(codes) = body(&text, "fn code(&self)").or_else(|| body(&text, "fn entry(&self)")) else {
+                continue;
+            };
             let sentences: BTreeMap<String, String> = text
                 .split("#[error(")
                 .skip(1)
@@ -106,12 +108,14 @@ fn beside_errors() -> BTreeMap<u32, Beside> {
                 .flat_map(|(variants, fix)| variants.into_iter().map(move |variant| (variant, fix.clone())))
                 .collect();
             for (variants, after) in arms(codes) {
-                let after = after.trim_start().trim_start_matches("Some(");
+                let after = after.trim_start().trim_start_matches("Some").trim_start_matches('(');
                 let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
                 let (Ok(number), Some(variant)) = (digits.parse::<u32>(), variants.first()) else { continue };
                 let what = sentences.get(variant).filter(|sentence| !sentence.contains('{')).cloned();
+                // An `entry` has the advice right behind the number.
+                let fix = fixes.get(variant).cloned().or_else(|| literal(after[digits.len()..].strip_prefix(',')?));
                 // A terminal has no use for the marks around a command.
-                let fix = fixes.get(variant).map(|fix| fix.replace('`', ""));
+                let fix = fix.map(|fix| fix.replace('`', ""));
                 found.entry(number).or_insert(Beside { what, fix });
             }
         }
@@ -210,5 +214,6 @@ fn the_reader_of_errors_takes_sentences_without_values_only() {
     assert_eq!(what(1204), Some("the slot is taken"));
     assert_eq!(what(1201), None, "it names the object");
     assert_eq!(found[&2604].fix.as_deref(), Some("wait until it has caught up, or choose another"));
+    assert_eq!(found[&9244].fix.as_deref(), Some("convert it to JPEG or PNG"));
     assert_eq!(literal("\"a \\\n      b\\\"\" x").as_deref(), Some("a b\""));
 }
