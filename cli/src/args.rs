@@ -74,7 +74,7 @@ pub(crate) enum Command {
     Compliance(cmd::compliance::ComplianceCommand),
     /// Follow changes as they happen
     Watch(cmd::watch::WatchArgs),
-    /// Import a directory of FHIR R4 files (NDJSON)
+    /// Import spreadsheets, calendars, FHIR files and images from other software
     Import(cmd::import::ImportArgs),
     /// Measure the network under load; writes synthetic data that stays
     Bench(cmd::bench::BenchArgs),
@@ -159,8 +159,9 @@ impl Command {
     fn needs(&self, session: &Session) -> Needs {
         use Command::*;
         match self {
-            Watch(_) | Import(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_)
-            | Unit(_) | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
+            Watch(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_) | Unit(_)
+            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
+            Import(args) => args.needs(),
             Outbox(args) => args.needs(),
             Pending(args) => args.needs(session),
             Member(_) | Token(_) | Switchover(_) | Failback(_) | History(_) | Notice(_) => Needs::Leader,

@@ -152,6 +152,15 @@ pub(crate) enum Failure {
         /// The file.
         path: PathBuf,
     },
+    /// A file that a command names is in no format of images that nodes take.
+    #[error("the file is no image in a format that is taken")]
+    NoImage { path: PathBuf },
+    /// The DICOM headers of these two files of a folder name different patients.
+    #[error("the DICOM files of the folder name several patients")]
+    SeveralPatients { one: PathBuf, other: PathBuf },
+    /// The DICOM header of this file names somebody who is not the patient.
+    #[error("the DICOM header names another person")]
+    OtherPatient { path: PathBuf },
     /// Sent whole, and not durable on two sites within the time.
     #[error("the image is not safe on two sites yet")]
     NotSafeYet {
@@ -178,6 +187,14 @@ pub(crate) enum Failure {
     NoOutbox {
         /// As given.
         path: PathBuf,
+    },
+    /// An import did not begin, so nothing was written.
+    #[error("the import did not begin")]
+    ImportNotBegun {
+        /// The number in `PLT-nnnn`.
+        code: u32,
+        /// What it is about, in the reader's language; may be empty.
+        detail: String,
     },
     /// No node that answers has an archive that follows its log.
     #[error("no node has an archive that is up to date")]
@@ -367,7 +384,7 @@ impl Failure {
     pub(crate) fn code(&self) -> u32 {
         match self {
             Self::Rejected(refusal) => refusal.code,
-            Self::Guard { code, .. } => *code,
+            Self::Guard { code, .. } | Self::ImportNotBegun { code, .. } => *code,
             Self::NeedsReason => 9040,
             Self::NeedsTerminal => 9060,
             Self::NoContext { .. } => 9001,
@@ -407,6 +424,9 @@ impl Failure {
             Self::NotSafeYet { .. } => 9035,
             Self::ImageDamaged { .. } => 9036,
             Self::ImageCutShort { .. } => 9120,
+            Self::SeveralPatients { .. } => 9121,
+            Self::OtherPatient { .. } => 9122,
+            Self::NoImage { .. } => 9123,
             Self::MembersUnderWay { .. } => 9050,
             Self::OtherName { .. } => 9051,
             Self::OtherNetwork { .. } => 9052,

@@ -130,6 +130,9 @@ fn reports_are_as_in_their_files() {
     check("pki-push.txt", &every_format(cmd::pki::samples::pushed));
     check("import.txt", &every_format(cmd::import::samples::some_refused));
     check("import-conflicting.txt", &every_format(cmd::import::samples::conflicting));
+    check("import-story.txt", &cmd::import::samples::stories());
+    check("import-list.txt", &every_format(cmd::import::samples::listed));
+    check("import-undo.txt", &every_format(cmd::import::samples::undone));
     check("bench.txt", &every_format(cmd::bench::samples::write));
     check("bench-image.txt", &every_format(cmd::bench::samples::image_put));
     check("member-list.txt", &every_format(cmd::member::samples::list));

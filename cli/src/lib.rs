@@ -31,7 +31,7 @@ mod told;
 
 mod when;
 
-use crate::args::Cli;
+use crate::args::{Cli, Command};
 use crate::exit::{Exit, USAGE_EXIT};
 use crate::failure::Failure;
 use crate::names::Subject;
@@ -51,9 +51,14 @@ pub fn main() -> ExitCode {
     let parse = |arguments: &[OsString]| {
         help::pages(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found))
     };
-    let parsed = parse(&arguments).or_else(|error| match plantao_text_help::asked_for(&arguments, &error) {
-        Some(arguments) => parse(&arguments),
-        None => Err(error),
+    let of_folder = cmd::import::with_folder_as_path(&arguments).find_map(|(arguments, path)| {
+        parse(&arguments).ok().filter(|cli| matches!(&cli.command, Command::Import(args) if args.imports_only(&path)))
+    });
+    let parsed = of_folder.map_or_else(|| parse(&arguments), Ok).or_else(|error| {
+        match plantao_text_help::asked_for(&arguments, &error) {
+            Some(arguments) => parse(&arguments),
+            None => Err(error),
+        }
     });
     let cli = match parsed {
         Ok(cli) => cli,

@@ -70,9 +70,13 @@ impl Told {
                 what = format!("{what}: {}", path.display());
                 why = Some(source.to_string());
             }
-            Failure::ImageCutShort { path } | Failure::NoOutbox { path } => {
+            Failure::ImageCutShort { path } | Failure::NoImage { path } | Failure::NoOutbox { path } => {
                 what = format!("{what}: {}", path.display())
             }
+            Failure::OtherPatient { path } => why = Some(path.display().to_string()),
+            Failure::SeveralPatients { one, other } => why = Some(format!("{} ≠ {}", one.display(), other.display())),
+            Failure::ImportNotBegun { detail, .. } if detail.is_empty() => {}
+            Failure::ImportNotBegun { detail, .. } => what = format!("{what}: {detail}"),
             Failure::RequestOver { request_id } => what = format!("{what}: {request_id}"),
             Failure::Unknown { request_id, not_after_ms, why: clause } => {
                 why = Some(clause.clone());

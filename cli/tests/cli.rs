@@ -321,3 +321,41 @@ fn nothing_is_coloured_unless_it_is_asked_for() {
     let explain = |flags: &[&str]| out(&plantao(home.path()).args(["explain", "1204"]).args(flags).output().unwrap());
     assert!(!explain(&["--color", "never"]).contains('\u{1b}'));
 }
+
+#[test]
+fn the_columns_of_a_table_are_printed_and_corrected_without_a_network() {
+    let home = tempfile::tempdir().unwrap();
+    let at = home.path();
+    std::fs::write(at.join("pacientes.csv"), "Nome;Zap da família\nAna Souza;11 98888-0101\n").unwrap();
+    let with = |corrections: &str| {
+        std::fs::write(at.join("colunas.toml"), corrections).unwrap();
+        run(at, &["import", "--print-columns", "--columns", "colunas.toml", "pacientes.csv"])
+    };
+    let printed = out(&with(""));
+    assert!(printed.contains(r#""Zap da família" = "guardar""#), "{printed}");
+    let corrected = printed.replace(r#"= "guardar""#, r#"= "telefone""#);
+    assert_eq!(out(&with(&corrected)), corrected);
+    for (wrong, said) in [
+        (corrected.replace("Zap da", "Zap de"), "PLT-9310"),
+        (corrected.replace("pacientes.csv", "clientes.csv"), "clientes.csv"),
+        ("\ntipo = \"gente\"".to_owned(), "colunas.toml:2"),
+    ] {
+        let refused = with(&wrong);
+        assert!(code(&refused) == 2 && err(&refused).contains(said), "{}", err(&refused));
+    }
+}
+
+#[test]
+fn a_folder_that_has_the_name_of_a_subcommand_is_imported() {
+    let home = tempfile::tempdir().unwrap();
+    let at = home.path();
+    for name in ["list", "undo"] {
+        let line = ["import", name, "--print-columns"];
+        assert_eq!(code(&run(at, &line)), 2, "the subcommand has no such option");
+        std::fs::create_dir(at.join(name)).unwrap();
+        std::fs::write(at.join(name).join("pacientes.csv"), "Nome\nAna Souza\n").unwrap();
+        assert!(out(&run(at, &line)).contains("pacientes.csv"));
+    }
+    let misplaced = run(at, &["import", "--dry-run", "undo", "--last", "--yes"]);
+    assert!(code(&misplaced) == 2 && err(&misplaced).contains("PLT-9012"), "{}", err(&misplaced));
+}

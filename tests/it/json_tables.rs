@@ -52,6 +52,7 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
         let places = [
             "cli/src/",
             "client/src/import/",
+            "client/intake/src/outline.rs",
             "client/src/bench/",
             "node/src/cmd/",
             "node/store/src/storage/recovery.rs",

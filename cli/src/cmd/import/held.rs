@@ -1,0 +1,82 @@
+//! Lets a person at a terminal decide, one by one, whether a held patient is the one that the network has.
+
+use crate::escape::shown;
+use crate::failure::Failure;
+use crate::input;
+use crate::output::{Column, Style, Table};
+use crate::session::Session;
+use crate::when;
+use plantao_client::import::{Decision, HeldPatient, ImportReport, Person};
+use plantao_text::import::{ImportWord, say};
+use plantao_text::{Lang, Word};
+use std::collections::BTreeMap;
+
+#[derive(PartialEq, Debug)]
+enum Answer {
+    Decided(Decision),
+    Skip,
+    Stop,
+}
+
+/// The decisions by key; none if there is nobody to ask, or nothing to decide.
+pub(super) fn ask(report: &ImportReport, session: &Session) -> Result<BTreeMap<String, Decision>, Failure> {
+    let (out, mut decisions) = (&session.out, BTreeMap::new());
+    // A program that reads JSON expects one document, and a dry run could keep no decision.
+    let may_ask = session.may_ask() && !out.quiet && !out.format.is_json() && !report.is_dry_run;
+    if !may_ask || report.held.is_empty() || !input::ask(&say::ask_to_decide(out.lang))? {
+        return Ok(decisions);
+    }
+    for (index, patient) in report.held.iter().enumerate() {
+        let title = say::held_title(out.lang, index + 1, report.held.len(), shown(&patient.key));
+        out.line(&format!("\n{title}\n{}", both_sides(patient, out.lang).trim_end()));
+        let answer = loop {
+            if let Some(answer) = understood(&input::line(&say::ask_decision(out.lang))?, out.lang) {
+                break answer;
+            }
+        };
+        match answer {
+            Answer::Decided(decision) => decisions.insert(patient.key.clone(), decision),
+            Answer::Skip => continue,
+            Answer::Stop => break,
+        };
+    }
+    Ok(decisions)
+}
+
+/// A plain "yes" is no answer: a wrong "same person" mixes two charts.
+fn understood(answer: &str, lang: Lang) -> Option<Answer> {
+    Some(match (lang, answer.to_lowercase().as_str()) {
+        (_, "") => Answer::Skip,
+        (Lang::PtBr, "m" | "mesma") | (Lang::En, "same") => Answer::Decided(Decision::SamePerson),
+        (Lang::PtBr, "o" | "outra") | (Lang::En, "other") => Answer::Decided(Decision::OtherPerson),
+        (Lang::PtBr, "p" | "parar") | (Lang::En, "stop") => Answer::Stop,
+        _ => return None,
+    })
+}
+
+fn both_sides(patient: &HeldPatient, lang: Lang) -> String {
+    let values = |person: &Person| {
+        let birth_date = when::birth_date_told(&person.birth_date, lang);
+        [person.name.clone(), birth_date, person.cpf.clone(), person.phones.join(", ")]
+    };
+    let sides = values(&patient.in_source).into_iter().zip(values(&patient.in_network));
+    let fields = [Word::Name, Word::BirthDate, Word::Cpf, Word::Phones].into_iter().zip(sides);
+    let rows = fields.map(|(word, (ours, theirs))| vec![lang.word(word).into(), ours.into(), theirs.into()]);
+    let columns = [Word::What, ImportWord::InFile.into(), ImportWord::InNetwork.into()].map(Column::of);
+    Table::new(columns.to_vec(), rows.collect()).text(lang, Style { framed: false, coloured: false }, false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_explicit_answer_joins_two_patients() {
+        assert_eq!(understood("M", Lang::PtBr), Some(Answer::Decided(Decision::SamePerson)));
+        assert_eq!(understood("other", Lang::En), Some(Answer::Decided(Decision::OtherPerson)));
+        assert_eq!(understood("", Lang::PtBr), Some(Answer::Skip));
+        for lang in [Lang::PtBr, Lang::En] {
+            assert_eq!(["s", "sim", "y", "yes"].map(|answer| understood(answer, lang)), [None, None, None, None]);
+        }
+    }
+}

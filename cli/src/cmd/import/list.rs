@@ -1,0 +1,157 @@
+//! `plantao import list`: the imports that the network remembers, and the sources that it expects again.
+
+use super::args::FileArgs;
+use super::failures::Obstacle;
+use super::view::count;
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::{Failure, chain};
+use crate::ids;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::when::{self, Zone};
+use plantao_client::id::Id;
+use plantao_proto::public::v1::{
+    Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, Page, RegularSource,
+};
+use plantao_text::import::{ImportWord, say};
+use plantao_text::{Lang, Word, span};
+use serde_json::{Value, json};
+use std::time::SystemTime;
+
+const PAGE_ITEMS: u32 = 500;
+/// More than a century of one import each night.
+pub(super) const IMPORTS_MAX: u32 = 50_000;
+
+pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit, Failure> {
+    let listed = fetch(&session.decided_cluster()?, limit.min(IMPORTS_MAX)).await?;
+    session.list(&view(session.out.lang, &session.zone, &listed))
+}
+
+/// The newest `limit` imports as one answer, whose token is empty if there are no more.
+pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
+    let page = |size: u32, token| async move {
+        let request = ListImportsRequest { read: Some(calls.read()), page: Some(Page { size, token }) };
+        calls
+            .client()
+            .list_imports(request)
+            .await
+            .map_err(|error| if error.is_unknown_method() { Obstacle::OldNetwork.about("") } else { error.into() })
+    };
+    let mut listed = page(limit.min(PAGE_ITEMS), Default::default()).await?;
+    for _ in 0..IMPORTS_MAX / PAGE_ITEMS {
+        let missing = limit.saturating_sub(u32::try_from(listed.imports.len()).unwrap_or(u32::MAX));
+        if missing == 0 || listed.next_page_token.is_empty() {
+            break;
+        }
+        let next = page(missing.min(PAGE_ITEMS), listed.next_page_token).await?;
+        listed.imports.extend(next.imports);
+        listed.next_page_token = next.next_page_token;
+    }
+    Ok(listed)
+}
+
+/// `--every 0` without files: the network stops expecting the source.
+pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
+    let (calls, lang) = (session.decided_cluster()?, session.out.lang);
+    let source = args.source.clone().unwrap_or_default();
+    // A mistyped name must not look like success.
+    if !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
+        return Err(Failure::NotThere { why: "no such source is expected; see plantao import list".into() });
+    }
+    if args.dry_run {
+        session.out.remark(&say::dry_run(lang));
+        return Ok(Exit::Done);
+    }
+    let said = say::source_ended(lang, source_name(&source, lang));
+    let id = Id::in_order(SystemTime::now()).map_err(|error| Failure::Work { why: chain(&error) })?.to_wire();
+    let import = Import { id, source, every_ms: Some(0), is_finished: true, ..Import::default() };
+    calls.client().note_import(NoteImportRequest { header: None, import: Some(import) }).await?;
+    if session.out.format.is_json() {
+        session.out.report(&view(lang, &session.zone, &fetch(&calls, 1).await?))?;
+    }
+    session.advise(&said);
+    Ok(Exit::Done)
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Report {
+    let columns = vec![
+        Column::of(Word::Id),
+        Column::of(Word::Start),
+        Column::of(ImportWord::Source.into()),
+        Column::number(Word::NewOnes),
+        Column::number(ImportWord::Updated.into()),
+        Column::number(ImportWord::Problems.into()),
+        Column::of(Word::State),
+        Column::of(Word::Author).wide(),
+    ];
+    let row = |import: &Import| {
+        let (state, tone) = match import {
+            Import { undone_ms: 1.., .. } => (ImportWord::Undone, Tone::Plain),
+            Import { is_finished: true, .. } => (ImportWord::Finished, Tone::Plain),
+            _ => (ImportWord::Unfinished, Tone::Warn),
+        };
+        vec![
+            ids::text(&import.id).into(),
+            zone.minute(import.begun_ms, lang).into(),
+            import.source.as_str().into(),
+            count(import.created, Tone::Plain),
+            count(import.changed, Tone::Plain),
+            count(import.problems, Tone::Warn),
+            Cell { text: state.say(lang).to_owned(), tone },
+            import.author_name.as_str().into(),
+        ]
+    };
+    let has_more = !listed.next_page_token.is_empty();
+    let mut footer: Vec<String> = has_more.then(|| say::more_imports(lang)).into_iter().collect();
+    footer.extend(listed.sources.iter().map(|source| source_line(source, zone, lang)));
+    let mut head = list_head(listed.as_of.as_ref());
+    head.insert("has_more".to_owned(), has_more.into());
+    head.insert("sources".to_owned(), listed.sources.iter().map(source_json).collect());
+    Report {
+        kind: "import_list",
+        head,
+        items: Items::Many("imports", listed.imports.iter().map(import_json).collect()),
+        table: Table { footer, ..Table::new(columns, listed.imports.iter().map(row).collect()) },
+    }
+}
+
+pub(super) fn source_name(name: &str, lang: Lang) -> String {
+    if name.is_empty() { say::unnamed_source(lang) } else { name.to_owned() }
+}
+
+fn source_line(source: &RegularSource, zone: &Zone, lang: Lang) -> String {
+    let (name, every) = (source_name(&source.name, lang), span(source.every_ms.unsigned_abs()));
+    let last = zone.minute(source.last_ms, lang);
+    if source.is_late {
+        say::source_late(lang, name, every, last)
+    } else {
+        say::source_on_time(lang, name, every, last)
+    }
+}
+
+fn source_json(source: &RegularSource) -> Value {
+    json!({
+        "name": source.name,
+        "every_ms": source.every_ms,
+        "last_export": when::rfc3339_if_set(source.last_ms),
+        "is_late": source.is_late,
+    })
+}
+
+fn import_json(import: &Import) -> Value {
+    json!({
+        "id": ids::text(&import.id),
+        "source": import.source,
+        "author_name": import.author_name,
+        "begun": when::rfc3339(import.begun_ms),
+        "exported": when::rfc3339_if_set(import.exported_ms),
+        "undone": when::rfc3339_if_set(import.undone_ms),
+        "is_update": import.is_update,
+        "is_finished": import.is_finished,
+        "created": import.created,
+        "changed": import.changed,
+        "problems": import.problems,
+    })
+}

@@ -1,0 +1,84 @@
+//! How far a long step is, and the time left: a bar on a terminal, and a line now and then in a log.
+
+use super::words::key;
+use crate::output::Out;
+use crate::session::Session;
+use indicatif::ProgressBar;
+use plantao_client::import::Progress;
+use plantao_text::import::{say, table_kind};
+use plantao_text::span;
+use std::io::{self, IsTerminal};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// A short import adds nothing to a log.
+const LINE_EVERY: Duration = Duration::from_secs(15);
+
+/// It disappears from a terminal when it is dropped.
+pub(super) struct Meter {
+    bar: ProgressBar,
+    out: Out,
+    /// When the next line is due; `None` on a terminal.
+    next_line: Option<Mutex<Instant>>,
+}
+
+impl Meter {
+    /// For the first reading of the files.
+    pub(super) fn of_examination(session: &Session) -> Self {
+        let meter = Self::new(session, "{percent}%");
+        meter.bar.set_prefix(say::examining(session.out.lang));
+        meter
+    }
+
+    /// For the phases of an import.
+    pub(super) fn of_items(session: &Session) -> Self {
+        Self::new(session, "{pos}/{len}")
+    }
+
+    /// For an undo.
+    pub(super) fn of_undo(session: &Session) -> Self {
+        let meter = Self::of_items(session);
+        meter.bar.set_prefix(say::undoing(session.out.lang));
+        meter
+    }
+
+    fn new(session: &Session, amounts: &str) -> Self {
+        let out = Out { ..session.out };
+        let template = format!("{{prefix:14}} {{wide_bar}} {amounts} · {} {{eta}}", say::time_left(out.lang));
+        let next_line = (!io::stderr().is_terminal()).then(|| Mutex::new(Instant::now() + LINE_EVERY));
+        Self { bar: out.progress(0, &template), out, next_line }
+    }
+
+    pub(super) fn show(&self, progress: Progress) {
+        if progress.total == 0 {
+            return;
+        }
+        // Each phase has its own speed.
+        if progress.done == 0 {
+            self.bar.reset();
+            self.bar.set_prefix(table_kind(self.out.lang, &key(progress.phase)).to_owned());
+        }
+        self.set(progress.done, progress.total);
+    }
+
+    pub(super) fn set(&self, done: u64, total: u64) {
+        if self.bar.length() != Some(total) {
+            self.bar.set_length(total);
+        }
+        self.bar.set_position(done);
+        let Some(next_line) = &self.next_line else { return };
+        let mut next_line = next_line.lock().unwrap_or_else(PoisonError::into_inner);
+        if Instant::now() >= *next_line {
+            *next_line = Instant::now() + LINE_EVERY;
+            let (step, percent) = (self.bar.prefix(), done.saturating_mul(100) / total.max(1));
+            let left = span(u64::try_from(self.bar.eta().as_millis()).unwrap_or(u64::MAX));
+            self.out.remark(&format!("{step}: {percent}% · {} {left}", say::time_left(self.out.lang)));
+        }
+    }
+}
+
+impl Drop for Meter {
+    fn drop(&mut self) {
+        self.bar.finish_and_clear();
+    }
+}

@@ -1,0 +1,123 @@
+//! What an import proves on request: that every document reads back byte by byte from each endpoint, and that double
+//! bookings are refused.
+
+use super::args::FileArgs;
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::{Failure, chain};
+use plantao_client::import::intake::Export;
+use plantao_client::import::{
+    ConflictReport, ImportOptions, ImportReport, Importer, Issue, OnProgress, ReadBackReport, submit_conflicting_of,
+};
+use std::sync::Arc;
+
+/// The results; empty where nothing was asked for.
+#[derive(Default)]
+pub(super) struct Proofs {
+    /// Records and consents, by endpoint.
+    pub(super) read_back: Vec<(String, ReadBackReport)>,
+    /// The same of files, where there are any.
+    pub(super) images_read_back: Vec<(String, ReadBackReport)>,
+    pub(super) conflicting: Option<ConflictReport>,
+}
+
+impl Proofs {
+    pub(super) async fn gather(
+        args: &FileArgs,
+        options: &ImportOptions,
+        export: &Arc<Export>,
+        calls: &ClusterCalls,
+        on_progress: OnProgress<'_>,
+    ) -> Result<Self, Failure> {
+        let (cluster, mut proofs) = (calls.client(), Self::default());
+        if let Some(file) = &args.conflicting {
+            let report = Box::pin(submit_conflicting_of(cluster, file, options.source.as_deref())).await;
+            proofs.conflicting = Some(report.map_err(|source| Failure::ReadFile { path: file.clone(), source })?);
+        }
+        let addresses = if args.read_back { cluster.addresses() } else { Vec::new() };
+        for address in addresses {
+            let Some(one) = cluster.only(address) else { continue };
+            let importer = Importer::new(&one).with(options.clone());
+            let reports = Box::pin(importer.read_back(Arc::clone(export), calls.read(), on_progress)).await;
+            let [records, images] = reports.map_err(|error| Failure::Work { why: chain(&error) })?;
+            proofs.read_back.push((address.to_owned(), records));
+            if !is_empty(&images) {
+                proofs.images_read_back.push((address.to_owned(), images));
+            }
+        }
+        Ok(proofs)
+    }
+
+    fn all_read_back(&self) -> impl Iterator<Item = &ReadBackReport> {
+        self.read_back.iter().chain(&self.images_read_back).map(|(_, report)| report)
+    }
+
+    pub(super) fn issues(&self) -> impl Iterator<Item = &Issue> {
+        let conflicting = self.conflicting.iter().flat_map(|report| &report.issues);
+        self.all_read_back().flat_map(|report| &report.issues).chain(conflicting)
+    }
+
+    /// `--read-back` was asked for, and the files have no record and no image.
+    pub(super) fn found_nothing_to_read(&self) -> bool {
+        !self.read_back.is_empty() && self.all_read_back().all(is_empty)
+    }
+
+    fn all_was_read(&self) -> bool {
+        !self.found_nothing_to_read() && self.all_read_back().all(|report| is_empty(report) || report.holds())
+    }
+
+    fn conflicts_were_refused(&self) -> bool {
+        self.conflicting.as_ref().is_none_or(ConflictReport::holds)
+    }
+
+    pub(super) fn hold(&self) -> bool {
+        self.all_was_read() && self.conflicts_were_refused()
+    }
+
+    /// What the command ends with.
+    pub(super) fn exit(&self, import: &ImportReport) -> Result<Exit, Failure> {
+        let count: u64 = self.all_read_back().map(|report| report.different.saturating_add(report.missing)).sum();
+        if count > 0 {
+            return Err(Failure::ReadBackDiffers { count });
+        }
+        if !self.conflicts_were_refused() {
+            return Ok(Exit::GoalNotMet);
+        }
+        Ok(if import.is_clean() && self.all_was_read() { Exit::Done } else { Exit::Partial })
+    }
+}
+
+fn is_empty(report: &ReadBackReport) -> bool {
+    report.expected + report.skipped + report.failed == 0
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    fn at_one_node(expected: u64, different: u64) -> Vec<(String, ReadBackReport)> {
+        let report = ReadBackReport { expected, identical: expected - different, different, ..Default::default() };
+        vec![("127.0.0.1:7101".into(), report)]
+    }
+
+    #[test]
+    fn what_was_not_taken_or_not_proven_is_never_exit_0() {
+        let clean = ImportReport::default();
+        let exit = |proofs: Proofs| proofs.exit(&clean).unwrap_or_else(|failure| failure.exit());
+        let read = |read_back, images_read_back| exit(Proofs { read_back, images_read_back, conflicting: None });
+        assert_eq!(exit(Proofs::default()), Exit::Done);
+        assert_eq!(read(at_one_node(2, 0), Vec::new()), Exit::Done);
+        assert_eq!(read(at_one_node(2, 1), Vec::new()), Exit::Integrity);
+        assert_eq!(read(at_one_node(0, 0), at_one_node(2, 0)), Exit::Done);
+        assert_eq!(read(at_one_node(2, 0), at_one_node(2, 1)), Exit::Integrity);
+        assert_eq!(read(at_one_node(0, 0), Vec::new()), Exit::Partial);
+        let accepted = ConflictReport { submitted: 1, accepted: 1, ..ConflictReport::default() };
+        assert_eq!(exit(Proofs { conflicting: Some(accepted), ..Proofs::default() }), Exit::GoalNotMet);
+
+        let with_issue = ImportReport { issue_count: 1, is_dry_run: true, ..ImportReport::default() };
+        assert_eq!(Proofs::default().exit(&with_issue).unwrap(), Exit::Partial);
+        let with_value_set_aside = ImportReport { set_aside_count: 1, ..ImportReport::default() };
+        assert_eq!(Proofs::default().exit(&with_value_set_aside).unwrap(), Exit::Done);
+    }
+}

@@ -1,0 +1,182 @@
+//! Fixed reports for golden files.
+
+use super::proofs::Proofs;
+use super::story::{self, Outcome};
+use super::typed::Typed;
+use super::words::key;
+use super::{list, undo, view};
+use crate::golden::{MOMENT, at, id, zone};
+use crate::output::Report;
+use plantao_client::id::Id;
+use plantao_client::import::intake::{Column, Fault, Format, Layout, Meaning, Phase, TableKind};
+use plantao_client::import::{
+    Cause, ConflictReport, FileReport, HeldPatient, ImportReport, Issue, IssueKind, Person, ProbableDuplicate, Tally,
+    UndoMode,
+};
+use plantao_proto::public::v1::{Import, ItemKind, ListImportsResponse, RegularSource, UndoCount, UndoStep};
+use plantao_text::Lang;
+use plantao_text::import::{meaning, table_kind};
+
+const DAY_MS: i64 = 86_400_000;
+
+fn file(name: &str, format: Format, entries: u64) -> FileReport {
+    let (code, why, table) = (None, None, None);
+    FileReport {
+        file: name.into(),
+        format,
+        is_read: true,
+        needs_attention: false,
+        code,
+        why,
+        entries,
+        passed_over: 0,
+        table,
+    }
+}
+
+fn unread(name: &str, format: Format, fault: Fault) -> FileReport {
+    let (code, why, needs_attention) = (Some(fault.number()), Some(fault.to_string()), fault != Fault::NoClinicalData);
+    FileReport { is_read: false, needs_attention, code, why, ..file(name, format, 0) }
+}
+
+fn issue(file: &str, line: u64, what: IssueKind, fault: Fault) -> Issue {
+    let (why, help, code) = (fault.to_string(), fault.help().to_owned(), Some(fault.number()));
+    Issue { file: file.into(), line, column: None, what, why, help, code, fields: Vec::new(), other: None }
+}
+
+fn patients_table() -> FileReport {
+    let columns = [("Nome", Some(Meaning::Name)), ("Celular", Some(Meaning::Phone)), ("Indicação\u{1b}[2J", None)];
+    let columns = columns.map(|(title, meaning)| Column { title: title.into(), meaning }).to_vec();
+    let table = Some(Layout { kind: Some(TableKind::Patients), header_line: 1, columns });
+    FileReport { table, ..file("pacientes.csv", Format::Csv, 28) }
+}
+
+/// A small import with one of everything that a report can have.
+fn some() -> ImportReport {
+    let taken = Issue {
+        why: "a patient with this CPF or telephone exists".into(),
+        help: "use the registered patient".into(),
+        code: Some(1211),
+        ..issue("pacientes.csv", 3, IssueKind::Refused, Fault::Denied)
+    };
+    let phone =
+        Issue { column: Some("Celular".into()), ..issue("pacientes.csv", 9, IssueKind::SetAside, Fault::BadPhone) };
+    let (in_source, in_network) = (Person::default(), Person::default());
+    let cause = |issue: &Issue| Cause { what: issue.what, code: issue.code, count: 1 };
+    ImportReport {
+        id: Some(Id::from_bytes([7; 16])),
+        patients: Tally { read: 28, new: 27, refused: 1, ..Tally::default() },
+        records: Tally { read: 14_592, new: 14_592, ..Tally::default() },
+        files: vec![
+            patients_table(),
+            file("records.ndjson", Format::Fhir, 14_592),
+            unread("Thumbs.db", Format::Other, Fault::NoClinicalData),
+        ],
+        causes: vec![cause(&taken), cause(&phone)],
+        issues: vec![taken],
+        issue_count: 1,
+        set_aside: vec![phone],
+        set_aside_count: 1,
+        duplicates: vec![ProbableDuplicate { file: "pacientes.csv".into(), line: 12, other: "pacientes.csv:4".into() }],
+        duplicate_count: 1,
+        held: vec![HeldPatient {
+            key: "pacientes.csv:3".into(),
+            patient_id: Id::from_bytes([5; 16]),
+            in_source,
+            in_network,
+        }],
+        elapsed_ms: 12_345,
+        ..ImportReport::default()
+    }
+}
+
+/// A dry run with many photographs, and more problems than the report lists.
+fn large() -> ImportReport {
+    let mut report = ImportReport { id: None, is_dry_run: true, encaixes: 4, images_without_consent: 2_000, ..some() };
+    report.files.extend((0..2_000).map(|number| file(&format!("fotos/{number}.jpg"), Format::Image, 1)));
+    report.files.extend((0..22).map(|number| unread(&format!("soltas/{number}.jpg"), Format::Image, Fault::NoOwner)));
+    report.files.extend(["a.sql", "b\n▲ c.sql"].map(|name| unread(name, Format::Other, Fault::DatabaseDump)));
+    let missing = Fault::Missing { field: "start" };
+    let rows =
+        (2..9).map(|line| Issue { fields: vec!["start"], ..issue("agenda.csv", line, IssueKind::Invalid, missing) });
+    report.issues.extend(rows);
+    for (what, fault, count) in [
+        (IssueKind::Invalid, missing, 1_200),
+        (IssueKind::Unread, Fault::NoOwner, 22),
+        (IssueKind::Unread, Fault::DatabaseDump, 2),
+        (IssueKind::Refused, Fault::Overlap, 1),
+    ] {
+        report.causes.push(Cause { what, code: Some(fault.number()), count });
+        report.issue_count += count;
+    }
+    report
+}
+
+pub(crate) fn some_refused(lang: Lang) -> Report {
+    view::report(lang, &some(), &Proofs::default())
+}
+
+pub(crate) fn conflicting(lang: Lang) -> Report {
+    let conflicting = Some(ConflictReport { submitted: 300, refused: 299, accepted: 1, ..Default::default() });
+    view::report(lang, &ImportReport::default(), &Proofs { conflicting, ..Proofs::default() })
+}
+
+/// What stands on the standard error, in both languages.
+pub(crate) fn stories() -> String {
+    let typed = Typed::of(&["--context", "importacao", "import", "minha clinica"]);
+    let mut text = String::new();
+    for (name, report) in [("import", some()), ("dry run", large())] {
+        for lang in [Lang::PtBr, Lang::En] {
+            let outcome = Outcome { report: &report, proofs: &Proofs::default(), refused: &[], typed: &typed, lang };
+            let lines = [story::files(&report, lang), vec!["(the table)".to_owned()], outcome.lines()].concat();
+            text.push_str(&format!("== {name}, {lang:?}\n{}\n", lines.join("\n")));
+        }
+    }
+    text
+}
+
+fn nightly() -> Import {
+    Import {
+        id: id(7),
+        source: "clinicorp".into(),
+        is_update: true,
+        exported_ms: MOMENT - 3 * DAY_MS,
+        is_finished: true,
+        problems: 2,
+        begun_ms: MOMENT,
+        created: 41,
+        changed: 6,
+        author_name: "rede/integration/importacao".into(),
+        ..Import::default()
+    }
+}
+
+pub(crate) fn listed(lang: Lang) -> Report {
+    let first = Import { id: id(6), begun_ms: MOMENT - DAY_MS, created: 900, undone_ms: MOMENT, ..Import::default() };
+    let late =
+        RegularSource { name: "clinicorp".into(), every_ms: DAY_MS, last_ms: MOMENT - 3 * DAY_MS, is_late: true };
+    let (as_of, imports, sources) = (Some(at()), vec![nightly(), first], vec![late]);
+    list::view(lang, &zone(), &ListImportsResponse { as_of, imports, sources, ..Default::default() })
+}
+
+pub(crate) fn undone(lang: Lang) -> Report {
+    let counts = [
+        (ItemKind::Patient, UndoStep::Withdrawn, 40, Vec::new()),
+        (ItemKind::Patient, UndoStep::LeftChanged, 1, vec![id(5)]),
+        (ItemKind::Appointment, UndoStep::Restored, 5, Vec::new()),
+        (ItemKind::Consent, UndoStep::LeftRevoked, 1, vec![id(4)]),
+    ];
+    let counts = counts.map(|(kind, step, count, ids)| UndoCount { kind: kind.into(), step: step.into(), count, ids });
+    undo::view(lang, &zone(), &nightly(), &counts, UndoMode::Apply)
+}
+
+#[test]
+fn every_meaning_kind_and_phase_has_a_portuguese_name() {
+    for key in Meaning::ALL.map(key) {
+        assert_ne!(meaning(Lang::PtBr, &key), key);
+    }
+    let kinds = TableKind::ALL.map(key).into_iter().chain(Phase::ALL.map(key));
+    for key in kinds.filter(|key| key != "agenda") {
+        assert_ne!(table_kind(Lang::PtBr, &key), key);
+    }
+}

@@ -1,0 +1,69 @@
+//! All problems of one cause: what is wrong, the first places, and what to do.
+
+use super::EXAMPLES;
+use crate::cmd::import::words::{problem, some_of};
+use plantao_client::import::intake::Format;
+use plantao_client::import::{Cause, FileReport, ImportReport, Issue, IssueKind};
+use plantao_text::Lang;
+use plantao_text::import::{Medium, Problem, say};
+use std::collections::HashMap;
+
+/// Every other file that was not read is named, but a folder of photographs can have thousands.
+const UNREAD_MEDIA_SHOWN: usize = 20;
+const TITLES_SHOWN: usize = 15;
+
+pub(super) fn lines(cause: &Cause, report: &ImportReport, lang: Lang) -> Vec<String> {
+    let (mark, listed) = match cause.what {
+        IssueKind::SetAside => ('·', &report.set_aside),
+        _ => ('▲', &report.issues),
+    };
+    let issues: Vec<&Issue> = listed.iter().filter(|it| (it.what, it.code) == (cause.what, cause.code)).collect();
+    let (medium, is_unread) = (Medium::Terminal(lang), cause.what == IssueKind::Unread);
+    // The report counts more issues than it lists, so a cause may have no example.
+    let first = issues.first().map_or(Problem { code: cause.code, ..Problem::default() }, |issue| problem(issue));
+    if cause.count == 1 && !issues.is_empty() {
+        let files = report.files.iter().filter(|file| is_unread && file.file == first.file);
+        let columns = files.filter_map(|file| columns_found(file, lang)).map(|columns| format!("    {columns}"));
+        return std::iter::once(format!("{mark} {}", first.sentence(medium))).chain(columns).collect();
+    }
+    let places = if is_unread {
+        unread_files(cause, &issues, report, lang)
+    } else {
+        issues.iter().take(EXAMPLES).map(|issue| place(&problem(issue), lang)).collect()
+    };
+    let more = cause.count.saturating_sub(places.len() as u64);
+    let more = (more > 0 && !places.is_empty()).then(|| say::and_more(lang, more));
+    if cause.code.is_none() && issues.is_empty() {
+        return vec![format!("{mark} {}× {}", cause.count, say::unexplained(lang))];
+    }
+    let mut lines = vec![format!("{mark} {}× {} → {}", cause.count, first.cause(lang), first.remedy(medium))];
+    lines.extend(places.into_iter().chain(more).map(|place| format!("    {place}")));
+    lines
+}
+
+fn place(problem: &Problem<'_>, lang: Lang) -> String {
+    let place = problem.place(Medium::Terminal(lang));
+    // Problems without a code have nothing in common but that.
+    let detail = if problem.code.is_some() { problem.detail(lang) } else { Some(problem.what(lang)) };
+    detail.map_or_else(|| place.clone(), |detail| format!("{place}: {detail}"))
+}
+
+/// From the list of files, which unlike that of issues is complete.
+fn unread_files(cause: &Cause, issues: &[&Issue], report: &ImportReport, lang: Lang) -> Vec<String> {
+    let by_file: HashMap<&str, &Issue> = issues.iter().map(|issue| (issue.file.as_str(), *issue)).collect();
+    let files = report.files.iter().filter(|file| file.needs_attention && file.code == cause.code);
+    let (media, others): (Vec<&FileReport>, Vec<&FileReport>) =
+        files.partition(|file| matches!(file.format, Format::Image | Format::Dicom | Format::Pdf));
+    let line = |file: &FileReport| {
+        let place = by_file.get(file.file.as_str()).map_or_else(|| file.file.clone(), |it| place(&problem(it), lang));
+        columns_found(file, lang).map_or_else(|| place.clone(), |columns| format!("{place}; {columns}"))
+    };
+    others.into_iter().chain(media.into_iter().take(UNREAD_MEDIA_SHOWN)).map(line).collect()
+}
+
+/// The titles of a table whose kind is not known.
+fn columns_found(file: &FileReport, lang: Lang) -> Option<String> {
+    let layout = file.table.as_ref().filter(|layout| layout.kind.is_none())?;
+    let titles: Vec<&str> = layout.columns.iter().map(|column| column.title.as_str()).collect();
+    Some(say::columns_found(lang, some_of(&titles, TITLES_SHOWN, lang)))
+}

@@ -1,0 +1,99 @@
+//! Which files an import read, and how it matched their columns. Files that need attention stand with the problems.
+
+use crate::cmd::import::words::{key, some_of};
+use crate::escape::shown;
+use plantao_client::import::intake::{Format, Layout};
+use plantao_client::import::{FileReport, ImportReport};
+use plantao_text::import::{format, meaning, say, table_kind};
+use plantao_text::{Lang, codes};
+
+/// More files of one format are only counted.
+const FILES_SHOWN: usize = 10;
+const NAMES_SHOWN: usize = 5;
+const KEPT_COLUMNS_SHOWN: usize = 20;
+/// A list of columns is wrapped to fit a usual terminal.
+const LINE_CHARS: usize = 100;
+
+/// The lines above the table of counts, with an empty one at the end.
+pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<String> {
+    let read = report.files.iter().filter(|file| file.is_read);
+    let (tables, others): (Vec<&FileReport>, Vec<&FileReport>) = read.partition(|file| file.table.is_some());
+    // Tables with the same columns, such as one for each month, share one explanation.
+    let tables = grouped(tables, |file| file.table.as_ref().map(|layout| (layout.kind, layout.columns.clone())));
+    let mut lines: Vec<String> = tables.iter().flat_map(|files| of_tables(files, lang)).collect();
+    lines.extend(grouped(others, |file| file.format).iter().flat_map(|files| of_format(files, lang)));
+    if !lines.is_empty() {
+        lines.insert(0, say::files_read(lang));
+    }
+    let passed_over: u64 = report.files.iter().map(|file| file.passed_over).sum();
+    if passed_over > 0 {
+        lines.push(say::passed_over(lang, passed_over));
+    }
+    let ignored = report.files.iter().filter(|file| !file.is_read && !file.needs_attention).collect();
+    for files in grouped(ignored, |file| file.code) {
+        let why = files[0].code.and_then(codes::find).map(|code| code.what(lang)).unwrap_or_default();
+        lines.push(say::files_ignored(lang, why, names(&files, lang)));
+    }
+    if report.is_dry_run && !tables.is_empty() {
+        lines.push(say::how_to_match(lang));
+    }
+    if !lines.is_empty() {
+        lines.push(String::new());
+    }
+    lines.iter().map(|line| shown(line)).collect()
+}
+
+fn of_tables(files: &[&FileReport], lang: Lang) -> Vec<String> {
+    let Some(Layout { kind, columns, .. }) = &files[0].table else { return Vec::new() };
+    let (kind, entries) = (key(kind), files.iter().map(|file| file.entries).sum::<u64>());
+    let mut lines = vec![format!("  {}", say::file_read(lang, names(files, lang), table_kind(lang, &kind), entries))];
+    let matched = columns.iter().filter_map(|column| Some((&column.title, key(column.meaning?))));
+    let mut explained = wrapped(matched.map(|(title, key)| format!("{title} → {}", meaning(lang, &key))));
+    let kept = columns.iter().filter(|column| column.meaning.is_none() && !column.title.is_empty());
+    let kept: Vec<&str> = kept.map(|column| column.title.as_str()).collect();
+    if !kept.is_empty() {
+        explained.push(say::only_kept(lang, some_of(&kept, KEPT_COLUMNS_SHOWN, lang)));
+    }
+    lines.extend(explained.into_iter().map(|line| format!("    {line}")));
+    lines
+}
+
+fn of_format(files: &[&FileReport], lang: Lang) -> Vec<String> {
+    let key = key(files[0].format);
+    let name = format(lang, &key);
+    if files.len() > FILES_SHOWN || !matches!(files[0].format, Format::Fhir | Format::Calendar) {
+        return vec![format!("  {}", say::files_of_format(lang, name, files.len()))];
+    }
+    files.iter().map(|file| format!("  {}", say::file_read(lang, &file.file, name, file.entries))).collect()
+}
+
+fn names(files: &[&FileReport], lang: Lang) -> String {
+    some_of(&files.iter().map(|file| file.file.as_str()).collect::<Vec<_>>(), NAMES_SHOWN, lang)
+}
+
+/// Groups that are never empty, in the order of their first files.
+fn grouped<K: PartialEq>(files: Vec<&FileReport>, key_of: impl Fn(&FileReport) -> K) -> Vec<Vec<&FileReport>> {
+    let mut groups: Vec<(K, Vec<&FileReport>)> = Vec::new();
+    for file in files {
+        let key = key_of(file);
+        match groups.iter_mut().find(|(known, _)| *known == key) {
+            Some((_, group)) => group.push(file),
+            None => groups.push((key, vec![file])),
+        }
+    }
+    groups.into_iter().map(|(_, group)| group).collect()
+}
+
+fn wrapped(items: impl Iterator<Item = String>) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for item in items {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + item.chars().count() < LINE_CHARS => {
+                line.push_str(" · ");
+                line.push_str(&item);
+            }
+            _ => lines.push(item),
+        }
+    }
+    lines
+}

@@ -1,0 +1,147 @@
+//! What an import tells a person on the standard error. [`files`] stands above the table of counts, and [`Outcome`] below it.
+//! Names of files and titles of columns are foreign text, so each line is escaped as a whole, line breaks included.
+
+mod causes;
+mod files;
+
+pub(super) use files::files;
+
+use super::proofs::Proofs;
+use super::typed::Typed;
+use super::words::problem;
+use crate::escape::{shell_word, shown};
+use plantao_client::import::{ImportReport, IssueKind};
+use plantao_text::import::{Medium, say};
+use plantao_text::{Lang, Say, codes};
+
+/// Examples of each kind that are printed. The JSON has up to a thousand.
+const EXAMPLES: usize = 5;
+const PROOF_ISSUES_SHOWN: usize = 20;
+
+/// What became of an import.
+pub(super) struct Outcome<'a> {
+    pub(super) report: &'a ImportReport,
+    pub(super) proofs: &'a Proofs,
+    /// What is to be said about the files of refused rows.
+    pub(super) refused: &'a [String],
+    pub(super) typed: &'a Typed,
+    pub(super) lang: Lang,
+}
+
+impl Outcome<'_> {
+    /// Paragraphs, each after an empty line. The last line says whether anything needs attention.
+    pub(super) fn lines(&self) -> Vec<String> {
+        let paragraphs = [
+            self.remarks(),
+            self.set_aside(),
+            self.duplicates(),
+            self.problems(),
+            self.held(),
+            self.proofs(),
+            self.closing(),
+        ];
+        let paragraphs = paragraphs.into_iter().filter(|lines| !lines.is_empty());
+        paragraphs.flat_map(|lines| std::iter::once(String::new()).chain(lines)).map(|line| shown(&line)).collect()
+    }
+
+    fn remarks(&self) -> Vec<String> {
+        let Self { report, lang, .. } = *self;
+        let remarks = [
+            (report.encaixes, say::encaixes(lang, report.encaixes)),
+            (report.images_without_consent, say::images_without_consent(lang, report.images_without_consent)),
+            (report.patients_from_agenda, say::patients_from_agenda(lang, report.patients_from_agenda)),
+        ];
+        remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, remark)| remark).collect()
+    }
+
+    fn set_aside(&self) -> Vec<String> {
+        let causes = self.report.causes.iter().filter(|cause| cause.what == IssueKind::SetAside);
+        let lines = causes.flat_map(|cause| causes::lines(cause, self.report, self.lang));
+        titled(say::set_aside(self.lang, self.report.set_aside_count), lines)
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let causes = self.report.causes.iter().filter(|cause| cause.what != IssueKind::SetAside);
+        let lines = causes.flat_map(|cause| causes::lines(cause, self.report, self.lang));
+        titled(say::problems(self.lang, self.report.issue_count), lines)
+    }
+
+    fn duplicates(&self) -> Vec<String> {
+        let Self { report, lang, .. } = *self;
+        let pairs = report.duplicates.iter().take(EXAMPLES);
+        let pairs = pairs.map(|one| format!("  {}:{} ≈ {}", one.file, one.line, one.other));
+        let more = report.duplicate_count.saturating_sub(EXAMPLES as u64);
+        let more = (more > 0).then(|| format!("  {}", say::and_more(lang, more)));
+        titled(say::duplicates(lang, report.duplicate_count), pairs.chain(more))
+    }
+
+    /// Without names, because this text ends up in logs.
+    fn held(&self) -> Vec<String> {
+        let Self { report, lang, typed, .. } = *self;
+        let choices = report.held.iter().take(EXAMPLES).flat_map(|patient| {
+            let command = |flag: &str| format!("{} {flag} {}", typed.command, shell_word(&patient.key));
+            [
+                format!("  {}", say::held_patient(lang, &patient.key, patient.patient_id)),
+                format!("    {}", say::if_same(lang, command("--same-person"))),
+                format!("    {}", say::if_other(lang, command("--other-person"))),
+            ]
+        });
+        let more = report.held.len().saturating_sub(EXAMPLES);
+        let more = (more > 0).then(|| format!("  {}", say::more_held(lang, more)));
+        titled(say::held(lang, report.held.len()), choices.chain(more))
+    }
+
+    fn proofs(&self) -> Vec<String> {
+        let Self { proofs, lang, .. } = *self;
+        let issues = proofs.issues().take(PROOF_ISSUES_SHOWN);
+        let issues = issues.map(|issue| format!("▲ {}", problem(issue).sentence(Medium::Terminal(lang))));
+        let mut lines = titled(say::problems_of_proof(lang), issues);
+        for (endpoint, report) in proofs.images_read_back.iter().filter(|(_, report)| report.holds()) {
+            lines.push(lang.say(&Say::ImagesReadBack { endpoint: endpoint.clone(), images: report.identical }));
+        }
+        for (endpoint, report) in proofs.read_back.iter().filter(|(_, report)| report.holds()) {
+            lines.push(lang.say(&Say::ReadBack { endpoint: endpoint.clone(), records: report.identical }));
+        }
+        lines
+    }
+
+    fn closing(&self) -> Vec<String> {
+        let Self { report, lang, typed, .. } = *self;
+        let mut lines = self.refused.to_vec();
+        if let Some(id) = report.id {
+            lines.push(say::how_to_undo(lang, format!("{} import undo {id}", typed.tool)));
+        }
+        if let Some(why) = &report.stopped {
+            let known = report.stopped_code.and_then(codes::find);
+            let why = known.map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.what(lang), code.number));
+            lines.push(lang.say(&Say::ImportStopped { why }));
+            lines.extend(report.is_dry_run.then(|| say::dry_run(lang)));
+        } else {
+            lines.push(self.verdict());
+        }
+        lines
+    }
+
+    fn verdict(&self) -> String {
+        let Self { report, proofs, lang, .. } = *self;
+        let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remarks().is_empty();
+        match (report.changes(), report.issue_count) {
+            (changes, 0) if report.is_dry_run => say::dry_run_clean(lang, changes),
+            (changes, problems) if report.is_dry_run => say::dry_run_with_problems(lang, changes, problems),
+            (0, problems @ 1..) => say::nothing_imported(lang, problems),
+            (_, problems @ 1..) => say::done_in_part(lang, problems),
+            _ if proofs.found_nothing_to_read() => say::nothing_to_read_back(lang),
+            _ if !proofs.hold() => say::not_proven(lang),
+            (0, _) if report.files.iter().all(|file| file.entries == 0) => say::nothing_to_import(lang),
+            (0, _) => lang.say(&Say::NothingChanged),
+            _ if has_remarks => say::done_with_remarks(lang),
+            _ => lang.say(&Say::ImportDone),
+        }
+    }
+}
+
+/// The lines below a title; nothing if there are none.
+fn titled(title: String, lines: impl Iterator<Item = String>) -> Vec<String> {
+    let mut lines = lines.peekable();
+    if lines.peek().is_none() { Vec::new() } else { std::iter::once(title).chain(lines).collect() }
+}

@@ -1,0 +1,126 @@
+//! `plantao import undo`: counts what an undo would do, asks, does it, and says what stays.
+
+use super::args::UndoArgs;
+use super::list::{self, IMPORTS_MAX};
+use super::progress::Meter;
+use super::typed::Typed;
+use super::view::count;
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::output::{Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::when::Zone;
+use plantao_client::id::{Id, LabelKind};
+use plantao_client::import::{UndoMode, undo_import};
+use plantao_proto::public::v1::{Import, UndoCount, UndoStep};
+use plantao_text::import::{item_kind, say, undo_step};
+use plantao_text::{Lang, Word};
+use serde_json::{Map, json};
+
+const IDS_SHOWN: usize = 3;
+const CHANGING: [UndoStep; 2] = [UndoStep::Withdrawn, UndoStep::Restored];
+/// An undo is meant to leave these.
+const STAYING: [UndoStep; 2] = [UndoStep::LeftChanged, UndoStep::LeftRevoked];
+/// These should have been undone.
+const FAILING: [UndoStep; 2] = [UndoStep::LeftTaken, UndoStep::LeftDenied];
+
+pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failure> {
+    let (calls, out, lang) = (session.decided_cluster()?, &session.out, session.out.lang);
+    let (id, import) = choose(args.import.as_deref(), &calls).await?;
+    let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
+    let plan = view(lang, &session.zone, &import, &planned, UndoMode::Count);
+    let changing = total(&planned, &CHANGING);
+    if args.dry_run || changing == 0 {
+        if !planned.is_empty() || out.format.is_json() {
+            out.report(&plan)?;
+        }
+        out.remark(&if changing == 0 { say::nothing_to_undo(lang) } else { say::dry_run(lang) });
+        return Ok(exit(&planned));
+    }
+    if !args.yes {
+        session.advise(plan.table.text(lang, out.style, false).trim_end());
+    }
+    session.confirm_text(args.yes, &say::ask_undo(lang, changing))?;
+
+    let (meter, all) = (Meter::of_undo(session), planned.iter().map(|counted| counted.count).sum::<u64>());
+    let done = Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
+    drop(meter);
+    let done = done.inspect_err(|_| {
+        session.advise(&say::undo_interrupted(lang, format!("{} import undo {id}", Typed::of_this_run().tool)));
+    })?;
+    // A person who has just seen the same table needs only the last line.
+    if args.yes || out.format.is_json() || done != planned {
+        out.report(&view(lang, &session.zone, &import, &done, UndoMode::Apply))?;
+    }
+    session.advise(&match (total(&done, &FAILING), total(&done, &STAYING)) {
+        (0, 0) => say::undone(lang),
+        (0, staying) => say::undone_but(lang, staying),
+        (failing, _) => say::undone_in_part(lang, failing),
+    });
+    Ok(exit(&done))
+}
+
+/// Without a name it is the newest import that changed something, even an undone one. So a repeated `--last` continues an
+/// interrupted undo, and never reaches the import before it.
+async fn choose(named: Option<&str>, calls: &ClusterCalls) -> Result<(Id, Import), Failure> {
+    let imports = list::fetch(calls, IMPORTS_MAX).await?.imports.into_iter();
+    let imports = imports.filter_map(|import| Some((Id::from_wire(&import.id).ok()?, import)));
+    let Some(text) = named else {
+        // The list follows the importing computers' clocks; the network's own clock is the better judge.
+        let changing = imports.filter(|(_, import)| import.created + import.changed > 0);
+        let last = changing.max_by_key(|(_, import)| import.begun_ms);
+        return last.ok_or_else(|| Failure::NotThere { why: "no import has changed anything yet".into() });
+    };
+    let imports: Vec<(Id, Import)> = imports.collect();
+    let candidates: Vec<(Id, String)> = imports.iter().map(|(id, _)| (*id, String::new())).collect();
+    // Imports have no labels, so any kind of label serves.
+    let id = ids::pick(Word::Id, LabelKind::Record, text, &candidates)?;
+    let found = imports.into_iter().find(|(known, _)| *known == id);
+    found.ok_or_else(|| Failure::NotFound { what: Word::Id, text: text.to_owned() })
+}
+
+fn total(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
+    counts.iter().filter(|counted| steps.contains(&counted.step())).map(|counted| counted.count).sum()
+}
+
+fn exit(counts: &[UndoCount]) -> Exit {
+    if total(counts, &FAILING) == 0 { Exit::Done } else { Exit::Partial }
+}
+
+/// The keys of the kind and the step, such as `patient` and `left_changed`.
+fn keys(counted: &UndoCount) -> (String, String) {
+    let kind = counted.kind().as_str_name().trim_start_matches("ITEM_KIND_");
+    let step = counted.step().as_str_name().trim_start_matches("UNDO_STEP_");
+    (kind.to_lowercase(), step.to_lowercase())
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount], mode: UndoMode) -> Report {
+    let (mut rows, mut footer, mut items) = (Vec::new(), Vec::new(), Vec::new());
+    for counted in counts {
+        let (kind, step) = keys(counted);
+        let tone = if FAILING.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
+        rows.push(vec![item_kind(lang, &kind).into(), count(counted.count, tone), undo_step(lang, &step).into()]);
+        let staying: Vec<String> = counted.ids.iter().map(|id| ids::text(id)).collect();
+        if !staying.is_empty() {
+            let first: Vec<&str> = staying.iter().take(IDS_SHOWN).map(String::as_str).collect();
+            let more = counted.count.saturating_sub(first.len() as u64);
+            let more = if more > 0 { format!(" {}", say::and_more(lang, more)) } else { String::new() };
+            footer.push(say::staying(lang, item_kind(lang, &kind), first.join(", ") + &more));
+        }
+        items.push(json!({"item": kind, "step": step, "count": counted.count, "ids": staying}));
+    }
+    let (id, source) = (ids::text(&import.id), list::source_name(&import.source, lang));
+    let title = say::undo_title(lang, &id, source, zone.minute(import.begun_ms, lang));
+    let columns = vec![Column::of(Word::Kind), Column::number(Word::Count), Column::of(Word::Outcome)];
+    Report {
+        kind: "import_undo",
+        head: Map::from_iter([
+            ("import_id".to_owned(), id.into()),
+            ("is_applied".to_owned(), matches!(mode, UndoMode::Apply).into()),
+        ]),
+        items: Items::Many("counts", items),
+        table: Table { title: Some(title), footer, ..Table::new(columns, rows) },
+    }
+}

@@ -1,0 +1,32 @@
+//! From the importer's types to the keys and sentences of [`plantao_text::import`].
+
+use plantao_client::import::Issue;
+use plantao_text::Lang;
+use plantao_text::import::{Problem, say};
+use serde::Serialize;
+
+/// The name that JSON gives to a variant of an enum.
+pub(super) fn key(variant: impl Serialize) -> String {
+    serde_json::json!(variant).as_str().unwrap_or_default().to_owned()
+}
+
+pub(super) fn problem(issue: &Issue) -> Problem<'_> {
+    Problem {
+        file: &issue.file,
+        line: issue.line,
+        column: issue.column.as_deref(),
+        code: issue.code,
+        fields: &issue.fields,
+        other: issue.other.as_deref(),
+        why: &issue.why,
+        help: &issue.help,
+    }
+}
+
+/// The first `shown` names, and how many more there are.
+pub(super) fn some_of(names: &[&str], shown: usize, lang: Lang) -> String {
+    match names.split_at_checked(shown) {
+        Some((first, rest)) if !rest.is_empty() => format!("{} {}", first.join(", "), say::and_more(lang, rest.len())),
+        _ => names.join(", "),
+    }
+}
