@@ -4,6 +4,7 @@ mod bad_days;
 mod cut_off;
 mod half_cut;
 mod internet;
+mod moving_in;
 mod nat;
 pub(crate) mod site;
 mod undo;
@@ -31,6 +32,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     site.run(OFFICE, &format!("{software} patient register --unit centro --name 'Ana Prado'"));
     a_thief_makes_no_certificate(&site);
     undo::the_runbook_works_as_written(&site);
+    moving_in::the_pages_work_as_written(&mut site);
     // A renewal that the network never hears of leaves the working key in place.
     site.run(OFFICE, "sha256sum software.* >sums; ! plantao pki renew software --out . --now --admin-endpoint 10.0.0.1:7409 --timeout 1 && sha256sum -c sums");
     site.run(

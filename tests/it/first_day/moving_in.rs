@@ -1,0 +1,63 @@
+//! A clinic follows the pages about imports: the first one, the job for each night, and the undo.
+
+use super::OFFICE;
+use super::site::Site;
+use std::fs;
+
+const FIRST: &str = include_str!("../../../docs/operations/importar.md");
+const TABLES: &str = include_str!("../../../docs/operations/importar-planilhas.md");
+const NIGHTLY: &str = include_str!("../../../docs/operations/importar-toda-noite.md");
+
+/// The fenced blocks of one language.
+fn blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
+    let fenced = page.split("```").skip(1).step_by(2);
+    fenced.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
+/// Runs the commands of a text in the office, except those that need root.
+fn follow(site: &mut Site, text: &str) -> String {
+    let lines = text.lines().filter(|line| !line.starts_with("$ sudo "));
+    let prompted = lines.map(|line| match line.strip_prefix("$ ") {
+        Some(command) => format!("{OFFICE}# {command}\n"),
+        None => format!("{line}\n"),
+    });
+    site.follow(&prompted.collect::<String>())
+}
+
+/// The service's command with its environment, for the folders and the addresses of this site.
+fn nightly_job(site: &mut Site) -> String {
+    let settings = blocks(NIGHTLY, "ini")[0].lines();
+    let words =
+        settings.filter_map(|line| line.strip_prefix("Environment=").or(line.strip_prefix("ExecStart=/usr/bin/")));
+    format!("PLANTAO_CONFIG=none {}", words.collect::<Vec<_>>().join(" "))
+        .replace("10.0.0.1:7400,10.0.0.2:7400", &format!("{}:7400", site.address("centro")))
+        .replace("/etc/plantao-import", "noturna")
+        .replace("/var/lib/plantao-import/", "")
+        .replace("/srv/exportacao", "clinica")
+}
+
+pub(super) fn the_pages_work_as_written(site: &mut Site) {
+    let (export, tables) = (site.path(OFFICE).join("clinica"), blocks(FIRST, "csv"));
+    fs::create_dir_all(&export).unwrap();
+    fs::write(export.join("pacientes.csv"), tables[0]).unwrap();
+    fs::write(export.join("agenda.csv"), tables[1]).unwrap();
+    let said = follow(site, FIRST);
+    assert!(said.contains("Helena Souza") && said.contains("Para desfazer: plantao --cert importacao.crt"), "{said}");
+    follow(site, TABLES);
+
+    let (setup, afterwards) = NIGHTLY.split_once("```ini").unwrap();
+    follow(site, setup);
+    fs::write(export.join("pacientes.csv"), tables[0].replace("não tem", "(11) 97777-0202")).unwrap();
+    let job = nightly_job(site);
+    let report = site.json(OFFICE, &format!("{job} --columns colunas.toml"));
+    assert_eq!(report["import"]["patients"]["updated"], 1, "{report}");
+    let said = follow(site, afterwards);
+    for part in
+        ["antigo é esperada a cada 24 h", "não é mais esperada", "voltam a ser como eram", "Importação desfeita."]
+    {
+        assert!(said.contains(part), "no “{part}” in {said}");
+    }
+    let bruno =
+        site.json(OFFICE, "plantao --cert noturna/noturna.crt --key noturna/noturna.key patient get antigo:1043");
+    assert_eq!(bruno["patient"]["phones"], serde_json::json!([]), "{bruno}");
+}
