@@ -111,7 +111,9 @@ pub enum Fault {
     PatientNotListed,
     #[error("held back: several patients fit, or only a name says who it is")]
     AmbiguousPatient,
-    #[error("held back: the name, the birth date or the CPF here is not that of the patient whom the number or the folder means")]
+    #[error(
+        "held back: the name, the birth date or the CPF here is not that of the patient whom the number or the folder means"
+    )]
     OtherPatient,
     #[error("nothing says which unit this belongs to")]
     NoUnit,
@@ -121,7 +123,9 @@ pub enum Fault {
     ChangedByStaff,
     #[error("the source has withdrawn or limited this consent, but in the network it is still valid")]
     ConsentStaysValid,
-    #[error("the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image")]
+    #[error(
+        "the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image"
+    )]
     ImagesRefused,
     #[error("the network's format level is too low for this")]
     OldNetwork,
@@ -129,7 +133,9 @@ pub enum Fault {
     Denied,
     #[error("the line says that this registration was merged into another one, which was not imported with it")]
     MergedIntoMissing,
-    #[error("the line says that two registrations are one person; the network had both already, apart, and kept them so")]
+    #[error(
+        "the line says that two registrations are one person; the network had both already, apart, and kept them so"
+    )]
     KeptApart,
     #[error("the network has no unit of this name")]
     UnknownUnit,
@@ -141,7 +147,9 @@ pub enum Fault {
     IdTaken,
     #[error("the source has withdrawn this consent: nothing was granted")]
     ConsentWithdrawn,
-    #[error("the source has this consent as valid, but the network has revoked it, and no import takes a revocation back")]
+    #[error(
+        "the source has this consent as valid, but the network has revoked it, and no import takes a revocation back"
+    )]
     ConsentStaysRevoked,
     #[error("the booking does not end after its start, or lasts more than 24 hours")]
     BadLength,
@@ -149,12 +157,18 @@ pub enum Fault {
     PatientOverlap,
     #[error("a booking or a block that is not of this source holds the professional or the room")]
     SlotTaken,
-    #[error("the row has no patient, so it is a block; it is over, or beyond the next 300 of its professional, and was left out")]
+    #[error(
+        "the row has no patient, so it is a block; it is over, or beyond the next 300 of its professional, and was left out"
+    )]
     BlockLeftOut,
     #[error("the network has another file under this id; a file is never replaced")]
     FileDiffers,
     #[error("a decision names this patient, but the files have none with this id or on this line")]
     NobodyToDecide,
+    #[error("this yes has no date, so no consent was granted")]
+    ConsentUndated,
+    #[error("the duration is no whole number of minutes, and no time such as 1h30")]
+    BadDuration,
 }
 
 impl Fault {
@@ -250,6 +264,8 @@ impl Fault {
             Self::BlockLeftOut => (9279, "nothing; a later import brings the blocks that are near then"),
             Self::FileDiffers => (9280, "give the new file another id or date, and withdraw the old one if it is wrong"),
             Self::NobodyToDecide => (9281, "copy the key from the report, and import the same paths as then"),
+            Self::ConsentUndated => (9285, "write its date into a column Data da autorização and import again, or use plantao consent grant"),
+            Self::BadDuration => (9286, "write it as 90, or as 1h30"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration"),
         }
     }

@@ -100,7 +100,7 @@ pub enum Meaning {
     Insurance,
     /// In a table of patients, it becomes a record that the chart shows first.
     Allergies,
-    /// In a table of patients: whether the patient allows photographs.
+    /// Whether the patient allows photographs. Only a table of patients can grant a consent.
     ImageConsent,
     Unit,
     PractitionerId,

@@ -1,8 +1,8 @@
 //! A calendar (ICS) of one professional, as Google Calendar and Outlook export it. Each occurrence of an event becomes a booking or
 //! a block.
 //!
-//! A booking's id is its event's `UID`, and in a series also its original start, so an occurrence that is moved stays the same
-//! booking. The event that moves it may stand anywhere in the file, so series are expanded last.
+//! A booking's id is its event's `UID`, and in a series also its original day, so an occurrence that is moved stays the same
+//! booking. The event that moves it may stand anywhere in the file, so such events wait for its end, and series come last.
 
 mod events;
 mod subject;
@@ -19,15 +19,15 @@ use events::{Event, Events, Header};
 use jiff::civil::Date;
 use jiff::{SignedDuration, ToSpan};
 use serde::Serialize;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 use subject::Subject;
-use times::{Period, Series, When};
+use times::{Naming, Period, Series, When};
 
 /// A series without an end is followed this far.
 const YEARS_AHEAD: i16 = 2;
-/// The memory for the series of one file, and for the ids of the occurrences that were changed.
+/// The memory for the series of one file, and for the events that change their occurrences.
 const WAITING_BYTES_MAX: usize = 64 << 20;
 /// The bookings of one file. A few lines of a calendar can mean thousands.
 const ENTRIES_MAX: u32 = 1_000_000;
@@ -45,7 +45,8 @@ pub(crate) fn read(
     sink: Sink<'_>,
 ) -> io::Result<Result<(), (Fault, u32)>> {
     let horizon = values::today().saturating_add(YEARS_AHEAD.years());
-    let mut reader = Reader { part, file_stem, sink, horizon, changed: HashSet::new(), entries: 0, exhausted_rules: 0 };
+    let (namings, changed) = Default::default();
+    let mut reader = Reader { part, file_stem, sink, horizon, namings, changed, entries: 0, exhausted_rules: 0 };
     match reader.read(Events::new(text))? {
         ControlFlow::Continue(()) | ControlFlow::Break(Stop::Unwanted) => Ok(Ok(())),
         ControlFlow::Break(Stop::TooLarge { line }) => Ok(Err((Fault::TooLarge, line))),
@@ -62,6 +63,8 @@ struct Reader<'a, 'b> {
     file_stem: &'a str,
     sink: Sink<'b>,
     horizon: Date,
+    /// Those of the series, by `UID`.
+    namings: HashMap<String, Naming>,
     /// The occurrences that have an event of their own.
     changed: HashSet<String>,
     entries: u32,
@@ -70,62 +73,76 @@ struct Reader<'a, 'b> {
 
 impl Reader<'_, '_> {
     fn read(&mut self, mut events: Events<'_>) -> io::Result<ControlFlow<Stop>> {
-        let (mut series, mut series_bytes) = (Vec::new(), 0);
+        let (mut waiting, mut waiting_bytes) = (Vec::new(), 0);
         while let Some(event) = events.next()? {
-            let line = event.line;
-            if is_series(&event) {
-                series_bytes += event.bytes + events.header.name.len() + events.header.zone.len();
-                series.push((event, events.header.clone()));
-            } else if let stop @ ControlFlow::Break(_) = self.hand_on(&event, &events.header) {
+            let (line, header) = (event.line, &events.header);
+            if is_series(&event)
+                && let Some(first) = event.get("DTSTART").and_then(|start| When::of(start, header))
+            {
+                self.namings.insert(event.text("UID").to_owned(), Naming::of(&event, &first, header));
+            }
+            if is_series(&event) || event.get("RECURRENCE-ID").is_some() {
+                waiting_bytes += event.bytes + header.name.len() + header.zone.len() + 2 * values::ID_BYTES_MAX;
+                waiting.push((event, header.clone()));
+            } else if let stop @ ControlFlow::Break(_) = self.hand_on(&event, header) {
                 return Ok(stop);
             }
-            if series_bytes + self.changed.len() * 2 * values::ID_BYTES_MAX > WAITING_BYTES_MAX {
+            if waiting_bytes > WAITING_BYTES_MAX {
                 return Ok(ControlFlow::Break(Stop::TooLarge { line }));
             }
         }
-        let flow = series.iter().try_for_each(|(event, header)| self.hand_on(event, header));
+        waiting.sort_by_key(|(event, _)| is_series(event));
+        let flow = waiting.iter().try_for_each(|(event, header)| self.hand_on(event, header));
         let is_cut_short = events.is_open && flow.is_continue();
         Ok(if is_cut_short { self.emit(events.line, Err(Fault::Truncated), &[]) } else { flow })
     }
 
     fn hand_on(&mut self, event: &Event, header: &Header) -> ControlFlow<Stop> {
-        let (draft, starts) = match self.occurrences(event, header) {
+        let (draft, occurrences) = match self.occurrences(event, header) {
             Ok(Some(found)) => found,
             Ok(None) => return ControlFlow::Continue(()),
             Err(fault) => return self.emit(event.line, Err(fault), &[]),
         };
         // A value that is set aside is listed once for the whole series.
         let mut set_aside = draft.subject.set_aside.as_slice();
-        for (id, start) in starts {
+        for Occurrence { id, start, status } in occurrences {
             for booking in draft.bookings(&id, &start) {
+                let booking = booking.map(|booking| Booking { status, ..booking });
                 self.emit(event.line, booking, std::mem::take(&mut set_aside))?;
             }
         }
         ControlFlow::Continue(())
     }
 
-    /// The id and the start of each occurrence. `None` for an event that takes nobody's time, such as a birthday.
+    /// `None` for an event that takes nobody's time, such as a birthday.
     fn occurrences(&mut self, event: &Event, header: &Header) -> Result<Option<(Draft, Vec<Occurrence>)>, Fault> {
         let uid = event.text("UID");
-        let id_at = |start: &When| match uid {
+        let id_at = |naming: &Naming, start: &When| match uid {
             "" => String::new(),
-            uid => values::short_id(&format!("{uid}-{}", start.stamp())),
+            uid => values::short_id(&format!("{uid}-{}", naming.name(start))),
         };
         let mut id = values::short_id(uid);
         if let Some(original) = event.get("RECURRENCE-ID") {
-            id = id_at(&When::of(original, header).ok_or(Fault::BadTime { field: "RECURRENCE-ID" })?);
+            let original = When::of(original, header).ok_or(Fault::BadTime { field: "RECURRENCE-ID" })?;
+            let without_series = Naming::of(event, &original, header);
+            id = id_at(self.namings.get(uid).unwrap_or(&without_series), &original);
             self.changed.extend(Some(id.clone()).filter(|id| !id.is_empty()));
         }
         event.fault.map_or(Ok(()), Err)?;
         let Some(draft) = Draft::of(event, header, self.file_stem)? else { return Ok(None) };
-        let first = draft.period.start.clone();
+        let (first, status) = (draft.period.start.clone(), draft.status);
         if !is_series(event) {
-            return Ok(Some((draft, vec![(id, first)])));
+            return Ok(Some((draft, vec![Occurrence { id, start: first, status }])));
         }
         let series = Series::of(event, &first, header, self.horizon)?;
         self.exhausted_rules += u32::from(series.is_exhausted);
-        let all = series.starts.into_iter().map(|clock| first.at(clock)).map(|start| (id_at(&start), start));
-        Ok(Some((draft, all.filter(|(id, _)| !self.changed.contains(id)).collect())))
+        let naming = Naming::of(event, &first, header);
+        let all = series.starts.iter().map(|clock| {
+            let start = first.at(*clock);
+            let status = if series.deleted.contains(clock) { Status::Cancelled } else { status };
+            Occurrence { id: id_at(&naming, &start), start, status }
+        });
+        Ok(Some((draft, all.filter(|occurrence| !self.changed.contains(&occurrence.id)).collect())))
     }
 
     fn emit(&mut self, line: u32, booking: Result<Booking, Fault>, set_aside: &[Problem]) -> ControlFlow<Stop> {
@@ -139,8 +156,12 @@ impl Reader<'_, '_> {
     }
 }
 
-/// The id of a booking, and its start.
-type Occurrence = (String, When);
+/// What tells the bookings of one event apart.
+struct Occurrence {
+    id: String,
+    start: When,
+    status: Status,
+}
 
 fn is_series(event: &Event) -> bool {
     event.get("RECURRENCE-ID").is_none() && (event.get("RRULE").is_some() || event.get("RDATE").is_some())

@@ -136,10 +136,29 @@ fn a_moved_occurrence_keeps_its_id_wherever_its_event_stands() {
         all
     };
     let mut expected = starts(&[series]);
-    let before = ["2018-10-22T12:00Z", "2018-11-05T11:00Z", "2018-11-12T11:00Z"].map(instant);
+    let before = ["2018-10-22T12:00Z", "2018-10-29T12:00Z", "2018-11-05T11:00Z", "2018-11-12T11:00Z"].map(instant);
     assert_eq!(Vec::from_iter(expected.iter().map(|(_, start)| *start)), before);
-    expected[1].1 = instant("2018-11-06T15:00Z");
+    expected[2].1 = instant("2018-11-06T15:00Z");
     assert_eq!([starts(&[series, moved]), starts(&[moved, series])], [expected.clone(), expected]);
+}
+
+#[test]
+fn a_series_keeps_its_ids_at_another_hour_and_cancels_a_deleted_occurrence() {
+    let series = |hour, rest| {
+        format!(
+            "UID:u\nSUMMARY:Ana Reis\nDTSTART;TZID=America/Manaus:20240304T{hour}0000\nRRULE:FREQ=DAILY;COUNT=3\n{rest}"
+        )
+    };
+    let read = |events: &[&str]| {
+        Vec::from_iter(bookings("", events).into_iter().map(|it| format!("{} {:?}", it.id, it.status)))
+    };
+    assert_eq!(read(&[&series("09", "")]), ["u-20240304 Booked", "u-20240305 Booked", "u-20240306 Booked"]);
+    // 22:00 in Manaus is on the next day in UTC.
+    let moved = "UID:u\nSUMMARY:Ana Reis\nRECURRENCE-ID:20240305T020000Z\nDTSTART:20240308T150000Z";
+    let later = series("22", "EXDATE:20240306T020000Z");
+    assert_eq!(read(&[moved, &later]), ["u-20240304 Booked", "u-20240305 Cancelled", "u-20240306 Booked"]);
+    let twice_a_day = read(&[&series("09", "RDATE;TZID=America/Manaus:20240304T150000")]);
+    assert_eq!(twice_a_day[..2], ["u-20240304 Booked", "u-20240304T150000 Booked"]);
 }
 
 #[test]

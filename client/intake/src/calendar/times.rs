@@ -98,10 +98,29 @@ impl When {
         instant.zip(other.zone.as_ref()).map_or(self.clock, |(instant, zone)| zone.to_datetime(instant))
     }
 
-    /// Names an occurrence of a series, in whatever zone its time is written.
-    pub(super) fn stamp(&self) -> String {
-        let in_utc = self.on_clock_of(&Self { zone: Some(TimeZone::UTC), ..self.clone() });
-        in_utc.strftime("%Y%m%dT%H%M%S").to_string()
+    /// This time on the clock of a series. A day alone has the series' hour.
+    fn in_series(&self, first: &Self) -> DateTime {
+        if self.is_date { self.clock.date().to_datetime(first.clock.time()) } else { self.on_clock_of(first) }
+    }
+}
+
+/// Names the occurrences of a series by their days, so that they stay the same when the series gets another hour.
+pub(super) struct Naming {
+    first: When,
+    /// Those that were added at another hour. They may share their day, so their names have the time too.
+    added: HashSet<DateTime>,
+}
+
+impl Naming {
+    pub(super) fn of(event: &Event, first: &When, header: &Header) -> Self {
+        let added = listed(event, "RDATE", header).unwrap_or_default().into_iter().map(|when| when.in_series(first));
+        Self { first: first.clone(), added: added.filter(|clock| clock.time() != first.clock.time()).collect() }
+    }
+
+    /// The same in whatever zone the original start is written.
+    pub(super) fn name(&self, original: &When) -> String {
+        let clock = original.in_series(&self.first);
+        clock.strftime(if self.added.contains(&clock) { "%Y%m%dT%H%M%S" } else { "%Y%m%d" }).to_string()
     }
 }
 
@@ -131,6 +150,8 @@ impl Period {
 /// The starts of a series up to the day `horizon`, on the clock of its first one.
 pub(super) struct Series {
     pub(super) starts: Vec<DateTime>,
+    /// Those of them that were deleted.
+    pub(super) deleted: HashSet<DateTime>,
     /// The rule was searched in vain for a further day, which is slow.
     pub(super) is_exhausted: bool,
 }
@@ -142,15 +163,12 @@ impl Series {
             let rule = Rule::read(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
             is_exhausted = rule.add_starts(&mut starts, horizon);
         }
-        let on_clock = |when: &When| match when.is_date {
-            true => when.clock.date().to_datetime(first.clock.time()),
-            false => when.on_clock_of(first),
-        };
+        let on_clock = |when: &When| when.in_series(first);
         starts.extend(listed(event, "RDATE", header)?.iter().map(on_clock));
-        let left_out: HashSet<DateTime> = listed(event, "EXDATE", header)?.iter().map(on_clock).collect();
-        let mut starts: Vec<DateTime> = starts.into_iter().filter(|start| !left_out.contains(start)).collect();
+        let deleted = listed(event, "EXDATE", header)?.iter().map(on_clock).collect();
+        let mut starts: Vec<DateTime> = starts.into_iter().collect();
         starts.drain(..starts.len().saturating_sub(OCCURRENCES_MAX));
-        Ok(Self { starts, is_exhausted })
+        Ok(Self { starts, deleted, is_exhausted })
     }
 }
 

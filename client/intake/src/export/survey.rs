@@ -24,6 +24,7 @@ pub(super) fn run(mut inventory: Inventory<'_>, options: &Options, meter: &Meter
     companions::mark(&mut inventory.files);
     let mut sheets: Vec<Vec<Sheet>> =
         inventory.files.iter_mut().map(|file| tables::survey(file, opener, &options.corrections)).collect();
+    crate::table::share_numbering(sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()));
     let (paths, listed) = tables::find_listed(&mut inventory, &sheets, opener)?;
     sheets.resize_with(inventory.files.len(), Vec::new);
 

@@ -85,8 +85,10 @@ impl Label {
         if has(Word::Institution) {
             return Self::Neutral;
         }
-        if let Some(person) = person(&tokens) {
-            return person;
+        match person(&tokens) {
+            Some(Self::Person { who, .. }) if has(Word::Relative) && is_only_a_name(&who) => return Self::Word,
+            Some(person) => return person,
+            None => {}
         }
         if has(Word::Device) {
             return Self::Device;
@@ -126,6 +128,10 @@ pub(super) fn kind(text: &str) -> Option<&'static str> {
     // `antes e depois`
     (!matches!(first, "before" | "after") || kinds.all(|other| !matches!(other, "before" | "after") || other == first))
         .then_some(first)
+}
+
+fn is_only_a_name(who: &Who) -> bool {
+    who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty()
 }
 
 /// A UUID, or an id such as `P0042`.

@@ -10,8 +10,8 @@ mod words;
 
 use crate::inventory::{Address, Found, ancestors, split_last};
 use crate::item::Who;
-use crate::media;
 use crate::recognise::{Shape, names};
+use crate::{media, values};
 use label::{Label, Number};
 use std::collections::HashSet;
 
@@ -82,8 +82,9 @@ impl<'a> Folders<'a> {
     pub(crate) fn owners(&self, file: &Found) -> Vec<Who> {
         let header = || file.source.as_ref().filter(|_| file.shape == Shape::Dicom).and_then(media::patient_of);
         let mut found = self.owners_by_folder(file);
-        if !found.is_convincing && !self.is_named_by_disc(file, &file.address.path) {
+        if !self.is_named_by_disc(file, &file.address.path) {
             match label_of_file(file.address.file_name()) {
+                Label::Person { who, .. } if found.is_convincing => found.add_rival(who),
                 Label::Person { who, is_sure } => found.add_person(who, is_sure),
                 Label::Number(number) if found.all.is_empty() && self.numbers_its_patient(file, &number) => {
                     found.add_number(&number);
@@ -175,6 +176,18 @@ impl Candidates {
             if !self.all.contains(&who) {
                 self.all.push(who);
             }
+        }
+    }
+
+    /// A file that has another patient's name may lie in the wrong folder. If both are patients, the importer holds it back.
+    fn add_rival(&mut self, who: Who) {
+        let name = values::key(&who.name);
+        let has_name = |own: &Who| {
+            let own = values::key(&own.name);
+            name.split(' ').all(|word| own.split(' ').any(|other| other == word))
+        };
+        if name.contains(' ') && self.all.iter().any(|own| !own.name.is_empty()) && !self.all.iter().any(has_name) {
+            self.all.push(Who { name: who.name, ..Who::default() });
         }
     }
 

@@ -58,6 +58,18 @@ fn folders_and_file_names_say_whose_a_photograph_is() {
 }
 
 #[test]
+fn a_path_that_names_two_people_does_not_choose_between_them() {
+    for (path, wanted) in [
+        ("7 - Vilma Wagner/Túlio Urbano antes.jpg", "7+Vilma Wagner or Túlio Urbano"),
+        ("7 - Vilma Reis Wagner/Vilma Wagner antes.jpg", "7+Vilma Reis Wagner"),
+        ("Maria Souza (mãe)/1.jpg", ""),
+        ("7 - Maria Souza (mãe)/1.jpg", "7+Maria Souza"),
+    ] {
+        assert_eq!(owner_of(path, JPEG), wanted, "{path}");
+    }
+}
+
+#[test]
 fn a_number_that_may_be_something_else_leads_to_no_chart() {
     for folder in [
         "2024",

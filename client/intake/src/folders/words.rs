@@ -16,6 +16,8 @@ pub(super) enum Word {
     Title,
     /// A camera or a CD numbers the folders inside it.
     Device,
+    /// The name beside it may be that of the patient, or of their relative.
+    Relative,
     Month,
     /// Any other word that is no name.
     Ordinary,
@@ -25,7 +27,7 @@ pub(super) enum Word {
     CommonName,
 }
 
-const WORDS: [(Word, &str); 12] = [
+const WORDS: [(Word, &str); 13] = [
     (Word::Marker, "paciente pac patient prontuario pront ficha cliente id cod codigo cpf"),
     (Word::Kind("before"), "antes before pre preop"),
     (Word::Kind("after"), "depois after pos post posop apos"),
@@ -40,6 +42,7 @@ const WORDS: [(Word, &str); 12] = [
         "clinica clinic consultorio hospital odonto odontologia laboratorio instituto unidade radiologia ltda",
     ),
     (Word::Title, "dr dra doutor doutora dentista"),
+    (Word::Relative, "mae pai filha esposa esposo marido"),
     (Word::Device, "dicom dcim"),
     (
         Word::Month,

@@ -3,10 +3,10 @@
 use super::charts::Visit;
 use super::fields::{Field, Fields, tidy};
 use super::titles::Detail;
-use super::{cells, document, packed, times};
+use super::{cells, consent, document, packed, times};
 use crate::APPOINTMENT_DOCUMENT_BYTES_MAX;
 use crate::fault::{Fault, Problem};
-use crate::item::{Booking, Item, Phase, Status, Who};
+use crate::item::{Booking, Item, Phase, Status};
 use crate::outline::Meaning;
 use crate::values::{self, SERVICE_CHARS_MAX, key};
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ const BLOCKS: &str =
 
 pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     let id = fields.take_id(Meaning::Id)?;
-    let mut who = fields.take_who()?.filter(|who| !is_nobody(who));
+    let mut who = fields.take_who()?;
     let status = fields.take(Meaning::Status);
     let status_words = status.as_ref().map(|field| key(&field.text)).unwrap_or_default();
     // A row with an id, a CPF or a birth date is about a person, whatever their name.
@@ -61,8 +61,10 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     let mut visit = if who.is_some() { Visit::take_text(fields) } else { Visit::default() };
     let has_text = visit.has_content();
     (visit.authored, visit.author, visit.title) = (Some(start), booking.practitioner.clone(), booking.service.clone());
+    let objection = who.as_ref().and_then(|who| consent::take(fields, who));
     let overflow = write_document(fields, &mut booking)?;
     fields.give(Phase::Appointments, Ok(Item::Booking(booking)));
+    objection.into_iter().for_each(|item| fields.give(Phase::Records, Ok(item)));
     if let Some((who, text)) = who.as_ref().zip(overflow) {
         document::attach_text(fields, who, "Agendamento", Some(start), text);
     }
@@ -70,11 +72,6 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         visit.give(fields, who, String::new());
     }
     Ok(())
-}
-
-/// Databases write 0 for no patient.
-fn is_nobody(who: &Who) -> bool {
-    who.id == "0" && who.name.is_empty() && who.cpf.is_empty()
 }
 
 fn names_block(words: &str) -> bool {
@@ -95,8 +92,7 @@ fn take_flag(fields: &mut Fields, detail: Detail) -> bool {
 /// The cells stay in the document, with any further numbers.
 fn take_first_phone(fields: &mut Fields) -> String {
     let all = fields.take_all(Meaning::Phone);
-    let mut whole = all.iter().filter(|field| !cells::is_rounded(&field.text));
-    let first = whole.find_map(|field| values::phones(&field.text).0.into_iter().next());
+    let first = all.iter().find_map(|field| fields.phones_of(field).0.into_iter().next());
     all.into_iter().for_each(|field| fields.keep(field));
     first.unwrap_or_default()
 }

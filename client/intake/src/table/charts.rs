@@ -2,13 +2,14 @@
 
 use super::document::{self, Kept};
 use super::fields::{Fields, tidy};
+use super::header::Heading;
 use super::titles::Detail;
-use super::{cells, files, packed, times};
+use super::{cells, consent, files, packed, times};
 use crate::DOCUMENT_BYTES_MAX;
 use crate::fault::Problem;
 use crate::item::{Attachment, Item, Location, Mention, Moment, Owner, Phase, Record, Who};
 use crate::outline::Meaning;
-use crate::values::key;
+use crate::values::{self, key};
 use jiff::civil::Time;
 use serde_json::json;
 
@@ -20,9 +21,25 @@ const DENIALS: &str =
 const DENIAL_FILLERS: &str = "alergia alergias alergico alergica a e o de medicamentos medicamentosa medicamentosas conhecida \
                               conhecidas possui tem ha refere relata consta informado informada sabe paciente known drug allergies";
 
+/// How the words for the sorts of records begin, which programs keep in tables of their own.
+const SERIES: &str = "anamnes prescri receita atestado exame laudo diagnos procedimento tratamento odontograma avaliac";
+
+/// What keeps the numbers of a table of records apart from those of the progress notes, since each table counts from 1. It is one
+/// word of the table's name, else of its text's title, so a date in the name of each night's file changes no id.
+pub(super) fn series(part_name: &str, headings: &[Heading]) -> Option<&'static str> {
+    let sort_in = |words: &str| SERIES.split(' ').find(|start| words.contains(start));
+    let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let texts = headings.iter().filter(|heading| heading.meaning() == Some(Meaning::Text));
+    let by_title = || sort_in(&texts.min_by_key(|heading| heading.sense.map(|sense| sense.rank))?.key);
+    if name.contains("evoluc") { None } else { sort_in(&name).or_else(by_title) }
+}
+
 /// Reads a row of a table of records.
 pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
-    let id = fields.take_id(Meaning::Id)?;
+    let id = match (fields.table.series, fields.take_id(Meaning::Id)?) {
+        (Some(series), id) if !id.is_empty() => values::short_id(&format!("{series}-{id}")),
+        (_, id) => id,
+    };
     let who = fields.take_who()?.ok_or_else(|| fields.missing_patient())?;
     let mut visit = Visit::take(fields)?;
     visit.is_deleted = fields.take_is_deleted();
@@ -31,6 +48,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     if !visit.has_content() && !has_allergy_column {
         return Err(fields.missing(&[Meaning::Text], "text"));
     }
+    let objection = consent::take(fields, &who);
     // In a list of allergies, the other columns describe the reaction. Beside a text, they belong to the visit.
     let (about, kept) = match visit.has_content() {
         true => (&Visit::default(), Kept::default()),
@@ -40,7 +58,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     if visit.has_content() {
         visit.give(fields, who, id);
     }
-    allergies.into_iter().for_each(|item| fields.give(Phase::Records, Ok(item)));
+    allergies.into_iter().chain(objection).for_each(|item| fields.give(Phase::Records, Ok(item)));
     Ok(())
 }
 

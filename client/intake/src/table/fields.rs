@@ -177,9 +177,7 @@ impl<'a> Fields<'a> {
     pub(super) fn take_phones(&mut self) -> Vec<String> {
         let mut phones = Vec::new();
         for field in self.take_all(Meaning::Phone) {
-            let is_rounded = cells::is_rounded(&field.text);
-            let (numbers, fault) =
-                if is_rounded { (Vec::new(), Some(Fault::BadPhone)) } else { values::phones(&field.text) };
+            let (numbers, fault) = self.phones_of(&field);
             match fault {
                 Some(fault) => self.set_aside(field, fault),
                 None if field.text.contains(char::is_alphabetic) => self.keep(field),
@@ -192,6 +190,30 @@ impl<'a> Fields<'a> {
             }
         }
         phones
+    }
+
+    /// The numbers in a cell, as [`values::phones`] gives them, with the row's area code where they lack one.
+    pub(super) fn phones_of(&self, field: &Field) -> (Vec<String>, Option<Fault>) {
+        if cells::is_rounded(&field.text) {
+            return (Vec::new(), Some(Fault::BadPhone));
+        }
+        let (mut numbers, fault) = values::phones(&field.text);
+        if let Some(code) = self.area_code_for(field.column) {
+            numbers.iter_mut().for_each(|number| values::add_area_code(number, &code));
+        }
+        (numbers, fault)
+    }
+
+    /// Of several columns of area codes, each belongs to the telephone on its right.
+    fn area_code_for(&self, phone: usize) -> Option<String> {
+        let headings = &self.table.headings;
+        let is_code = |at: &usize| headings[*at].sense.is_none() && headings[*at].names_area_code();
+        let mut all = (0..headings.len()).filter(is_code);
+        let column = match (all.next()?, all.next()) {
+            (only, None) => only,
+            _ => phone.checked_sub(1).filter(is_code)?,
+        };
+        values::area_code(&cells::clean(self.row.cells.get(column)?)).map(str::to_owned)
     }
 
     /// Whom a row of an agenda, a chart or a list of files is about. `None` if it names nobody.

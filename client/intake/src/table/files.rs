@@ -3,7 +3,7 @@
 
 use super::fields::{Field, Fields};
 use super::rows::Row;
-use super::{FindFile, Table, cells, times};
+use super::{FindFile, Table, cells, consent, times};
 use crate::fault::{Fault, Problem};
 use crate::item::{Attachment, Item, Location, Mention, Owner, Phase};
 use crate::outline::Meaning;
@@ -23,6 +23,7 @@ pub(super) fn read(fields: &mut Fields, attached: &mut HashMap<u32, u32>) -> Res
         (None, Some(unit)) if is_document => Owner::Unit(Mention::Id(fields.id_of(&unit)?)),
         (None, _) => return Err(fields.missing_patient()),
     };
+    let objection = if let Owner::Patient(who) = &owner { consent::take(fields, who) } else { None };
     let sha256 = fields.take(Meaning::Sha256).map(|field| digest(&field)).transpose()?;
     let date = times::take_optional(fields);
     // A row with a digest comes from a program, and the image would get another id once its date is mended.
@@ -52,6 +53,7 @@ pub(super) fn read(fields: &mut Fields, attached: &mut HashMap<u32, u32>) -> Res
     attached.insert(part, fields.row.line);
     attachment.location = Location::Part(part);
     fields.give(Phase::Images, Ok(Item::Attachment(attachment)));
+    objection.into_iter().for_each(|item| fields.give(Phase::Records, Ok(item)));
     Ok(())
 }
 

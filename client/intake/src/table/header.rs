@@ -1,10 +1,10 @@
 //! Finds the header among the first rows, and gives each column its meaning.
 
-use super::cells;
 use super::corrections::Section;
 use super::refused;
 use super::rows::Row;
 use super::titles::{self, Detail, Sense};
+use super::{cells, consent};
 use crate::outline::{Meaning, TableKind};
 use crate::values::{self, key};
 
@@ -37,6 +37,10 @@ impl Heading {
     /// Whether the title announces dates, as "Data de cadastro" does.
     pub(super) fn names_date(&self) -> bool {
         self.key.split(' ').any(|word| matches!(word, "data" | "date" | "dt"))
+    }
+
+    pub(super) fn names_area_code(&self) -> bool {
+        self.key.contains("ddd") || matches!(self.key.as_str(), "codigo de area" | "area code")
     }
 
     pub(super) fn is(&self, meaning: Meaning, detail: Detail) -> bool {
@@ -219,6 +223,14 @@ fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<Sen
         // "Contato" may be a person, and "Dia" the day of the week.
         Some(Meaning::Phone) if by_title?.detail == Detail::Weak && most_are(has_no_digit) => return None,
         Some(Meaning::Date) if most_are(has_no_digit) => return None,
+        // "DDD celular" is the whole number, or only its area code.
+        Some(Meaning::Phone) if heading.names_area_code() && most_are(|it| values::area_code(it).is_some()) => {
+            return None;
+        }
+        None if Meaning::of(kind).contains(&Meaning::ImageConsent) => {
+            let detail = consent::detail_of(&heading.title, values, kind)?;
+            return Some(Sense { meaning: Meaning::ImageConsent, detail, rank: usize::MAX });
+        }
         _ => return by_title,
     };
     Meaning::of(kind).contains(&meaning).then_some(Sense { meaning, detail: Detail::Plain, rank: usize::MAX })

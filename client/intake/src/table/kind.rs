@@ -105,7 +105,8 @@ impl Evidence<'_> {
 
     /// How many columns there are that only a registration needs.
     fn contact_count(&self) -> usize {
-        self.patients.count(&[Phone, Email, Address, Sex, SocialName, ImageConsent])
+        self.patients.count(&[Phone, Email, Address, Sex, SocialName])
+            + usize::from(self.patients.has_exactly(ImageConsent, Detail::Plain))
     }
 
     fn has_clinical_text(&self) -> bool {

@@ -81,22 +81,22 @@ impl Meaning {
             TableKind::Practitioners => &[Id, Name, Unit],
             TableKind::Agenda => &[
                 Id, PatientId, Name, Cpf, BirthDate, Phone, Insurance, Unit, PractitionerId, Practitioner, Room, Date, Start, End,
-                Duration, Status, Service, Block, Text, Remarks,
+                Duration, Status, Service, Block, Text, Remarks, ImageConsent,
             ],
             TableKind::Records => &[
                 Id, PatientId, Name, Cpf, BirthDate, Allergies, PractitionerId, Practitioner, Date, Start, Status, Service, Title,
-                Text,
+                Text, ImageConsent,
             ],
             TableKind::Files => &[
                 Id, PatientId, Name, Cpf, BirthDate, Unit, Date, Start, Remarks, File, FileKind, FileName, MediaType, Bytes, Sha256,
-                VisitId, ConsentId,
+                VisitId, ConsentId, ImageConsent,
             ],
         }
     }
 
     /// Whether several columns of a table can have it.
     pub(super) const fn is_repeatable(self) -> bool {
-        matches!(self, Phone | Email | Allergies | Title | Text | Remarks)
+        matches!(self, Phone | Email | Allergies | ImageConsent | Title | Text | Remarks)
     }
 
     /// Whether its values may be dates.

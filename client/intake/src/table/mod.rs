@@ -10,6 +10,7 @@
 mod agenda;
 mod cells;
 mod charts;
+mod consent;
 mod corrections;
 mod delimited;
 mod document;
@@ -18,6 +19,7 @@ mod files;
 mod header;
 mod kind;
 mod meanings;
+mod numbering;
 mod packed;
 mod people;
 mod refused;
@@ -32,6 +34,7 @@ mod workbook;
 pub use cells::guard_cell;
 pub use corrections::{Corrections, CorrectionsError, CorrectionsFault};
 pub(crate) use delimited::csv;
+pub(crate) use numbering::share_numbering;
 pub(crate) use rows::Rows;
 pub(crate) use survey::{Survey, survey};
 pub(crate) use workbook::Workbook;
@@ -43,6 +46,7 @@ use crate::outline::{Meaning, TableKind};
 use corrections::Section;
 use fields::Fields;
 use header::Heading;
+use numbering::Numbering;
 use rows::{Origin, Row};
 use std::collections::HashMap;
 use std::io;
@@ -65,13 +69,26 @@ pub(crate) struct Table {
     corrections: Section,
     /// It is a table of patients with a row for each visit.
     has_visits: bool,
+    /// What stands before the ids of its records.
+    series: Option<&'static str>,
+    /// That of its own patients, or in another kind of table that of the export's.
+    numbering: Numbering,
 }
 
 impl Table {
     fn new(kind: TableKind, header_line: u32, headings: Vec<Heading>, corrections: Section, has_visits: bool) -> Self {
         let mut ranked: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
         ranked.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
-        Self { kind, header_line, headings, ranked, corrections, has_visits }
+        Self {
+            kind,
+            header_line,
+            headings,
+            ranked,
+            corrections,
+            has_visits,
+            series: None,
+            numbering: Numbering::default(),
+        }
     }
 
     pub(crate) fn kind(&self) -> TableKind {
@@ -134,8 +151,13 @@ impl Table {
                 Origin::Text if row.is_unterminated && !is_full && are_rows_full == Some(true) => {
                     row.fault = Some(Fault::Truncated);
                 }
-                Origin::Sheet { counts_from_1904: true, .. } => self.count_days_from_1900(&mut row),
-                _ => {}
+                Origin::Text => {}
+                Origin::Sheet { counts_from_1904, .. } => {
+                    if counts_from_1904 {
+                        self.count_days_from_1900(&mut row);
+                    }
+                    self.respell(&mut row);
+                }
             }
             are_rows_full = Some(is_full && are_rows_full != Some(false));
             visit(row)

@@ -1,13 +1,11 @@
 //! Rows of patients and of professionals.
 
 use super::document::{self, CPF_SYSTEM, Kept};
-use super::fields::{Fields, ID_BYTES_MAX, chart_alias};
-use super::titles::Detail;
-use super::{cells, charts};
+use super::fields::{Fields, chart_alias};
+use super::{charts, consent};
 use crate::DOCUMENT_BYTES_MAX;
-use crate::fault::{Fault, Problem};
-use crate::fhir::PURPOSE_SYSTEM;
-use crate::item::{Answer, Consent, Item, Mention, Moment, Patient, Phase, Practitioner, Purpose, Who};
+use crate::fault::Problem;
+use crate::item::{Item, Mention, Patient, Phase, Practitioner, Who};
 use crate::outline::Meaning;
 use crate::values::{self, NAME_CHARS_MAX, key};
 use serde_json::{Value, json};
@@ -40,7 +38,7 @@ pub(super) fn read_patient(fields: &mut Fields, visitors: &mut Visitors) -> Resu
         phone: patient.phones.first().cloned().unwrap_or_default(),
     };
     let allergies = charts::take_allergies(fields);
-    let consent = take_consent(fields, &who);
+    let consent = consent::take(fields, &who);
     let mut visit = charts::Visit::take(fields)?;
     let resource = patient_resource(fields, &patient);
     let has_visits = fields.table.has_visits;
@@ -179,64 +177,6 @@ fn take_gender(fields: &mut Fields) -> Option<&'static str> {
             None
         }
     }
-}
-
-/// What the row says about photographs. A yes without a date proves no consent, so it is only kept.
-fn take_consent(fields: &mut Fields, who: &Who) -> Option<Item> {
-    let field = fields.take(Meaning::ImageConsent)?;
-    let order = fields.date_order();
-    // The cell may be "Sim, em 15/03/2024".
-    let (words, own_date) =
-        field.text.split_at(field.text.find(|c: char| c.is_ascii_digit()).unwrap_or(field.text.len()));
-    let own_date = values::moment(own_date.trim_end_matches([')', '.']), order);
-    let words = key(if own_date.is_some() { words } else { &field.text });
-    let answer = answer_of(words.trim_end_matches(" em").trim_end_matches(" on"));
-    let date_field = fields.take_exactly(Meaning::Date, Detail::Consent);
-    let valid_from = own_date.or_else(|| values::moment(&date_field.as_ref()?.text, order));
-    match date_field {
-        Some(date) if valid_from.is_none() => fields.set_aside(date, Fault::BadDate),
-        Some(date) => fields.keep(date),
-        None => {}
-    }
-    let mut kept = Kept::default();
-    kept.add(&fields.table.headings[field.column].label, cells::canonical(&field.text, order));
-    fields.keep(field);
-    if answer == Answer::Given && valid_from.is_none() {
-        return None;
-    }
-    let id = format!("{}-imagem", who.id);
-    let id = if who.id.is_empty() || id.len() > ID_BYTES_MAX { String::new() } else { id };
-    let document = kept.append_to(&document::to_bytes(consent_resource(who, answer, valid_from)));
-    let purposes = vec![Purpose::ClinicalImages];
-    Some(Item::Consent(Consent { id, patient: who.clone(), answer, purposes, valid_from, valid_until: None, document }))
-}
-
-fn answer_of(words: &str) -> Answer {
-    match (cells::flag(words), words) {
-        (Some(true), _) | (_, "autorizado" | "autorizada" | "autoriza" | "autorizo" | "assinado" | "aceito") => {
-            Answer::Given
-        }
-        (_, "revogado" | "revogada" | "revogou" | "retirado" | "revoked" | "withdrawn") => Answer::Withdrawn,
-        (Some(false), _) | (_, "nao autoriza" | "nao autorizado" | "recusado" | "recusou" | "negado") => {
-            Answer::Doubtful(Fault::ConsentRefused)
-        }
-        _ => Answer::Doubtful(Fault::ConsentUnclear),
-    }
-}
-
-fn consent_resource(who: &Who, answer: Answer, date: Option<Moment>) -> Value {
-    let (status, rule) = match answer {
-        Answer::Given => ("active", "permit"),
-        Answer::Withdrawn => ("inactive", "permit"),
-        Answer::Doubtful(_) => ("rejected", "deny"),
-    };
-    json!({
-        "resourceType": "Consent",
-        "status": status,
-        "patient": document::subject(who),
-        "dateTime": date.map(document::date_time),
-        "provision": { "type": rule, "purpose": [{ "system": PURPOSE_SYSTEM, "code": "clinical-images" }] },
-    })
 }
 
 pub(super) fn read_practitioner(fields: &mut Fields) -> Result<(), Problem> {

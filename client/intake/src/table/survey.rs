@@ -2,8 +2,9 @@
 
 use super::corrections::{Corrections, Section};
 use super::header::{self, Heading, Likeness, Matching};
+use super::numbering::Numbering;
 use super::rows::{Origin, Row, Rows};
-use super::{Table, kind, titles};
+use super::{Table, charts, kind, titles};
 use crate::fault::{Fault, Problem};
 use crate::outline::{Column, Layout, Meaning, TableKind, Verdict};
 use crate::values::{self, DateOrder};
@@ -60,6 +61,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     headings = matching.headings;
     let layout = Some(layout(Some(kind), header.line, &headings));
     let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
+    table.series = charts::series(name, &table.headings);
     let table = match missing {
         _ if is_hidden => Err(Verdict::Unread(Fault::HiddenSheet.into(), 0)),
         Some(field) => Err(Verdict::Unread(Fault::Missing { field }.into(), header.line)),
@@ -102,11 +104,16 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
     }
 }
 
-/// Reads all rows for what makes the whole table unreadable, and widens it to the values of a sheet that have no title.
+/// Reads all rows for what makes the whole table unreadable. It also notes how patients are numbered, and widens the table to the
+/// values of a sheet that have no title.
 fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Problem, u32)>> {
     let mut proofs = vec![Proofs::default(); table.headings.len()];
     let (mut width, mut second_header) = (table.headings.len(), None);
+    let mut numbering = Numbering::default();
     table.each_row(rows, &mut |row| {
+        if table.kind == TableKind::Patients {
+            numbering.add(table, &row);
+        }
         width = width.max(row.cells.len());
         if is_header(&row, &table.corrections) {
             second_header = Some(row.line);
@@ -117,6 +124,7 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Prob
         }
         ControlFlow::Continue(())
     })?;
+    table.numbering = numbering;
     if rows.origin() != Origin::Text {
         table.headings.resize(width, Heading::new(""));
     }

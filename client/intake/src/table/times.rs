@@ -173,6 +173,6 @@ fn take_length(fields: &mut Fields) -> Result<SignedDuration, Problem> {
         Some(_) => fraction_of_day(&text).filter(|_| text.len() > 4),
         None => values::time(&text).map(|time| time.duration_since(Time::midnight())),
     };
-    let length = length.ok_or(field.problem(Fault::BadTime { field: "duration" }))?;
+    let length = length.ok_or(field.problem(Fault::BadDuration))?;
     Ok(if length.is_zero() { usual } else { length })
 }

@@ -44,6 +44,10 @@ pub(super) enum Detail {
     Active,
     /// A text that needs its title, such as "Conduta".
     Labelled,
+    /// A permission for photographs, but perhaps not for clinical ones.
+    Unknown,
+    /// A yes refuses photographs.
+    Negated,
 }
 
 impl Detail {
@@ -112,7 +116,7 @@ fn spellings(title: &str) -> [String; 2] {
 }
 
 /// "DataNascimento" as "Data Nascimento".
-fn without_camel_case(title: &str) -> String {
+pub(super) fn without_camel_case(title: &str) -> String {
     let mut spaced = String::new();
     for c in title.chars() {
         if c.is_uppercase() && spaced.ends_with(char::is_lowercase) {

@@ -67,6 +67,20 @@ pub fn phones(text: &str) -> (Vec<String>, Option<Fault>) {
     (numbers, is_bad.then_some(Fault::BadPhone))
 }
 
+/// The two digits of a *DDD* such as `11`, `011` or `(11)`.
+pub(crate) fn area_code(text: &str) -> Option<&str> {
+    let code = text.trim_matches(['(', ')']).trim_start_matches('0');
+    (code.len() == 2 && count_digits(code) == 2).then_some(code)
+}
+
+/// Puts the area code before a number that has none.
+pub(crate) fn add_area_code(number: &mut String, code: &str) {
+    let whole = format!("({code}) {number}");
+    if count_digits(number) <= 9 && !number.starts_with(['+', '(', '0']) && is_phone(&whole) {
+        *number = whole;
+    }
+}
+
 fn is_phone(text: &str) -> bool {
     let text = without_carrier_mark(text);
     text.len() <= PHONE_BYTES_MAX && text.chars().all(is_of_phone) && PHONE_DIGITS.contains(&count_digits(&text))

@@ -7,6 +7,7 @@ mod dates;
 mod tests;
 
 pub use contact::{PHONES_MAX, cpf, email, phones};
+pub(crate) use contact::{add_area_code, area_code};
 pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
 
 pub(crate) use dates::{INSTANT_MS_MAX, later, today};

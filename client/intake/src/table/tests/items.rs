@@ -60,6 +60,100 @@ fn only_a_plain_dated_yes_is_a_consent() {
 }
 
 #[test]
+fn a_yes_without_a_date_is_listed() {
+    let entries = read("Paciente;Autorização de imagem\nAna;Sim\n").entries.unwrap();
+    let listed = Vec::from_iter(entries.into_iter().map(|entry| entry.set_aside));
+    assert_eq!(listed, [[Problem { fault: Fault::ConsentUndated, column: Some(1) }]]);
+}
+
+/// The answers of the consents in a table.
+fn answers(text: &str) -> Vec<Answer> {
+    let answer = |item| if let Item::Consent(consent) = item { Some(consent.answer) } else { None };
+    read(text).items().into_iter().filter_map(answer).collect()
+}
+
+#[test]
+fn a_no_to_photographs_counts_under_any_title_and_a_yes_only_under_a_known_one() {
+    let [refused, unclear] = [Fault::ConsentRefused, Fault::ConsentUnclear].map(Answer::Doubtful);
+    let of = |title: &str, cell: &str| answers(&format!("Paciente;Nascimento;Celular;{title}\nAna;;;{cell}\n"));
+    for title in
+        ["Consentimento fotos", "Pode fotografar", "Direito de imagem", "AUTORIZOUFOTO", "Foto no site", "Fotos?"]
+    {
+        assert_eq!((of(title, "Não"), of(title, "Sim")), (vec![refused], vec![]), "{title}");
+    }
+    for title in ["Não autoriza imagem", "Recusa fotos", "SemFoto", "No photos"] {
+        assert_eq!((of(title, "Sim"), of(title, "Não")), (vec![refused], vec![]), "{title}");
+    }
+    assert_eq!(of("Direito de imagem", "só o sorriso"), [unclear]);
+    assert_eq!(of("Autoriza fotos;Permite foto no site", "Sim, em 15/03/2024;Não"), [refused]);
+    for (title, cell) in [
+        ("Autoriza imagem para marketing", "Sim, em 15/03/2024"),
+        ("Data da autorização de fotos", "15/03/2024"),
+        ("Foto", "ana.jpg"),
+        ("Qtd fotos", "0"),
+        ("Fotossensibilidade", "Não"),
+        ("Exames de imagem", "Não"),
+    ] {
+        assert_eq!(of(title, cell), [], "{title}");
+    }
+}
+
+#[test]
+fn a_no_to_photographs_counts_in_every_kind_of_table() {
+    for (titles, cells) in [("Data;Hora;Sala", "15/01/2027;14:00;1"), ("Anamnese", "Bem"), ("Arquivo", "1.jpg")] {
+        let of = |title| answers(&format!("Paciente;{titles};{title}\nAna;{cells};Não\n"));
+        assert_eq!(of("Direito de imagem"), [Answer::Doubtful(Fault::ConsentRefused)], "{titles}");
+        assert_eq!(of("Tirou fotos"), [], "{titles}");
+    }
+}
+
+#[test]
+fn a_column_of_area_codes_completes_the_telephones_that_lack_one() {
+    let phones = |text: &str| match read(text).entries.unwrap().remove(0) {
+        Entry { item: Ok(Item::Patient(patient)), set_aside, .. } if set_aside.is_empty() => patient.phones,
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(phones("Nome;Celular;Fone;DDD\nAna;988881111;21 3333-4444;011\n"), ["(11) 988881111", "21 3333-4444"]);
+    let two = "Nome;DDD celular;Celular;DDD fone;Fone\nAna;11;98888-1111;21;3333-4444\n";
+    assert_eq!(phones(two), ["(11) 98888-1111", "(21) 3333-4444"]);
+}
+
+#[test]
+fn tables_of_different_records_do_not_share_their_numbers() {
+    let id = |name, title| {
+        let text = format!("Código;Código do paciente;Data;{title}\n1;7;01/12/2026;Bem\n");
+        let [Item::Record(record)] = &read_corrected(name, &text, &Corrections::default()).items()[..] else {
+            panic!()
+        };
+        record.id.clone()
+    };
+    assert_eq!([id("evolucoes.csv", "Texto"), id("dados.csv", "Evolução")], ["1", "1"]);
+    assert_eq!([id("anamneses-2026-12-01.csv", "Texto"), id("dados.csv", "Anamnese")], ["anamnes-1", "anamnes-1"]);
+    assert_eq!(id("receitas.csv", "Texto"), "receita-1");
+}
+
+#[test]
+fn a_sheet_spells_a_patients_number_as_the_patients_do() {
+    let found = |patients: [&str; 2], reference: &str| {
+        let list = [["Prontuário", "Paciente"], [patients[0], "Ana"], [patients[1], "Bia"]].map(|row| sheet_row(&row));
+        let notes = [["Prontuário", "Evolução"], [reference, "Bem"]].map(|row| sheet_row(&row));
+        let bytes = workbook("", &[(r#"name="Pacientes""#, list.concat()), (r#"name="Notas""#, notes.concat())]);
+        let folder = crate::export::tests::Folder::with(&[("clinica.xlsx", &bytes[..])]);
+        let mut id = String::new();
+        let mut keep = |entry: Entry| {
+            let Ok(Item::Record(record)) = entry.item else { panic!("{entry:?}") };
+            id = record.patient.id;
+            ControlFlow::Continue(())
+        };
+        folder.open().read(Phase::Records, &mut keep).unwrap();
+        id
+    };
+    assert_eq!(found([&number_cell(0, 1), &number_cell(0, 20)], "00001"), "1");
+    assert_eq!(found(["00001", "00020"], &number_cell(0, 1)), "00001");
+    assert_eq!([found(["01", "1"], "01"), found(["01", "1"], "1")], ["01", "1"]);
+}
+
+#[test]
 fn a_row_for_each_visit_gives_each_patient_once() {
     let text = "Nome;Celular;Alergia;Data;Procedimento\nAna;98888-0101;Látex;1/2/2024;Toxina\n\
                 Ana;98888-0101;Látex;1/3/2024;Retorno\nAna;97777-0202;;1/4/2024;Toxina\n";
@@ -87,6 +181,7 @@ fn a_booking_has_its_interval_however_it_is_written() {
         ("Data;Hora", "15/01/2027;", "2 Missing { field: \"start\" }"),
         ("Data;Hora", ";14:00", "2 Missing { field: \"date\" }"),
         ("Data;Hora", "32/01/2027;14:00", "2 BadTime { field: \"date\" }"),
+        ("Data;Hora;Duração", "15/01/2027;14:00;1,5", "2 BadDuration"),
         ("Data;Hora;Status", "15/01/2027;14:00;co", "2 Status"),
     ] {
         assert_eq!(read(&format!("Paciente;{titles}\nAna;{cells}\n")).summary(), [expected], "{cells}");
@@ -161,4 +256,12 @@ fn the_lists_of_extract_keep_every_field() {
     assert_eq!((&file.owner, file.is_document), (&Owner::Unit(Mention::Id("centro".into())), true));
     let withdrawn = read("path,patient_id,unit,kind,sha256,id,name,withdrawn_at,reason\n");
     assert_eq!(withdrawn.entries, Err(Verdict::Ignored(Fault::SecondView.into())));
+}
+
+#[test]
+fn remarks_that_are_corrected_to_a_text_go_only_into_the_chart() {
+    let corrections = Corrections::parse("[\"pacientes.csv\".colunas]\n\"Observações\" = \"texto\"\n").unwrap();
+    let items = read_corrected("pacientes.csv", "Nome;Celular;Observações\nAna;;Diabetes\n", &corrections).items();
+    let [Item::Patient(ana), Item::Record(record)] = &items[..] else { panic!("{items:?}") };
+    assert_eq!([&ana.document, &record.document].map(|it| text_of(it).contains("Diabetes")), [false, true]);
 }

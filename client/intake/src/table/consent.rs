@@ -1,0 +1,149 @@
+//! What a row says about photographs. Only a known title can grant a consent, but any title about photographs can refuse one.
+
+use super::cells;
+use super::document::{self, Kept};
+use super::fields::{Field, Fields, ID_BYTES_MAX};
+use super::titles::{self, Detail};
+use crate::fault::Fault;
+use crate::fhir::PURPOSE_SYSTEM;
+use crate::item::{Answer, Consent, Item, Moment, Purpose, Who};
+use crate::outline::{Meaning, TableKind};
+use crate::values::{self, DateOrder, key};
+use serde_json::{Value, json};
+
+// How the words of a title begin. A full stop marks the end of a word.
+const PHOTOGRAPHS: &str = "foto. fotos. fotograf imagem. imagens. photo. photos. photograph image. images. picture";
+const PERMISSIONS: &str = "autoriz consent direito permi pode. podemos. aceit concord liber termo uso. divulg cessao. \
+                           authori allow right. rights. release agree";
+const NEGATIONS: &str = "nao. sem. recus proib nega. negou. negad restri bloque revog veta veto. oposi opoe. desautoriz \
+                         not. refus deny. denie opt. optout. prohib forbid revok withdr";
+const DATES: &str = "data. date. dt. validade.";
+/// With one of these, a column counts photographs, says where they are, or is about examinations.
+const OTHER_SUBJECTS: &str = "qtd quant numero. total. count. id. url. link. arquivo caminho. file path. exame laudo";
+
+/// How the answers in a column count, if its title is about photographs but not a known one. `values` are its first ones.
+pub(super) fn detail_of(title: &str, values: &[String], kind: TableKind) -> Option<Detail> {
+    let title = key(&titles::without_camel_case(title));
+    let words: Vec<String> = title.split(' ').map(|word| format!("{word}.")).collect();
+    let has = |starts: &str| starts.split(' ').any(|start| words.iter().any(|word| word.starts_with(start)));
+    // Databases write "AUTORIZAFOTO".
+    let is_joined = ["foto", "fotos", "imagem", "imagens"].iter().any(|end| title.ends_with(end));
+    if !has(PHOTOGRAPHS) && !is_joined {
+        return None;
+    }
+    // Further on in a title, "no" is Portuguese.
+    let is_negated = has(NEGATIONS) || title.starts_with("no ") || (is_joined && title.starts_with("nao"));
+    if has(PERMISSIONS) {
+        return if is_negated { Some(Detail::Negated) } else { (!has(DATES)).then_some(Detail::Unknown) };
+    }
+    // In a row of a visit, "Fotos: não" says that none were taken.
+    if kind != TableKind::Patients || has(OTHER_SUBJECTS) {
+        return None;
+    }
+    let answers = values.iter().filter(|value| answer_of(&key(value)) != Answer::Doubtful(Fault::ConsentUnclear));
+    let has_answers = !has(DATES) && answers.count() * 2 >= values.len();
+    if is_negated { Some(Detail::Negated) } else { has_answers.then_some(Detail::Weak) }
+}
+
+/// What one cell says.
+struct Statement {
+    field: Field,
+    answer: Answer,
+    date: Option<Moment>,
+}
+
+impl Statement {
+    /// `None` if the cell neither grants nor objects.
+    fn of(field: Field, detail: Detail, order: DateOrder) -> Option<Self> {
+        // The cell may be "Sim, em 15/03/2024".
+        let text = &field.text;
+        let (words, date) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(text.len()));
+        let date = values::moment(date.trim_end_matches([')', '.']), order);
+        let words = key(if date.is_some() { words } else { text });
+        let words = words.trim_end_matches(" em").trim_end_matches(" on");
+        let is_picture = || [" jpg", " jpeg", " png"].iter().any(|ending| key(text).ends_with(ending));
+        let answer = match (detail, cells::flag(words), answer_of(words)) {
+            (Detail::Plain, _, answer) => answer,
+            (Detail::Negated, Some(false), _) => return None,
+            (Detail::Negated, Some(true), _) => Answer::Doubtful(Fault::ConsentRefused),
+            (Detail::Negated, None, Answer::Given) => Answer::Doubtful(Fault::ConsentUnclear),
+            (_, _, Answer::Given) => return None,
+            (Detail::Weak, ..) if is_picture() => return None,
+            (_, _, objection) => objection,
+        };
+        Some(Self { field, answer, date })
+    }
+
+    /// Of several in one row, the heaviest counts.
+    fn weight(&self) -> u8 {
+        match self.answer {
+            Answer::Given => 0,
+            Answer::Withdrawn => 1,
+            Answer::Doubtful(Fault::ConsentRefused) => 3,
+            Answer::Doubtful(_) => 2,
+        }
+    }
+}
+
+/// The row's consent or objection. Its cells stay for the row's own document.
+pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
+    let (table, order) = (fields.table, fields.date_order());
+    let is_registration = table.kind == TableKind::Patients;
+    let mut statements = Vec::new();
+    for field in fields.take_all(Meaning::ImageConsent) {
+        let counts = |detail: &Detail| *detail != Detail::Plain || is_registration;
+        let detail = table.headings[field.column].sense.map(|sense| sense.detail).filter(counts);
+        statements.extend(Statement::of(field.clone(), detail.unwrap_or(Detail::Unknown), order));
+        fields.keep(field);
+    }
+    let Statement { field, answer, date } = statements.into_iter().max_by_key(Statement::weight)?;
+    let heading = &table.headings[field.column];
+    // The column of dates belongs to the known title.
+    let is_known = heading.is(Meaning::ImageConsent, Detail::Plain);
+    let date_field = is_known.then(|| fields.take_exactly(Meaning::Date, Detail::Consent)).flatten();
+    let valid_from = date.or_else(|| values::moment(&date_field.as_ref()?.text, order));
+    match date_field {
+        Some(date) if valid_from.is_none() && answer != Answer::Given => fields.set_aside(date, Fault::BadDate),
+        Some(date) => fields.keep(date),
+        None => {}
+    }
+    if answer == Answer::Given && valid_from.is_none() {
+        fields.set_aside(field, Fault::ConsentUndated);
+        return None;
+    }
+    let mut kept = Kept::default();
+    kept.add(&heading.label, cells::canonical(&field.text, order));
+    let id = format!("{}-imagem", who.id);
+    let id = if who.id.is_empty() || id.len() > ID_BYTES_MAX || !is_registration { String::new() } else { id };
+    let document = kept.append_to(&document::to_bytes(consent_resource(who, answer, valid_from)));
+    let purposes = vec![Purpose::ClinicalImages];
+    Some(Item::Consent(Consent { id, patient: who.clone(), answer, purposes, valid_from, valid_until: None, document }))
+}
+
+fn answer_of(words: &str) -> Answer {
+    match (cells::flag(words), words) {
+        (Some(true), _) | (_, "autorizado" | "autorizada" | "autoriza" | "autorizo" | "assinado" | "aceito") => {
+            Answer::Given
+        }
+        (_, "revogado" | "revogada" | "revogou" | "retirado" | "revoked" | "withdrawn") => Answer::Withdrawn,
+        (Some(false), _) | (_, "nao autoriza" | "nao autorizado" | "recusado" | "recusou" | "negado") => {
+            Answer::Doubtful(Fault::ConsentRefused)
+        }
+        _ => Answer::Doubtful(Fault::ConsentUnclear),
+    }
+}
+
+fn consent_resource(who: &Who, answer: Answer, date: Option<Moment>) -> Value {
+    let (status, rule) = match answer {
+        Answer::Given => ("active", "permit"),
+        Answer::Withdrawn => ("inactive", "permit"),
+        Answer::Doubtful(_) => ("rejected", "deny"),
+    };
+    json!({
+        "resourceType": "Consent",
+        "status": status,
+        "patient": document::subject(who),
+        "dateTime": date.map(document::date_time),
+        "provision": { "type": rule, "purpose": [{ "system": PURPOSE_SYSTEM, "code": "clinical-images" }] },
+    })
+}
