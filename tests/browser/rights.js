@@ -90,6 +90,8 @@ const table = [
   [`/imagem?id=${patient}`, "DICM", "^$"],
   [`/prontuario?paciente=${booking}`, "dipirona", "^$"],
   [`/agenda/%2e%2e%2f${prontuario.slice(1)}`, "dipirona", "^$"],
+  ["/importar", "Ver a prévia", "clinician|manager"],
+  ["/import.css", ".counts", "."],
   ["/protecao", "3-2-1", "manager|dpo|auditor|operator"],
   ["/pessoas", "finance.centro", "(manager|dpo|operator).centro"],
   [`/pessoa?id=${finance}`, "finance.centro", "(manager|dpo|operator).centro"],

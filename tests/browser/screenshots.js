@@ -247,6 +247,13 @@ run("plantao drill run deletion");
 await click(manager, "Proteção");
 await picture(manager, "protecao", SIZES.list, [/pedem? atenção/, "Cópias (regra 3-2-1)", "Backup fora da rede", "Os dados voltaram"]);
 
+// A preview, which writes nothing.
+const rows = ["Código;Nome;Nascimento;Celular;Convênio", "71;Vera Cunha;04/03/1980;(11) 95555-0171;Particular", "72;Davi Lins;25/01/1975;5555;", "73;;01/01/1990;;"];
+await click(manager, "Importar");
+await manager.setInputFiles("[name=arquivo]", { name: "pacientes.csv", mimeType: "text/csv", buffer: Buffer.from(rows.join("\n")) });
+await submit(manager, "Ver a prévia");
+await picture(manager, "importar-previa", { ...SIZES.list, height: 1100 }, ["Prévia: 2 itens", "O que fica de fora", "Valores postos de lado"]);
+
 // The unit loses its internet, and reception books all the same.
 const [{ sala }] = seats("jardins", ["Helena Almeida"]);
 const afar = await open(`${origin("jardins")}/entrar`);

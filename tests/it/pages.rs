@@ -101,6 +101,11 @@ fn a_manager_keeps_units_rooms_and_people_up_to_date() {
 }
 
 #[test]
+fn staff_preview_import_and_undo_a_file_within_their_own_rights() {
+    play("import.js", BROWSER);
+}
+
+#[test]
 fn pages_stay_small_and_quick_for_fifty_browsers() {
     play("load.js", "node");
 }

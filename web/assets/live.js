@@ -53,6 +53,8 @@ function isOutdatedBy(beat) {
       return hasNewStanding;
     case "pending":
       return hasNewStanding || part("pending").dataset.count !== String(beat.pending);
+    case "work":
+      return true;
     default:
       return false;
   }

@@ -46,6 +46,8 @@ pub(crate) struct Call {
     pub(crate) fields: Fields,
     /// Shown above the form that caused it.
     pub(crate) problem: Option<Problem>,
+    /// The address that a browser without JavaScript opens a second later.
+    pub(crate) reloads: Option<String>,
     peer: Peer,
 }
 
@@ -66,7 +68,15 @@ impl FromRequest<Arc<App>> for Call {
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
         let (peer, sight) = (*head.extensions.get().ok_or_else(Problem::denied)?, app.sight.borrow().clone());
-        let mut call = Self { fields: Fields::parse(b"", ""), app: Arc::clone(app), sight, head, problem: None, peer };
+        let mut call = Self {
+            fields: Fields::parse(b"", ""),
+            app: Arc::clone(app),
+            sight,
+            head,
+            problem: None,
+            reloads: None,
+            peer,
+        };
         // Strangers cannot make this process hold large forms.
         let is_note = NOTE_PATHS.contains(&call.head.uri.path()) && app.desks.get(call.cookie(Cookie::Desk)).is_some();
         let (bytes_max, time_max) = if is_note { NOTE_MAX } else { FORM_MAX };

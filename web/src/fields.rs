@@ -40,6 +40,11 @@ impl Fields {
         self.all(name).next().unwrap_or_default()
     }
 
+    /// For a name that is made at run time. `None` if it is missing.
+    pub(crate) fn find(&self, name: &str) -> Option<&str> {
+        self.0.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
     pub(crate) fn has(&self, name: &'static str) -> bool {
         !self.get(name).is_empty()
     }

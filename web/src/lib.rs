@@ -11,6 +11,7 @@ mod call;
 mod desks;
 mod fields;
 mod guard;
+mod imports;
 mod monitor;
 mod networks;
 mod options;
@@ -43,6 +44,7 @@ struct App {
     attempts: guard::Attempts,
     agendas: Semaphore,
     uploads: upload::Limits,
+    imports: imports::Imports,
     receipts: receipts::Receipts,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
@@ -72,6 +74,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         attempts: guard::Attempts::default(),
         agendas: Semaphore::new(AGENDAS_AT_ONCE),
         uploads: upload::Limits::default(),
+        imports: imports::Imports::default(),
         receipts: receipts::Receipts::default(),
         root_pem: certificate.root_pem(),
         sight,
@@ -81,10 +84,12 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     tokio::select! {
         () = other_page::follow(monitor.sight(), &app.options) => {}
         () = monitor.run() => {}
+        () = app.imports.sweep() => {}
         () = transport::serve(plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
         () = transport::serve(secure, Some(certificate), &app.options.networks, guard::secure(pages::all(), &app)) => {}
         _ = terminate.recv() => {}
     }
+    app.imports.discard_all();
     Ok(())
 }
 

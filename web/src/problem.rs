@@ -13,7 +13,7 @@ const NEEDS_NETWORK: u32 = 2110;
 const OUTBOX_FULL: u32 = 2111;
 const CUT_OFF_TOO_LONG: u32 = 2112;
 
-#[derive(Template)]
+#[derive(Template, Clone)]
 #[template(path = "problem.html")]
 pub(crate) struct Problem {
     pub(crate) status: StatusCode,
@@ -53,6 +53,14 @@ impl Problem {
             StatusCode::SERVICE_UNAVAILABLE,
             "Isto precisa de internet, e a unidade está sem.",
             "Nada foi alterado. Repita quando a internet voltar.",
+        )
+    }
+
+    pub(crate) fn needs_upgrade() -> Self {
+        Self::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "Isto só funciona depois que os computadores da rede forem atualizados.",
+            "Nada foi alterado. Peça à TI que conclua a atualização.",
         )
     }
 

@@ -22,13 +22,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// `live.js` sends it: a page that refreshes itself does not keep a desk unlocked.
 const BACKGROUND: &str = "plantao-background";
+/// The same as a field, for a page that reloads itself without JavaScript.
+const RELOADED: &str = "recarga";
 
-const MENU: [(&str, &str, &[Kind]); 6] = [
+const MENU: [(&str, &str, &[Kind]); 7] = [
     ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
     ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
     ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
     ("/pessoas", "Pessoas", &[Manager, Operator, Dpo]),
     ("/unidade", "Unidade", &[Manager, Operator]),
+    ("/importar", "Importar", &[Manager, Clinician]),
     ("/acessos", "Acessos", &[Auditor]),
 ];
 
@@ -86,7 +89,7 @@ impl Visit {
             .or(units.first())
             .cloned()
             .unwrap_or_default();
-        if !call.head.headers.contains_key(BACKGROUND) {
+        if !call.head.headers.contains_key(BACKGROUND) && !call.fields.has(RELOADED) {
             call.app.desks.touch(call.cookie(Cookie::Desk), &unit.slug);
         }
         let is_everywhere = !works_in_a_unit(&person);
@@ -209,6 +212,17 @@ impl Visit {
     pub(crate) fn in_whole_network(&self) -> Result<Cluster, Error> {
         let unit = if self.person.unit_ids.is_empty() { "" } else { &self.unit.slug };
         self.call.sight.cluster().acting_for(&Acting::Session { token: &self.token, unit })
+    }
+
+    /// For an import into `unit`. These calls never accept provisional work, and reach all units if the person's roles do.
+    pub(crate) fn importing_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
+        let (sight, unit) = (&self.call.sight, if self.person.unit_ids.is_empty() { "" } else { &unit.slug });
+        sight.nodes.spread(sight.best).acting_for(&Acting::Session { token: &self.token, unit })
+    }
+
+    /// Makes a browser without JavaScript open `address` again in a moment.
+    pub(crate) fn reload_soon(&mut self, address: &str) {
+        self.call.reloads = Some(unit_links::in_address(&format!("{address}&{RELOADED}=1"), &self.unit.slug));
     }
 
     pub(crate) fn token(&self) -> &str {

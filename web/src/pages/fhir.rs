@@ -1,9 +1,12 @@
 //! A record's document in Portuguese. The summary walks the whole resource and leaves out only what is listed here as
 //! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
+mod patient;
 #[cfg(test)]
 mod tests;
 mod words;
+
+pub(super) use patient::other_data;
 
 use crate::when::Zone;
 use data_encoding::BASE64;
@@ -52,6 +55,8 @@ const CODED_FIELDS: [&str; 11] = [
 pub(super) struct Summary {
     pub(super) kind: String,
     pub(super) title: String,
+    /// The professional who wrote it in another program. Empty unless the document names one.
+    pub(super) author: String,
     pub(super) states: Vec<String>,
     pub(super) facts: Vec<Fact>,
     pub(super) files: Vec<File>,
@@ -61,7 +66,7 @@ pub(super) struct Summary {
     pub(super) source: String,
 }
 
-pub(super) struct Fact {
+pub(crate) struct Fact {
     /// Empty for running text.
     pub(super) label: String,
     pub(super) value: String,
@@ -138,6 +143,13 @@ impl Reader<'_> {
         self.read_states(&mut resource);
         if let Some((field, title)) = TITLES.into_iter().find_map(|field| Some((field, resource.remove(field)?))) {
             self.summary.title = self.describe(field, &title);
+        }
+        if let Some(name) = resource.get("assessor").and_then(|assessor| assessor["display"].as_str()) {
+            name.clone_into(&mut self.summary.author);
+            resource.remove("assessor");
+        }
+        if resource.get("date").is_some_and(|date| *date == self.zone.day(authored_ms).to_string()) {
+            resource.remove("date");
         }
         let narrative = resource.get("text").filter(|text| text["div"].is_string()).cloned();
         resource.retain(|field, value| {

@@ -104,7 +104,8 @@ pub(super) fn summary(visit: &Visit, directory: &Directory, version: &v1::Appoin
     let place = place(visit, directory, &version.slot.clone().unwrap_or_default());
     let state =
         if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state(version.state()).0 };
-    joined(&[&place, &version.service, state, if version.encaixe { "Encaixe" } else { "" }])
+    let encaixe = if version.encaixe { words::encaixe(version.is_imported_encaixe) } else { "" };
+    joined(&[&place, &version.service, state, encaixe])
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1"

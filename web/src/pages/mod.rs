@@ -15,6 +15,7 @@ mod files;
 mod grid;
 mod history;
 mod images;
+mod import;
 mod invitation;
 mod merge;
 mod notes;
@@ -63,6 +64,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/raiz.cer", get(trust::root_for_iphone))
         .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
         .route("/pending.css", asset("text/css; charset=utf-8", include_str!("../../assets/pending.css")))
+        .route("/import.css", asset("text/css; charset=utf-8", include_str!("../../assets/import.css")))
         .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
 }
@@ -97,6 +99,10 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/arquivo", get(images::download).post(files::change))
         .route("/termos", get(consents::show).post(consents::add))
         .route("/revogar", post(consents::revoke))
+        .route("/importar", get(import::show).post(import::receive))
+        .route("/importar/desfazer", get(import::undo::show).post(import::undo::apply))
+        .route("/importacao", get(import::job::show).post(import::job::act))
+        .route("/importacao.csv", get(import::job::download))
         .route("/protecao", get(protection::show))
         .route("/pessoas", get(people::list).post(people::change))
         .route("/pessoa", get(people::person::form).post(people::person::save))

@@ -49,15 +49,22 @@ impl Entry {
         // An import gives this time to records whose source has no date.
         let (day, time) = match head.authored_ms {
             TIME_MS_MIN => ("sem data".to_owned(), "sem data".to_owned()),
+            // And midnight to those that have only a day.
+            ms if ms % 60_000 == 0 && zone.clock(ms) == "00:00" => (zone.short_day(ms), zone.short_day(ms)),
             ms => (zone.short_day(ms), zone.short_moment(ms)),
         };
-        let mut byline = format!("{time} · {} · {}", author(&record.first_author_name), places.name(&head.unit_id));
-        let is_by_person = author(&record.first_author_name) == record.first_author_name;
+        let summary = Summary::of(&head.kind, &record.document, head.authored_ms, &zone);
+        let (writer, unit) = (author(&record.first_author_name), places.name(&head.unit_id));
+        let is_by_person = writer == record.first_author_name;
         // A version from a unit that was cut off reached the network later than it was written.
         let written_ms = if head.made_ms == 0 { head.written_ms } else { head.made_ms };
-        if is_by_person && number(&head) == 1 && written_ms > head.authored_ms + LATE_MS {
-            byline += &format!(" · transcrito em {}", zone.short_day(written_ms));
-        }
+        let is_late = is_by_person && number(&head) == 1 && written_ms > head.authored_ms + LATE_MS;
+        // The document's author is only the source's word, so the byline also names who brought it.
+        let byline = match (summary.author.as_str(), is_late) {
+            ("", false) => format!("{time} · {writer} · {unit}"),
+            ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.short_day(written_ms)),
+            (named, _) => format!("{time} · {named} · {unit} · trazido por {writer}"),
+        };
         let mut change = format!("{} por {}", zone.short_moment(written_ms), author(&record.author_name));
         if !record.reason.is_empty() {
             change += &format!(": {}", record.reason);
@@ -65,7 +72,7 @@ impl Entry {
         Self {
             id: id_text(&head.id),
             number: number(&head),
-            summary: Summary::of(&head.kind, &record.document, head.authored_ms, &zone),
+            summary,
             own_unit: visit.units.iter().find(|unit| unit.id == head.unit_id).cloned(),
             document: record.document,
             day,

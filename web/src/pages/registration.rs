@@ -1,5 +1,6 @@
 //! *Cadastro*: registering and correcting a patient, beside the patient's bookings and merged registrations.
 
+use super::fhir::{self, Fact};
 use super::patient_header::{Header, Tab};
 use super::patient_visits::{Visits, Wanted};
 use super::patients::{self, Found, Matches};
@@ -49,6 +50,8 @@ struct Known<'a> {
     duplicates: &'a [Found],
     /// The registration that the form corrects: the main one, or a duplicate.
     edited: &'a Found,
+    /// What another program stored with that registration.
+    other_data: Vec<Fact>,
     visits: Option<Visits>,
 }
 
@@ -71,7 +74,9 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         visits = Some(Visits::of(&visit, &Places::of(&visit).await?, &patient.stored.id, VISITS).await?);
     }
     let (header, fields) = (Header::new(&visit, &patient, Tab::Registration), &visit.call.fields);
-    let page = Known { visit: &visit, fields, header, patient: &patient, duplicates: &duplicates, edited, visits };
+    let other_data = fhir::other_data(&edited.own().document);
+    let page =
+        Known { visit: &visit, fields, header, patient: &patient, duplicates: &duplicates, edited, other_data, visits };
     visit.page("Pacientes", &page)
 }
 

@@ -50,6 +50,7 @@ pub(super) async fn lock(call: Call) -> Redirect {
 
 pub(super) async fn leave(call: Call) -> Answer {
     let token = call.app.desks.close(call.cookie(Cookie::Desk)).map(|desk| desk.token).unwrap_or_default();
+    call.app.imports.discard(&token);
     let others: Vec<&str> = tokens(&call).filter(|other| *other != token).collect();
     if call.sight.signs_in() {
         // If this fails, the browser has forgotten the token all the same, and it is useless without the password.
@@ -68,8 +69,11 @@ async fn open_desk(call: &Call) -> Answer {
             || (!call.is_outside()
                 && matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
     };
-    let unlock =
-        own.first().filter(|(_, person)| !(call.sight.works_fully() && renews(person))).map_or("", |(token, _)| token);
+    // A new session would end the old one, and with it an import that outlasted the lock.
+    let stays = |token: &str, person: &v1::Person| {
+        call.app.imports.of_session(token).is_some() || !(call.sight.works_fully() && renews(person))
+    };
+    let unlock = own.first().filter(|(token, person)| stays(token, person)).map_or("", |(token, _)| token);
     if unlock.is_empty() && !call.sight.signs_in() {
         return Err(Problem::unavailable());
     }

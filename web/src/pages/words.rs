@@ -30,6 +30,10 @@ pub(super) const fn state(state: AppointmentState) -> (&'static str, &'static st
     }
 }
 
+pub(super) const fn encaixe(is_imported: bool) -> &'static str {
+    if is_imported { "Encaixe (importado)" } else { "Encaixe" }
+}
+
 pub(super) fn phones(numbers: &[String]) -> String {
     numbers.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ")
 }

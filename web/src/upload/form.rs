@@ -27,6 +27,7 @@ const UNPARSED_BYTES_MAX: usize = 2 << 20;
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// A file that has arrived whole.
+#[derive(Clone)]
 pub(crate) struct Received {
     pub(crate) field: String,
     pub(crate) name: String,

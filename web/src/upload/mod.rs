@@ -5,6 +5,7 @@
 //! ```
 //! `upload.js` sends the same form once for each file, to show progress, and gets its answer as JSON.
 
+mod camera;
 mod form;
 mod spool;
 
@@ -22,6 +23,7 @@ use axum::response::{IntoResponse as _, Response};
 use plantao_client::Id;
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions};
+use plantao_client::import::intake::Moment;
 use plantao_proto::public::v1::ImageCommitted;
 use std::io;
 use std::path::Path;
@@ -63,7 +65,7 @@ pub(crate) struct Unread(Body);
 /// The files of one form. Their room on the disk is free again when this is dropped.
 pub(crate) struct Files {
     all: Vec<Received>,
-    _slots: OwnedSemaphorePermit,
+    slots: OwnedSemaphorePermit,
 }
 
 impl FromRequest<Arc<App>> for Upload {
@@ -80,13 +82,12 @@ impl Unread {
     pub(crate) async fn read(self, visit: &mut Visit) -> Result<Files, Problem> {
         let (call, headers) = (&visit.call, &visit.call.head.headers);
         let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;
-        // A proxy may leave the length out.
-        let bytes: u64 = header(headers, "content-length").parse().unwrap_or(IMAGE_BYTES_MAX);
+        let bytes = announced_bytes(visit).unwrap_or(IMAGE_BYTES_MAX);
         let slots = reserve(&call.app.uploads, bytes)?;
         check_free_space(&call.app.options.dir, bytes).map_err(form::no_room)?;
         let form = form::read(self.0, boundary, &call.app.options.dir).await?;
         visit.call.fields = Fields::parse(form.texts.as_bytes(), visit.call.head.uri.query().unwrap_or_default());
-        Ok(Files { all: form.files, _slots: slots })
+        Ok(Files { all: form.files, slots })
     }
 }
 
@@ -94,6 +95,21 @@ impl Files {
     pub(crate) fn of(&self, field: &str) -> Vec<&Received> {
         self.all.iter().filter(|file| file.field == field).collect()
     }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.all.iter().map(|file| file.source.bytes()).sum()
+    }
+
+    /// For files that stay for long. A form without an announced size has reserved room for the largest.
+    pub(crate) fn release_spare_room(&mut self) {
+        let spare = self.slots.num_permits().saturating_sub(slots_for(self.bytes()) as usize);
+        drop(self.slots.split(spare));
+    }
+}
+
+/// The size of the form. A proxy may leave it out.
+pub(crate) fn announced_bytes(visit: &Visit) -> Option<u64> {
+    header(&visit.call.head.headers, "content-length").parse().ok()
 }
 
 fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
@@ -104,11 +120,14 @@ fn reserve(limits: &Limits, bytes: u64) -> Result<OwnedSemaphorePermit, Problem>
     if bytes > form::BODY_BYTES_MAX {
         return Err(form::too_large());
     }
-    let slots = (bytes / SLOT_BYTES + 1) as u32;
-    Arc::clone(&limits.slots).try_acquire_many_owned(slots).map_err(|_| {
+    Arc::clone(&limits.slots).try_acquire_many_owned(slots_for(bytes)).map_err(|_| {
         let what = "Há muitos arquivos sendo enviados agora.";
         Problem::new(StatusCode::SERVICE_UNAVAILABLE, what, "Nada foi guardado. Tente de novo em um minuto.")
     })
+}
+
+const fn slots_for(bytes: u64) -> u32 {
+    (bytes / SLOT_BYTES + 1) as u32
 }
 
 fn check_free_space(directory: &Path, bytes: u64) -> io::Result<()> {
@@ -125,6 +144,16 @@ impl Received {
         let _turn = turn(visit).await?;
         let digest = images::digest(&self.source).await.map_err(PutError::from)?;
         Ok(id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
+    }
+
+    /// When the camera or the device made it. A clock without a zone is taken to show the unit's time.
+    pub(crate) async fn taken_ms(&self, visit: &Visit) -> Result<Option<i64>, Problem> {
+        let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
+        Ok(match tokio::task::spawn_blocking(move || camera::date(&*source)).await.unwrap_or_default() {
+            Some(Moment::Instant(ms)) => Some(ms),
+            Some(Moment::Local(shown)) => visit.zone.instant(shown.date(), shown.time()).ok(),
+            None => None,
+        })
     }
 
     pub(crate) async fn store_as_image(&self, visit: &Visit, image: &NewImage) -> Result<(), Problem> {
@@ -181,8 +210,9 @@ impl From<PutError> for Problem {
             PutError::Empty => refused("O arquivo está vazio.", "Escolha outro."),
             PutError::CutShort => refused("A foto está incompleta.", "Tire ou copie a foto de novo."),
             PutError::UnknownType => refused(
-                "Este arquivo não é uma foto nem um exame de imagem.",
-                "Escolha JPEG, PNG, WebP, HEIC ou DICOM. Outros arquivos entram em “Documentos”.",
+                "Este arquivo não é uma foto nem um exame de imagem em um formato aceito.",
+                "Escolha JPEG, PNG, WebP, HEIC, TIFF, BMP ou DICOM. Converta GIF e AVIF em JPEG. Outros arquivos entram em \
+                 “Documentos”.",
             ),
             PutError::TooLarge { .. } => form::too_large(),
             PutError::Waiting { .. } => Self::new(

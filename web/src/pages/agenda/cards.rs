@@ -77,7 +77,7 @@ impl Card {
         let booking = item.appointment.unwrap_or_default();
         let (id, slot) = (id_text(&booking.id), booking.slot.clone().unwrap_or_default());
         let (state, tone) = match booking.state() {
-            Booked if booking.encaixe => ("Encaixe", "warn"),
+            Booked if booking.encaixe => (words::encaixe(item.is_imported_encaixe), "warn"),
             Booked if booking.confirmed => ("Confirmou", "confirmed"),
             Booked => ("", "booked"),
             state => words::state(state),

@@ -1,0 +1,35 @@
+//! What a patient's document says besides the fields of the registration: sex, address, and the columns that an import kept.
+
+use super::{Fact, joined, words};
+use crate::fields::visible;
+use serde_json::Value;
+
+/// The extension in which an import keeps a column, with the parts `title` and `value`.
+const COLUMN_URL: &str = "urn:plantao:column";
+
+pub(crate) fn other_data(document: &[u8]) -> Vec<Fact> {
+    let patient: Value = serde_json::from_slice(document).unwrap_or_default();
+    let sex = patient["gender"].as_str().map(|code| ("Sexo", words::code("gender", code).unwrap_or(code).to_owned()));
+    let addresses = all(&patient["address"]).filter(|one| one["use"] != "old").map(|one| ("Endereço", address(one)));
+    let columns = all(&patient["extension"]).filter(|one| one["url"] == COLUMN_URL);
+    let columns = columns.map(|column| (part(column, "title"), part(column, "value").to_owned()));
+    let facts = sex.into_iter().chain(addresses).chain(columns).filter(|(_, value)| !value.is_empty());
+    facts.map(|(label, value)| Fact { label: label.chars().filter_map(visible).collect(), value }).collect()
+}
+
+fn address(address: &Value) -> String {
+    if let Some(text) = address["text"].as_str() {
+        return text.to_owned();
+    }
+    let parts = all(&address["line"]).chain(["district", "city", "state", "postalCode"].map(|field| &address[field]));
+    joined(parts.filter_map(Value::as_str).map(str::to_owned), ", ")
+}
+
+fn part<'a>(extension: &'a Value, name: &str) -> &'a str {
+    let found = all(&extension["extension"]).find(|part| part["url"] == name);
+    found.and_then(|part| part["valueString"].as_str()).unwrap_or_default()
+}
+
+fn all(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}

@@ -1,0 +1,146 @@
+//! A report as the preview and the result show it: counts, problems by cause, and probable duplicates.
+
+use super::job::DOWNLOADED_ROWS_MAX;
+use super::words;
+use crate::imports::Job;
+use crate::visit::Visit;
+use askama::Template;
+use plantao_client::Id;
+use plantao_client::import::intake::Fault;
+use plantao_client::import::{Cause, ImportReport, Issue, IssueKind, ProbableDuplicate, Tally};
+use plantao_text::Lang;
+use plantao_text::import::{Medium, Problem};
+use std::collections::BTreeMap;
+
+/// Of each cause, and of duplicates. The file of refused rows has all lines.
+const PLACES_MAX: usize = 10;
+const DUPLICATES_MAX: usize = 100;
+
+#[derive(Template)]
+#[template(path = "import_findings.html")]
+pub(super) struct Findings<'a> {
+    pub(super) report: &'a ImportReport,
+    job_id: Id,
+    is_clinician: bool,
+}
+
+/// All that has one cause.
+struct Group {
+    count: u64,
+    what: String,
+    fix: String,
+    places: Vec<String>,
+}
+
+struct Download<'a> {
+    part: u32,
+    file: &'a str,
+    rows: String,
+}
+
+struct Duplicate {
+    place: String,
+    other: Other,
+}
+
+enum Other {
+    /// Of the network.
+    Patient(Id),
+    Line(String),
+}
+
+impl<'a> Findings<'a> {
+    pub(super) fn of(visit: &Visit, job: &Job, report: &'a ImportReport) -> Self {
+        Self { report, job_id: job.id, is_clinician: visit.is_clinician() }
+    }
+
+    fn tallies(&self) -> Vec<(&'static str, [String; 4])> {
+        let it = self.report;
+        let all = [
+            ("Unidades", it.organizations),
+            ("Profissionais", it.practitioners),
+            ("Salas", it.locations),
+            ("Pacientes", it.patients),
+            ("Agendamentos e bloqueios", it.appointments),
+            ("Registros e termos", it.records),
+            ("Fotos e exames", it.images),
+            ("Documentos", it.documents),
+        ];
+        let cells = |one: Tally| [one.new, one.updated, one.unchanged, one.read - one.accepted()].map(words::number);
+        all.into_iter().filter(|(_, tally)| tally.read > 0).map(|(label, tally)| (label, cells(tally))).collect()
+    }
+
+    /// What the counts do not show.
+    fn remarks(&self) -> Vec<String> {
+        let all = [
+            ("Pacientes que só aparecem na agenda, com cadastro novo", self.report.patients_from_agenda),
+            ("Agendamentos como encaixe (importado)", self.report.encaixes),
+            ("Fotos sem consentimento registrado, só para o tratamento", self.report.images_without_consent),
+        ];
+        let present = all.into_iter().filter(|(_, count)| *count > 0);
+        present.map(|(label, count)| format!("{label}: {}.", words::number(count))).collect()
+    }
+
+    /// The items that this person may not import.
+    fn denied(&self) -> u64 {
+        let causes = self.report.causes.iter().filter(|cause| cause.code == Some(Fault::Denied.number()));
+        causes.map(|cause| cause.count).sum()
+    }
+
+    /// The title of each list with its groups, without the empty lists.
+    fn lists(&self) -> Vec<(&'static str, Vec<Group>)> {
+        let (set_aside, refused): (Vec<&Cause>, Vec<&Cause>) =
+            self.report.causes.iter().partition(|cause| cause.what == IssueKind::SetAside);
+        let groups = |causes: Vec<&Cause>, issues| causes.into_iter().map(|cause| Group::of(cause, issues)).collect();
+        let mut lists: Vec<(_, Vec<Group>)> = vec![
+            (
+                if self.report.is_dry_run { "O que fica de fora" } else { "O que ficou de fora" },
+                groups(refused, &self.report.issues),
+            ),
+            ("Valores postos de lado, sem impedir a linha", groups(set_aside, &self.report.set_aside)),
+        ];
+        lists.retain(|(_, groups)| !groups.is_empty());
+        lists
+    }
+
+    fn downloads(&self) -> Vec<Download<'a>> {
+        let mut counts: BTreeMap<u32, usize> = BTreeMap::new();
+        for row in &self.report.refused_rows {
+            *counts.entry(row.place.part).or_default() += 1;
+        }
+        let downloads = counts.into_iter().filter_map(|(part, count)| {
+            let file = self.report.files.get(part as usize).filter(|file| file.table.is_some())?;
+            let rows = if count > DOWNLOADED_ROWS_MAX {
+                format!("as primeiras {} linhas recusadas", words::number(DOWNLOADED_ROWS_MAX as u64))
+            } else {
+                "as linhas recusadas".to_owned()
+            };
+            Some(Download { part, file: &file.file, rows })
+        });
+        downloads.collect()
+    }
+
+    fn duplicates(&self) -> Vec<Duplicate> {
+        let shown = |one: &ProbableDuplicate| Duplicate {
+            place: words::place(&one.file, one.line),
+            other: one.other.parse().map_or_else(|_| Other::Line(words::place_of_key(&one.other)), Other::Patient),
+        };
+        self.report.duplicates.iter().take(DUPLICATES_MAX).map(shown).collect()
+    }
+}
+
+impl Group {
+    fn of(cause: &Cause, issues: &[Issue]) -> Self {
+        let own = issues.iter().filter(|issue| (issue.what, issue.code) == (cause.what, cause.code));
+        let mut own: Vec<&Issue> = own.collect();
+        own.sort_by_key(|issue| (&issue.file, issue.line));
+        let by_code = Problem { code: cause.code, ..Problem::default() };
+        let problem = own.first().map_or(by_code, |issue| words::of_issue(issue));
+        let places = own.into_iter().take(PLACES_MAX).map(words::place_of_issue).collect();
+        Self { count: cause.count, what: problem.cause(Lang::PtBr), fix: problem.remedy(Medium::Page), places }
+    }
+
+    fn unlisted(&self) -> u64 {
+        self.count.saturating_sub(self.places.len() as u64)
+    }
+}

@@ -1,0 +1,204 @@
+//! The form of a preview: what it offers, and how its fields become [`Choices`].
+//!
+//! Fields are named by position (`coluna-2-5`), never by a title or a file name. The form's revision makes sure that a
+//! position still means what the person saw.
+
+use super::words;
+use crate::fields::Fields;
+use crate::imports::Choices;
+use crate::pages::words::{cpf, phones};
+use crate::problem::Problem;
+use plantao_client::import::intake::{Format, Layout, Meaning, TableKind};
+use plantao_client::import::{Decision, FileReport, HeldPatient, ImportReport, Person};
+use plantao_text::Lang;
+use plantao_text::import::{self, Medium};
+
+/// These three keep the form below the size that the page accepts, and the page small.
+const COLUMNS_MAX: usize = 400;
+const UNDECIDED_MAX: usize = 50;
+const DOUBTS_MAX: usize = 500;
+/// An archive may have thousands of photographs.
+const PARTS_MAX: usize = 100;
+/// As the node allows.
+const SOURCE_CHARS_MAX: usize = 32;
+
+/// A file or a sheet.
+pub(super) struct Part<'a> {
+    pub(super) index: usize,
+    pub(super) file: &'a FileReport,
+    /// Only of a table whose columns fit into the form.
+    pub(super) layout: Option<&'a Layout>,
+}
+
+/// An entry of a select.
+pub(super) struct Offer {
+    pub(super) value: &'static str,
+    pub(super) caption: &'static str,
+    pub(super) is_chosen: bool,
+}
+
+/// A patient of the file beside one of the network.
+pub(super) struct Doubt<'a> {
+    pub(super) held: &'a HeldPatient,
+    pub(super) decision: Option<Decision>,
+}
+
+/// The tables come first, and within each group what needs attention.
+pub(super) fn parts(report: &ImportReport) -> Vec<Part<'_>> {
+    let mut files: Vec<(usize, &FileReport)> = listed(report).collect();
+    files.sort_by_key(|(_, file)| (file.table.is_none(), !file.needs_attention));
+    let (mut parts, mut columns) = (Vec::new(), 0);
+    for (index, file) in files.into_iter().take(PARTS_MAX) {
+        let layout = file.table.as_ref().filter(|layout| columns + layout.columns.len() <= COLUMNS_MAX);
+        columns += layout.map_or(0, |layout| layout.columns.len());
+        parts.push(Part { index, file, layout });
+    }
+    parts
+}
+
+/// With their indexes. An archive that was read says nothing that its members do not.
+pub(super) fn listed(report: &ImportReport) -> impl Iterator<Item = (usize, &FileReport)> {
+    report.files.iter().enumerate().filter(|(_, file)| !(file.is_read && file.format == Format::Archive))
+}
+
+/// The decided ones come first, in the order of `choices`.
+pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<Doubt<'a>> {
+    let decided = choices.decided.iter().map(|(held, decision)| Doubt { held, decision: Some(*decision) });
+    let is_open = |held: &&HeldPatient| choices.decided.iter().all(|(other, _)| other.key != held.key);
+    let open = report.held.iter().filter(is_open).take(UNDECIDED_MAX).map(|held| Doubt { held, decision: None });
+    decided.chain(open).take(DOUBTS_MAX).collect()
+}
+
+/// `before` and `report` are those from which the form was made.
+pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportReport>) -> Result<Choices, Problem> {
+    let mut choices = Choices {
+        unit: fields.get("destino").to_owned(),
+        source: source_name(fields.get("origem"))?,
+        is_update: fields.has("corrigir"),
+        allows_encaixes: fields.has("encaixes"),
+        ..before.clone()
+    };
+    if let Some(report) = report {
+        parts(report).iter().for_each(|part| read_table(fields, part, &mut choices));
+        let decided = doubts(before, report).into_iter().enumerate().filter_map(|(at, doubt)| {
+            let decision = match fields.find(&format!("pessoa-{at}"))? {
+                "mesma" => Decision::SamePerson,
+                "outra" => Decision::OtherPerson,
+                _ => return None,
+            };
+            Some((doubt.held.clone(), decision))
+        });
+        choices.decided = decided.collect();
+    }
+    // The same line may now be compared with another patient.
+    if !choices.reads_like(before) {
+        choices.decided.clear();
+    }
+    Ok(choices)
+}
+
+/// Only what the person changed becomes a correction. So after another kind, the other columns are matched anew.
+fn read_table(fields: &Fields, part: &Part<'_>, choices: &mut Choices) {
+    let (Some(layout), name) = (part.layout, &part.file.file) else { return };
+    let sent = fields.find(&format!("tabela-{}", part.index));
+    let kind = TableKind::ALL.into_iter().find(|kind| Some(kind.name()) == sent);
+    if let Some(kind) = kind.filter(|kind| Some(*kind) != layout.kind) {
+        choices.kinds.insert(name.clone(), kind);
+        choices.meanings.retain(|(table, _), _| table != name);
+    }
+    for (at, column) in layout.columns.iter().enumerate() {
+        let Some(sent) = fields.find(&format!("coluna-{}-{at}", part.index)) else { continue };
+        let meaning = Meaning::ALL.into_iter().find(|meaning| meaning.name() == sent);
+        if meaning != column.meaning {
+            choices.meanings.insert((name.clone(), at), meaning);
+        }
+    }
+}
+
+fn source_name(typed: &str) -> Result<String, Problem> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
+    if typed.len() > SOURCE_CHARS_MAX || !typed.chars().all(is_allowed) {
+        return Err(Problem::invalid("O nome da origem aceita até 32 letras sem acento, números, hífens e pontos."));
+    }
+    Ok(typed.to_owned())
+}
+
+impl Part<'_> {
+    pub(super) fn kinds(&self) -> Vec<Offer> {
+        let chosen = self.layout.and_then(|layout| layout.kind);
+        let offer = |kind: TableKind| Offer {
+            value: kind.name(),
+            caption: words::table_kind(kind),
+            is_chosen: Some(kind) == chosen,
+        };
+        let unknown = chosen.is_none().then_some(Offer { value: "", caption: "Escolha…", is_chosen: true });
+        unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).collect()
+    }
+
+    /// Each column's title with what it can mean.
+    pub(super) fn columns(&self) -> Vec<(String, Vec<Offer>)> {
+        let Some(layout) = self.layout else { return Vec::new() };
+        let possible: &[Meaning] = layout.kind.map_or(&Meaning::ALL[..], Meaning::of);
+        let columns = layout.columns.iter().enumerate().map(|(at, column)| {
+            let offer = |meaning: Meaning| Offer {
+                value: meaning.name(),
+                caption: words::meaning(meaning),
+                is_chosen: Some(meaning) == column.meaning,
+            };
+            let kept = Offer { value: "", caption: "(só guardar)", is_chosen: column.meaning.is_none() };
+            // A select that lacked the present meaning would send another one.
+            let present = column.meaning.filter(|meaning| !possible.contains(meaning));
+            let offers = [kept].into_iter().chain(present.into_iter().chain(possible.iter().copied()).map(offer));
+            let title = if column.title.is_empty() { format!("Coluna {}", at + 1) } else { column.title.clone() };
+            (title, offers.collect())
+        });
+        columns.collect()
+    }
+
+    /// Word and tone.
+    pub(super) const fn state(&self) -> (&'static str, &'static str) {
+        match (self.file.is_read, self.file.needs_attention) {
+            (true, _) => ("Lido", "good"),
+            (false, true) => ("Não lido", "bad"),
+            (false, false) => ("Ignorado", "mute"),
+        }
+    }
+
+    /// How much it has, or why it is not read.
+    pub(super) fn about(&self) -> String {
+        let why = self.file.why.as_deref().unwrap_or_default();
+        let problem = import::Problem { code: self.file.code, why, ..Default::default() };
+        match (self.file.is_read, self.file.needs_attention) {
+            (true, _) => words::items(self.file.entries),
+            (false, true) => problem.reason(Medium::Page),
+            (false, false) => problem.what(Lang::PtBr),
+        }
+    }
+}
+
+impl Doubt<'_> {
+    pub(super) fn place(&self) -> String {
+        words::place_of_key(&self.held.key)
+    }
+
+    /// The label, and the value in the file and in the network.
+    pub(super) fn rows(&self) -> Vec<(&'static str, String, String)> {
+        let values = |who: &Person| {
+            let born = who.birth_date.rsplit('-').collect::<Vec<_>>().join("/");
+            let numbers: Vec<_> = who.phones.iter().map(|one| one.replace(|c: char| !c.is_ascii_digit(), "")).collect();
+            [who.name.clone(), born, cpf(&who.cpf), phones(&numbers)]
+        };
+        let sides = values(&self.held.in_source).into_iter().zip(values(&self.held.in_network));
+        let labels = ["Nome", "Nascimento", "CPF", "Telefones"].into_iter();
+        labels.zip(sides).map(|(label, (in_source, in_network))| (label, in_source, in_network)).collect()
+    }
+
+    pub(super) fn answers(&self) -> [Offer; 3] {
+        let offer = |value, caption, decision| Offer { value, caption, is_chosen: self.decision == decision };
+        [
+            offer("mesma", "É a mesma pessoa", Some(Decision::SamePerson)),
+            offer("outra", "É outra pessoa", Some(Decision::OtherPerson)),
+            offer("", "Decidir depois", None),
+        ]
+    }
+}

@@ -1,0 +1,107 @@
+//! *Desfazer uma importação*: what the undo would do, and afterwards what it left.
+
+use super::{TITLE, check_ready, check_role, list, words};
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use plantao_client::Id;
+use plantao_client::import::{UndoMode, undo_import};
+use plantao_proto::public::v1::{self, ItemKind, UndoStep};
+use std::time::Duration;
+
+/// A longer undo goes on by itself, and the next page says how much is left.
+const PATIENCE: Duration = Duration::from_secs(20);
+const PAGE_SIZE: u32 = 100;
+/// Several years of nightly imports.
+const PAGES_MAX: usize = 50;
+
+#[derive(Template)]
+#[template(path = "import_undo.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    import: v1::Import,
+    /// What the undo changes.
+    steps: Vec<Line>,
+    /// What it leaves.
+    left: Vec<Line>,
+}
+
+struct Line {
+    text: String,
+    /// The pages of the first things that stay.
+    links: Vec<String>,
+}
+
+pub(crate) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    check_ready(&visit).await?;
+    let id: Id = visit.call.fields.parsed("id")?;
+    let import = find(&visit, id).await?;
+    let counts = undo_import(&visit.importing_in(&visit.unit)?, id, UndoMode::Count, &|_| {}).await?;
+    let (steps, left): (Vec<_>, Vec<_>) = counts
+        .iter()
+        .filter(|count| count.count > 0)
+        .partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
+    let lines = |counts: Vec<&v1::UndoCount>| counts.into_iter().map(Line::of).collect();
+    visit.page(TITLE, &Page { visit: &visit, import, steps: lines(steps), left: lines(left) })
+}
+
+pub(crate) async fn apply(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    match visit.change_in_network(undo(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn undo(visit: &Visit) -> Result<String, Problem> {
+    let (id, imports): (Id, _) = (visit.call.fields.parsed("id")?, &visit.call.app.imports);
+    if imports.of_session(visit.token()).is_some_and(|job| job.state().stage.is_confirmed()) {
+        let what = "Você tem uma importação em andamento.";
+        return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Espere que ela termine, ou pare-a."));
+    }
+    let (turn, cluster) = (imports.try_turn()?, visit.importing_in(&visit.unit)?);
+    // Its result would go on saying that the rows are there.
+    imports.discard_result(id);
+    // A task of its own outlasts a tab that is closed.
+    let undoing = tokio::spawn(async move {
+        let _turn = turn;
+        undo_import(&cluster, id, UndoMode::Apply, &|_| {}).await
+    });
+    if let Ok(ended) = tokio::time::timeout(PATIENCE, undoing).await {
+        ended.map_err(|_| Problem::unavailable())??;
+    }
+    Ok(format!("/importar/desfazer?id={id}"))
+}
+
+async fn find(visit: &Visit, id: Id) -> Result<v1::Import, Problem> {
+    let mut token = Bytes::new();
+    for _ in 0..PAGES_MAX {
+        let page = list(visit, PAGE_SIZE, token).await?;
+        if let Some(import) = page.imports.into_iter().find(|import| import.id == id.to_wire()) {
+            return Ok(import);
+        }
+        token = page.next_page_token;
+        if token.is_empty() {
+            break;
+        }
+    }
+    Err(Problem::not_found())
+}
+
+impl Line {
+    fn of(count: &v1::UndoCount) -> Self {
+        let path = match count.kind() {
+            _ if count.step() == UndoStep::LeftDenied => None,
+            ItemKind::Patient => Some("/paciente"),
+            ItemKind::Appointment => Some("/agendamento"),
+            _ => None,
+        };
+        let links = path.iter().flat_map(|path| count.ids.iter().map(move |id| format!("{path}?id={}", id_text(id))));
+        Self { text: words::undo_count(count), links: links.collect() }
+    }
+}

@@ -1,0 +1,93 @@
+//! The words of the import's pages. Those that the tool says too come from [`plantao_text::import`].
+
+use plantao_client::import::intake::{Layout, Meaning, TableKind};
+use plantao_client::import::{Issue, RefusedRow};
+use plantao_proto::public::v1;
+use plantao_text::Lang::PtBr;
+use plantao_text::import::{self as text, Medium, Problem};
+
+pub(super) fn table_kind(kind: TableKind) -> &'static str {
+    text::table_kind(PtBr, kind.name())
+}
+
+pub(super) fn meaning(meaning: Meaning) -> &'static str {
+    text::meaning(PtBr, meaning.name())
+}
+
+pub(super) fn of_issue(issue: &Issue) -> Problem<'_> {
+    let Issue { file, line, column, code, fields, why, help, .. } = issue;
+    Problem { file, line: *line, column: column.as_deref(), code: *code, fields, other: None, why, help }
+}
+
+/// "agenda.csv, linha 7, coluna “Hora”: início"
+pub(super) fn place_of_issue(issue: &Issue) -> String {
+    // The id of an object would mean nothing to the reader.
+    let other = issue.other.as_deref().filter(|other| other.contains(':')).map(place_of_key);
+    let problem = Problem { other: other.as_deref(), ..of_issue(issue) };
+    match problem.detail(PtBr) {
+        Some(detail) => format!("{}: {detail}", problem.place(Medium::Page)),
+        None => problem.place(Medium::Page),
+    }
+}
+
+pub(super) fn place(file: &str, line: u64) -> String {
+    Problem { file, line, ..Problem::default() }.place(Medium::Page)
+}
+
+/// "pacientes.csv, linha 7" for `pacientes.csv:7`.
+pub(super) fn place_of_key(key: &str) -> String {
+    let parts = key.rsplit_once(':').and_then(|(file, line)| Some((file, line.parse().ok()?)));
+    parts.map_or_else(|| key.to_owned(), |(file, line)| place(file, line))
+}
+
+/// For the file of refused rows. A report lists only its first issues, and the other rows have no more than their code.
+pub(super) fn reason(row: &RefusedRow, layout: &Layout, issue: Option<&Issue>) -> String {
+    let column = row.column.and_then(|at| layout.columns.get(usize::from(at))).map(|column| column.title.as_str());
+    match (issue, row.code) {
+        (Some(issue), _) => of_issue(issue).reason(Medium::Page),
+        (None, Some(_)) => Problem { code: row.code, column, ..Problem::default() }.reason(Medium::Page),
+        (None, None) => text::say::unexplained(PtBr),
+    }
+}
+
+/// "Pacientes: 12 · saem, porque vieram nesta importação"
+pub(super) fn undo_count(count: &v1::UndoCount) -> String {
+    let kind = count.kind().as_str_name().trim_start_matches("ITEM_KIND_").to_lowercase();
+    let step = count.step().as_str_name().trim_start_matches("UNDO_STEP_").to_lowercase();
+    format!("{}: {} · {}", text::item_kind(PtBr, &kind), number(count.count), text::undo_step(PtBr, &step))
+}
+
+/// Word and tone.
+pub(super) const fn state(import: &v1::Import) -> (&'static str, &'static str) {
+    match import {
+        v1::Import { undone_ms: 1.., .. } => ("Desfeita", "mute"),
+        v1::Import { is_finished: false, .. } => ("Não concluída", "warn"),
+        v1::Import { problems: 1.., .. } => ("Concluída em parte", "warn"),
+        _ => ("Concluída", "good"),
+    }
+}
+
+/// "Renata Lima · origem iclinic · 120 itens novos · 1 corrigido"
+pub(super) fn about(import: &v1::Import) -> String {
+    let mut parts = vec![crate::pages::record::author(&import.author_name)];
+    parts.extend((!import.source.is_empty()).then(|| format!("origem {}", import.source)));
+    parts.push(counted(import.created, "item novo", "itens novos"));
+    parts.extend((import.changed > 0).then(|| counted(import.changed, "atualizado", "atualizados")));
+    parts.join(" · ")
+}
+
+pub(super) fn items(count: u64) -> String {
+    counted(count, "item", "itens")
+}
+
+fn counted(count: u64, one: &str, several: &str) -> String {
+    format!("{} {}", number(count), if count == 1 { one } else { several })
+}
+
+/// "12.345"
+pub(super) fn number(count: u64) -> String {
+    match count {
+        ..1_000 => count.to_string(),
+        _ => format!("{}.{:03}", number(count / 1_000), count % 1_000),
+    }
+}
