@@ -84,9 +84,9 @@ fn testing_one_crate_compiles_no_dependency_again() {
     let workspace = compiled_for(&["--workspace"]);
     assert!(workspace.len() > 100, "only {} crates", workspace.len());
     let mut found = Vec::new();
-    // These three have few dependencies, and should not wait for those of the others.
-    for name in members().keys().filter(|name| !["plantao-domain", "plantao-proto", "plantao-text"].contains(&&***name))
-    {
+    // These four have few dependencies, and should not wait for those of the others.
+    let apart = ["plantao-client-intake", "plantao-domain", "plantao-proto", "plantao-text"];
+    for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
         found.extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
     }
     assert_none("other features than in the workspace; add the crate that asks for them to tests/features", &found);

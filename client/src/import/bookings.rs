@@ -90,17 +90,22 @@ impl Run<'_> {
         self.learn_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
         let mut candidates = Vec::new();
         for (place, booking) in bookings {
-            let drafted = match booking.patient {
-                Some(_) => {
+            let drafted = match &booking.patient {
+                Some(who) if !self.is_nobody(who) => {
                     self.booking_candidate(agenda, place, booking).await.map(|candidate| candidates.push(candidate))
                 }
-                None => self.note_block(&mut agenda.blocks, place, booking).await,
+                _ => self.note_block(&mut agenda.blocks, place, booking).await,
             };
             if let Err(trouble) = drafted {
                 self.ledger.count(Kind::Booking, place, Err(trouble));
             }
         }
         Ok(candidates)
+    }
+
+    /// Databases write 0 for "no patient", but a list may also count its patients from 0.
+    fn is_nobody(&self, who: &intake::Who) -> bool {
+        who.id == "0" && who.name.is_empty() && who.cpf.is_empty() && self.roster.by_label("0").is_none()
     }
 
     async fn booking_candidate(

@@ -8,6 +8,7 @@ use super::ledger::{Change, Outcome, Trouble};
 use super::network::{CODE_EXISTS, Network, shown};
 use super::roster::Chart;
 use super::run::Run;
+use crate::error::Error;
 use crate::id::Id;
 use crate::time::TIME_MS_MAX;
 use bytes::Bytes;
@@ -15,6 +16,7 @@ use futures_util::TryStreamExt;
 use plantao_proto::public::v1;
 use std::collections::{HashMap, HashSet};
 
+const TREATMENT: i32 = v1::Purpose::Treatment as i32;
 const REASON_WITHDRAWN: &str = "Retirado ou limitado no programa de origem (importação)";
 
 /// What the files say against photographs. A dry run needs it, because the network has not heard of it.
@@ -31,6 +33,7 @@ pub(super) struct Objections {
 /// A consent as its source states it.
 pub(super) struct Stated {
     answer: Answer,
+    is_dated: bool,
     pub(super) request: v1::GrantConsentRequest,
 }
 
@@ -69,7 +72,7 @@ impl Run<'_> {
             document: consent.document,
             ..Default::default()
         };
-        Stated { answer: consent.answer, request }
+        Stated { answer: consent.answer, is_dated: from.is_some(), request }
     }
 }
 
@@ -88,13 +91,11 @@ impl Stated {
         self.answer == Answer::Given
     }
 
-    /// `is_displaced`: the network has it in another patient's chart.
     pub(super) async fn write(
         &mut self,
         network: &Network,
         query: &v1::ItemQuery,
         finding: &v1::ItemFinding,
-        is_displaced: bool,
     ) -> Outcome {
         self.request.consent_id = finding.id.clone();
         if !self.is_given() {
@@ -103,20 +104,18 @@ impl Stated {
         if !finding.exists {
             return network.unless_overtaken(self.grant(network).await, query).await;
         }
-        if !is_displaced {
-            if finding.is_same {
-                return Ok(Change::Unchanged);
-            }
-            network.check_update(finding, Vec::new())?;
-            // No import grants again what was revoked.
-            if finding.is_withdrawn {
-                return Err(Trouble::About(Fault::ConsentStaysRevoked, shown(&finding.id)));
-            }
-            // A consent is never rewritten, and a revocation closes photographs: replace it only for other terms.
-            let stored = consents_of(network, &self.request.patient_id).await?;
-            if stored.iter().any(|stored| stored.id == finding.id && self.has_terms_of(stored)) {
-                return Ok(Change::Unchanged);
-            }
+        if finding.is_same {
+            return Ok(Change::Unchanged);
+        }
+        network.check_update(finding, Vec::new())?;
+        // No import grants again what was revoked.
+        if finding.is_withdrawn {
+            return Err(Trouble::About(Fault::ConsentStaysRevoked, shown(&finding.id)));
+        }
+        // A consent is never rewritten, and a revocation closes photographs: replace it only for other terms.
+        let stored = consents_of(network, &self.request.patient_id).await?;
+        if stored.iter().any(|stored| stored.id == finding.id && self.has_terms_of(stored)) {
+            return Ok(Change::Unchanged);
         }
         self.request.consent_id = network.retract(query, finding).await?;
         self.grant(network).await.map(|_| Change::Updated)
@@ -149,33 +148,54 @@ impl Stated {
         }
         let stored = match consents_of(network, &patient_id).await {
             // A dry run has not registered the patient.
-            Err(Trouble::Call(crate::Error::NotFound(_))) => Vec::new(),
+            Err(Trouble::Call(Error::NotFound(_))) => Vec::new(),
+            // A clinician who does not treat the patient may not list them. The refusal is noted and reported all the same.
+            Err(Trouble::Call(Error::Denied(_))) => own_consent(finding).into_iter().collect(),
             stored => stored?,
         };
         let fault = if let Answer::Doubtful(fault) = self.answer { fault } else { Fault::ConsentWithdrawn };
-        match stored.iter().find(|stored| stored.id == finding.id) {
-            Some(own) if own.revoked => Ok(Change::Unchanged),
-            Some(own) if !network.options.is_update => Err(Trouble::About(Fault::ConsentStaysValid, shown(&own.id))),
-            Some(own) => {
-                let (consent_id, reason) = (own.id.clone(), REASON_WITHDRAWN.to_owned());
-                let request = v1::RevokeConsentRequest { header: None, consent_id, seen_version: own.version, reason };
-                network.write(|cluster| cluster.revoke_consent(request)).await?;
-                Ok(Change::Updated)
-            }
-            // An earlier night reported it, and the network has no consent that it could take back.
-            None if was_noted && network.options.is_update && !self.contests(&stored) => Ok(Change::Unchanged),
-            None => Err(fault.into()),
+        let is_own = |one: &v1::Consent| one.id == finding.id;
+        let contested: Vec<_> =
+            stored.iter().filter(|one| !one.revoked && (is_own(one) || self.refuses(one))).collect();
+        if contested.is_empty() {
+            // An earlier night has reported it.
+            let is_known =
+                stored.iter().any(is_own) || (was_noted && network.options.is_update && !self.may_limit(&stored));
+            return if is_known { Ok(Change::Unchanged) } else { Err(fault.into()) };
         }
+        for one in contested {
+            // Without a date, nobody knows whether the refusal or the other consent came last.
+            if !network.options.is_update || !(is_own(one) || self.is_dated) {
+                return Err(Trouble::About(Fault::ConsentStaysValid, shown(&one.id)));
+            }
+            let (consent_id, reason) = (one.id.clone(), REASON_WITHDRAWN.to_owned());
+            let request = v1::RevokeConsentRequest { header: None, consent_id, seen_version: one.version, reason };
+            network.write(|cluster| cluster.revoke_consent(request)).await?;
+        }
+        Ok(Change::Updated)
     }
 
-    /// Whether it may take back one of these. A consent that was withdrawn takes back only itself.
-    fn contests(&self, stored: &[v1::Consent]) -> bool {
-        let is_general = self.request.purposes == [v1::Purpose::Treatment as i32];
-        let shares_purpose = |one: &v1::Consent| {
-            is_general || one.purposes.iter().any(|purpose| self.request.purposes.contains(purpose))
-        };
-        self.answer != Answer::Withdrawn && stored.iter().any(|one| !one.revoked && shares_purpose(one))
+    /// Whether this refuses a purpose of an earlier consent. Treatment does not count, because it also stands for "no purpose
+    /// named": a directive against resuscitation takes no consent back.
+    fn refuses(&self, stored: &v1::Consent) -> bool {
+        let is_refused = |purpose: &i32| *purpose != TREATMENT && self.request.purposes.contains(purpose);
+        self.answer == Answer::Doubtful(Fault::ConsentRefused)
+            && stored.purposes.iter().any(is_refused)
+            && (!self.is_dated || stored.valid_from_ms <= self.request.valid_from_ms)
     }
+
+    /// Whether a person has to read it beside the valid consents. One that was withdrawn concerns only itself.
+    fn may_limit(&self, stored: &[v1::Consent]) -> bool {
+        let is_clear = self.answer == Answer::Withdrawn
+            || (self.answer == Answer::Doubtful(Fault::ConsentRefused) && !self.request.purposes.contains(&TREATMENT));
+        !is_clear && stored.iter().any(|one| !one.revoked)
+    }
+}
+
+/// As much of a stored consent as its finding tells.
+fn own_consent(finding: &v1::ItemFinding) -> Option<v1::Consent> {
+    let (id, version, revoked) = (finding.id.clone(), finding.version, finding.is_withdrawn);
+    finding.exists.then(|| v1::Consent { id, version, revoked, ..Default::default() })
 }
 
 /// Whether the network has an objection or a revoked consent of the patient.

@@ -1,7 +1,7 @@
 //! Gives each record, consent and booking of a batch its id, and asks the network what it has under that id.
 //!
-//! FHIR counts ids within each kind, and two programs may both have a record 1. An item whose id belongs to another kind or
-//! another patient gets an id that also derives from its own kind and patient, so both go in.
+//! FHIR counts ids within each kind, and two programs or tables may both have a record 1. An item whose id is another item's
+//! gets a second id that also derives from its own kind and patient, so both go in.
 
 use super::intake::{Fault, Place};
 use super::labels::short;
@@ -35,7 +35,7 @@ pub(super) struct Identified<T> {
     pub(super) place: Place,
     pub(super) query: v1::ItemQuery,
     pub(super) finding: v1::ItemFinding,
-    /// What this source had under the same id for another patient. An update takes it out of use.
+    /// The booking of another patient that this source had under the same id, in the same slot. An update cancels it.
     pub(super) displaced: Option<v1::ItemFinding>,
     pub(super) item: T,
 }
@@ -105,11 +105,16 @@ impl<T> Candidate<T> {
         Claim { place: self.place, owner, content: self.content }
     }
 
-    fn second_id(&self) -> Id {
-        id_for_label(
-            LabelKind::Record,
-            &format!("{} {:?} {} {}", self.id, self.query.kind, self.record_kind, self.patient),
-        )
+    fn second_query(&self) -> v1::ItemQuery {
+        let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.patient);
+        v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
+    }
+}
+
+impl Claim {
+    /// Within one file an id is one item's. Another file may count from 1 again.
+    fn is_other_item(&self, other: &Self) -> bool {
+        self.owner != other.owner || (self.place.part != other.place.part && self.content != other.content)
     }
 }
 
@@ -119,36 +124,42 @@ impl Run<'_> {
         let network = self.network;
         candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
         let findings = network.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?;
-        let (mut identified, mut colliding) = (Vec::new(), Vec::new());
-        for (mut one, finding) in candidates.into_iter().zip(findings) {
-            let earlier = self.claims.claimed.get(&one.id);
-            let is_other_kind = finding.exists && finding.record_kind != one.record_kind;
-            let is_other_patient = finding.exists && finding.patient_id != one.patient.to_wire();
-            let is_claimed = !finding.exists && earlier.is_some_and(|first| first.owner != one.claim().owner);
-            if !(is_other_kind || is_other_patient || is_claimed) {
-                identified.extend(self.settle(one, finding, None)?);
-                continue;
-            }
-            // The source itself says that the item was in the wrong chart.
-            let is_moved = network.options.is_update
-                && network.is_named_source(finding.is_of_source)
-                && !(is_other_kind || finding.is_changed_by_staff || earlier.is_some());
-            if is_moved && one.kind != Kind::Booking {
-                identified.extend(self.settle(one, finding.clone(), Some(finding))?);
-                continue;
-            }
-            one.query.id = one.second_id().to_wire();
-            let is_doubtful = is_other_patient && !is_other_kind && !is_moved;
-            colliding.push((one, is_moved.then_some(finding), is_doubtful));
+        let mut seconds = Vec::new();
+        for (one, first) in candidates.iter().zip(&findings) {
+            seconds.push((first.exists && !first.is_same).then(|| one.second_query()));
         }
-        let findings = network.compare(colliding.iter().map(|(one, ..)| one.query.clone()).collect()).await?;
-        for ((one, displaced, is_doubtful), finding) in colliding.into_iter().zip(findings) {
-            if is_doubtful && !finding.exists {
+        let mut of_seconds = network.compare(seconds.iter().flatten().cloned().collect()).await?.into_iter();
+        let mut identified = Vec::new();
+        for ((mut one, first), asked) in candidates.into_iter().zip(findings).zip(seconds) {
+            let second = asked.and_then(|_| of_seconds.next());
+            let is_other_kind = first.exists && first.record_kind != one.record_kind;
+            let is_other_patient = first.exists && first.patient_id != one.patient.to_wire();
+            let is_claimed =
+                self.claims.claimed.get(&one.id).is_some_and(|earlier| earlier.is_other_item(&one.claim()));
+            // The table that has the first id may be missing tonight.
+            let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
+            if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {
+                identified.extend(self.settle(one, first, None)?);
+                continue;
+            }
+            one.query = one.second_query();
+            let second = match second {
+                Some(second) => second,
+                None => network.compare(vec![one.query.clone()]).await?.swap_remove(0),
+            };
+            // Only the very same slot shows that the source gave a booking to another patient. A record never leaves a chart
+            // for its id alone: two tables of one source may both count from 1.
+            let is_displaced = is_other_patient
+                && first.slot.is_some()
+                && first.slot == one.query.booking.as_ref().and_then(|booking| booking.slot.clone())
+                && network.options.is_update
+                && first.is_of_source
+                && !(is_claimed || first.is_changed_by_staff);
+            if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
                 self.ledger.set_aside(one.place, Fault::IdTaken);
             }
-            identified.extend(self.settle(one, finding, displaced)?);
+            identified.extend(self.settle(one, second, is_displaced.then_some(first))?);
         }
-        identified.sort_by_key(|one| one.place);
         Ok(identified)
     }
 

@@ -196,6 +196,14 @@ impl<'a> Ledger<'a> {
     }
 
     pub(super) fn duplicate(&mut self, place: Place, other: String) {
+        if self
+            .report
+            .duplicates
+            .iter()
+            .any(|known| (known.file.as_str(), known.line) == (self.file(place), place.line.into()))
+        {
+            return;
+        }
         self.report.duplicate_count += 1;
         if self.report.duplicates.len() < ISSUES_MAX {
             let (file, line) = (self.file(place).to_owned(), place.line.into());
@@ -211,6 +219,10 @@ impl<'a> Ledger<'a> {
     }
 
     pub(super) fn close(mut self) -> ImportReport {
+        // The import that registered them has named them.
+        if self.report.patients.new == 0 {
+            (self.report.duplicates, self.report.duplicate_count) = (Vec::new(), 0);
+        }
         self.report.causes.sort_by_key(|cause| (std::cmp::Reverse(cause.count), cause.what, cause.code));
         self.report.elapsed_ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.report
@@ -223,6 +235,11 @@ impl<'a> Ledger<'a> {
     /// `FILE:LINE`.
     pub(super) fn name(&self, place: Place) -> String {
         format!("{}:{}", self.file(place), place.line)
+    }
+
+    /// Whether the file may have been cut short in this row.
+    pub(super) fn is_open_line(&self, place: Place) -> bool {
+        self.outline(place).and_then(|outline| outline.table.as_ref()?.open_line) == Some(place.line)
     }
 
     fn outline(&self, place: Place) -> Option<&Outline> {

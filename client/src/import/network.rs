@@ -272,6 +272,14 @@ impl Network {
 /// Staff read this in the history of an item.
 pub(super) const REASON_CORRECTED: &str = "Corrigido no programa de origem (importação)";
 
+/// For the last row of a file without a line end: refuses a document that is the stored one with a piece missing. An export that
+/// broke off must not turn "100 mg. Não usar AAS." into "100".
+pub(super) fn check_whole(ours: &[u8], stored: &[u8]) -> Result<(), Fault> {
+    let front = ours.iter().zip(stored).take_while(|(ours, stored)| ours == stored).count();
+    let is_cut = ours.len() < stored.len() && stored.ends_with(&ours[front..]);
+    if is_cut { Err(Fault::Truncated) } else { Ok(()) }
+}
+
 /// An id of the wire as a UUID.
 pub(super) fn shown(id: &[u8]) -> String {
     Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()

@@ -11,12 +11,13 @@
 //! The *second id* derives from the first and from who the patient is, so a decision holds for later imports too. For "the same
 //! person" the second registration is merged into the network's, which overwrites nothing and can be undone.
 
+use super::directory::REMEMBERED_MAX;
 use super::identity::{self, Agreement};
 use super::intake::values::key;
 use super::intake::{Fault, Item, Mention, Patient, Phase, Place};
 use super::labels::{derived, is_uuid, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
-use super::network::{CODE_EXISTS, Network, concurrently, id_from};
+use super::network::{CODE_EXISTS, Network, check_whole, concurrently, id_from, shown};
 use super::roster::Chart;
 use super::run::{Batches, Halt, Run};
 use super::{CONCURRENCY, Decision, HeldPatient, ISSUES_MAX, Issue};
@@ -28,14 +29,24 @@ use std::collections::BTreeSet;
 
 /// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
 const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
+/// With so many patients, their first reading takes long enough to need a progress of its own.
+const SURVEY_SHOWN_MIN: u64 = 50_000;
 
 impl Run<'_> {
     /// Fills the roster.
     pub(super) async fn survey_patients(&mut self) -> Result<(), Halt> {
-        self.roster.reserve(usize::try_from(self.export.count(Phase::Patients)).unwrap_or(0));
+        let count = self.export.count(Phase::Patients);
+        self.roster.reserve(usize::try_from(count).unwrap_or(0));
+        let is_long = count >= SURVEY_SHOWN_MIN;
+        if is_long {
+            self.ledger.begin(Phase::Patients);
+        }
         let mut undecided: BTreeSet<&str> = self.network.options.decisions.keys().map(String::as_str).collect();
         let mut batches = Batches::read(&self.export, Phase::Patients);
         while let Some(entries) = batches.next().await? {
+            if is_long {
+                self.ledger.advance(entries.len());
+            }
             for entry in entries {
                 let Ok(Item::Patient(patient)) = entry.item else { continue };
                 let is_replaced = self.merges.read(entry.place, &patient);
@@ -49,7 +60,7 @@ impl Run<'_> {
                     }
                 }
                 if let Some(Mention::Id(unit)) = patient.unit
-                    && self.directory.of_patients.len() < super::directory::REMEMBERED_MAX
+                    && self.directory.of_patients.len() < REMEMBERED_MAX
                 {
                     self.directory.of_patients.insert(unit);
                 }
@@ -113,6 +124,7 @@ impl Run<'_> {
         let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name };
         let mut arrival = Arrival::new(place, self.labels.named(&label), unit, who);
         (arrival.label, arrival.key, arrival.decision, arrival.has_id) = (label, key, decision, !id.is_empty());
+        arrival.may_be_cut = self.ledger.is_open_line(place);
         if is_shared {
             arrival.set_cpf_aside();
         }
@@ -135,25 +147,24 @@ impl Run<'_> {
         }
         if matches!(outcome, Ok(Change::New)) {
             self.merges.note_new(&label);
-            if self.network.options.is_dry_run
-                && self.expected.is_none()
-                && self.ledger.report.patients.new < ISSUES_MAX as u64
-            {
-                self.look_for_duplicate(place, who).await;
+            let is_asked = self.network.options.is_dry_run || self.network.options.is_update;
+            if is_asked && self.expected.is_none() && self.ledger.report.patients.new < ISSUES_MAX as u64 {
+                self.look_for_duplicate(place, who, chart).await;
             }
         }
         self.ledger.count(Kind::Patient, place, outcome);
     }
 
-    /// The search reads every name of the network, which is why only a dry run makes it. Its failure stops nothing.
-    async fn look_for_duplicate(&mut self, place: Place, who: v1::Demographics) {
+    /// The search reads every name of the network, so a plain import, which follows a dry run, does not repeat it.
+    /// Its failure stops nothing.
+    async fn look_for_duplicate(&mut self, place: Place, who: v1::Demographics, own: Option<Id>) {
         let like = v1::Demographics { document: bytes::Bytes::new(), ..who };
         let by = Some(v1::find_patients_request::By::Like(like));
         let request = v1::FindPatientsRequest { read: Some(self.network.read), by };
         if let Ok(found) = self.network.ask(self.network.cluster.find_patients(request)).await
-            && let Some(other) = found.patients.first()
+            && let Some(other) = found.patients.iter().find(|other| Id::from_wire(&other.id).ok() != own)
         {
-            self.ledger.duplicate(place, super::network::shown(&other.id));
+            self.ledger.duplicate(place, shown(&other.id));
         }
     }
 }
@@ -172,6 +183,7 @@ pub(super) struct Arrival {
     unit: Id,
     who: v1::Demographics,
     is_cpf_set_aside: bool,
+    may_be_cut: bool,
     /// The registration that their data goes to, once that is certain.
     pub(super) chart: Option<Id>,
 }
@@ -189,6 +201,7 @@ impl Arrival {
             unit,
             who,
             is_cpf_set_aside: false,
+            may_be_cut: false,
             chart: None,
         }
     }
@@ -368,6 +381,9 @@ impl Arrival {
             return Ok(Change::Unchanged);
         }
         network.check_update(finding, fields)?;
+        if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.may_be_cut) {
+            check_whole(&self.who.document, &theirs.document)?;
+        }
         if !finding.cpf_holder_id.is_empty() {
             self.set_cpf_aside();
         }

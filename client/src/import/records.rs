@@ -6,7 +6,7 @@ use super::identify::{Candidate, Identified};
 use super::intake::{Fault, Item, Phase, Place, Who};
 use super::labels::{derived, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
-use super::network::{CODE_EXISTS, Network, REASON_CORRECTED, concurrently, id_from, shown};
+use super::network::{CODE_EXISTS, Network, REASON_CORRECTED, check_whole, concurrently, id_from, shown};
 use super::roster::Chart;
 use super::run::{Halt, Run};
 use super::verify::Expected;
@@ -20,7 +20,7 @@ use plantao_proto::public::v1;
 const REASON_ERROR: &str = "Marcado como erro no programa de origem (importação)";
 
 enum Entry {
-    Record { request: v1::AddRecordRequest, is_entered_in_error: bool },
+    Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool },
     Consent(consents::Stated),
 }
 
@@ -92,7 +92,8 @@ impl Run<'_> {
                     document: record.document,
                     ..Default::default()
                 };
-                let entry = Entry::Record { request, is_entered_in_error: record.is_entered_in_error };
+                let (is_entered_in_error, may_be_cut) = (record.is_entered_in_error, self.ledger.is_open_line(place));
+                let entry = Entry::Record { request, is_entered_in_error, may_be_cut };
                 (Kind::Record, v1::ItemKind::Record, id, record.kind, entry)
             }
             Item::Consent(consent) => {
@@ -130,7 +131,7 @@ impl Run<'_> {
 
 fn expectation(one: &Identified<Entry>) -> Option<Expected> {
     let (kind, document) = match &one.item {
-        Entry::Record { request, is_entered_in_error: false } => (Kind::Record, &request.document),
+        Entry::Record { request, is_entered_in_error: false, .. } => (Kind::Record, &request.document),
         Entry::Consent(stated) if stated.is_given() => (Kind::Consent, &stated.request.document),
         _ => return None,
     };
@@ -139,19 +140,15 @@ fn expectation(one: &Identified<Entry>) -> Option<Expected> {
 
 /// The last part is the id in the source, the patient and the id in the network of a consent that was replaced.
 async fn write(network: &Network, one: Identified<Entry>) -> (Kind, Place, Outcome, Option<[Id; 3]>) {
-    let Identified { place, query, finding, displaced, item } = one;
+    let Identified { place, query, finding, item, .. } = one;
     match item {
-        Entry::Record { request, is_entered_in_error } => {
-            let record = Record { network, query: &query, finding: &finding, request };
-            let outcome = match (is_entered_in_error, displaced) {
-                (true, _) => record.withdraw().await,
-                (false, Some(_)) => record.replace().await,
-                (false, None) => record.store().await,
-            };
+        Entry::Record { request, is_entered_in_error, may_be_cut } => {
+            let record = Record { network, query: &query, finding: &finding, request, may_be_cut };
+            let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
             (Kind::Record, place, network.unless_overtaken(outcome, &query).await, None)
         }
         Entry::Consent(mut stated) => {
-            let outcome = Box::pin(stated.write(network, &query, &finding, displaced.is_some())).await;
+            let outcome = Box::pin(stated.write(network, &query, &finding)).await;
             let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
             (Kind::Consent, place, outcome, moved)
@@ -164,6 +161,7 @@ struct Record<'a> {
     query: &'a v1::ItemQuery,
     finding: &'a v1::ItemFinding,
     request: v1::AddRecordRequest,
+    may_be_cut: bool,
 }
 
 impl Record<'_> {
@@ -178,9 +176,18 @@ impl Record<'_> {
             return Ok(Change::Unchanged);
         }
         self.network.check_update(finding, Vec::new())?;
+        if self.may_be_cut {
+            let read =
+                v1::GetRecordRequest { read: Some(self.network.read), record_id: finding.id.clone(), version: 0 };
+            check_whole(
+                &self.request.document,
+                &self.network.ask(self.network.cluster.get_record(read)).await?.document,
+            )?;
+        }
         // A record keeps its date for ever, so another date makes another record.
         if finding.authored_ms != self.request.authored_ms {
-            return self.replace().await;
+            self.add(self.network.retract(self.query, finding).await?).await?;
+            return Ok(Change::Updated);
         }
         let seen_version = finding.version + u32::from(is_revived);
         if is_revived {
@@ -206,11 +213,6 @@ impl Record<'_> {
             return same;
         }
         outcome
-    }
-
-    async fn replace(self) -> Outcome {
-        self.add(self.network.retract(self.query, self.finding).await?).await?;
-        Ok(Change::Updated)
     }
 
     async fn withdraw(self) -> Outcome {

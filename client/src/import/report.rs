@@ -277,7 +277,7 @@ pub struct ImportReport {
     pub set_aside_count: u64,
     /// All issues and set-aside values, the most frequent first.
     pub causes: Vec<Cause>,
-    /// The first [`ISSUES_MAX`]. Only a dry run also asks the network, for its first [`ISSUES_MAX`] new patients.
+    /// The first [`ISSUES_MAX`]. A dry run and an update also ask the network, for their first [`ISSUES_MAX`] new patients.
     pub duplicates: Vec<ProbableDuplicate>,
     /// All of them.
     pub duplicate_count: u64,

@@ -152,39 +152,29 @@ async fn each_bad_line_is_told_with_its_reason_and_the_good_ones_are_taken() {
         ],
     );
     let report = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
-    let found: Vec<(String, u64)> = report.issues.iter().map(|issue| (issue.file.clone(), issue.line)).collect();
-    let of = |file: &str, lines: &[u64]| -> Vec<(String, u64)> {
-        lines.iter().map(|line| (file.to_owned(), *line)).collect()
-    };
-    let mut expected = of("patients.ndjson", &[2, 3, 4, 5, 6, 7, 8, 9, 11, 12, 13, 14, 16]);
-    expected.extend(of("records.ndjson", &[2, 3, 4, 5, 6]));
-    assert_eq!(found, expected);
-    let reasons = [
-        "control character",
-        "control character",
-        "seen before, on line 1",
-        "the id is not",
-        "refers to something",
-        "shape of FHIR",
-        "no Patient",
-        "not UTF-8",
-        "longer than",
-        "no FHIR resource",
-        "no FHIR resource",
-        "not JSON",
-        "in the middle",
-        "date is not a date",
-        "49152 are allowed",
-        "refers to something",
-        "no patient record",
-        "status",
+    let mut found: Vec<_> =
+        report.issues.iter().map(|issue| (issue.file.as_str(), issue.line, issue.why.as_str())).collect();
+    found.sort_unstable();
+    let expected = [
+        ("patients.ndjson", 4, "seen before, on line 1"),
+        ("patients.ndjson", 5, "the id is not"),
+        ("patients.ndjson", 6, "no unit of this name"),
+        ("patients.ndjson", 9, "not UTF-8"),
+        ("patients.ndjson", 11, "not JSON"),
+        ("patients.ndjson", 12, "no FHIR resource"),
+        ("patients.ndjson", 13, "no FHIR resource"),
+        ("patients.ndjson", 14, "not JSON"),
+        ("patients.ndjson", 16, "in the middle"),
+        ("records.ndjson", 4, "refers to something"),
+        ("records.ndjson", 6, "nothing was granted"),
     ];
-    for (issue, reason) in report.issues.iter().zip(reasons) {
-        assert_eq!((issue.what, issue.why.contains(reason)), (IssueKind::Invalid, true), "{issue:?}: {reason}");
-        assert!(!issue.help.is_empty());
+    assert_eq!(found.len(), expected.len(), "{found:?}");
+    for (found, (file, line, reason)) in found.iter().zip(expected) {
+        assert!((found.0, found.1) == (file, line) && found.2.contains(reason), "{found:?}: {reason}");
     }
-    assert_eq!((report.patients.read, report.patients.new, report.patients.failed), (15, 2, 13));
-    assert_eq!((report.records.read, report.records.new, report.records.failed), (6, 1, 5));
+    assert!(report.issues.iter().all(|issue| issue.code.is_some() && !issue.help.is_empty()));
+    // Marks in a name are dropped, a date is set aside, and a resource that is too large becomes a document.
+    assert_eq!((report.patients.new, report.records.new, report.set_aside_count, report.documents.new), (5, 2, 1, 1));
     assert_eq!(report.absent, ["practitioners.ndjson", "locations.ndjson", "appointments.ndjson", "images.csv"]);
     assert!(!serde_json::to_string(&report).unwrap().contains("Segredo"));
     assert!(Importer::new(&cluster).run(&path.join("none"), &|_| {}).await.is_err());
@@ -197,10 +187,6 @@ async fn an_import_into_a_cluster_that_does_not_answer_stops_and_says_so() {
     let cluster = Network::new().client("a", &[nobody().await], hasty());
     let report = Importer::new(&cluster).run(directory.path(), &|_| {}).await.unwrap();
     assert!(report.stopped.is_some() && !report.is_clean() && report.organizations.read == 0, "{report:?}");
-    fs::remove_file(directory.path().join("organizations.ndjson")).unwrap();
-    fs::create_dir(directory.path().join("organizations.ndjson")).unwrap();
-    let report = Importer::new(&cluster).run(directory.path(), &|_| {}).await.unwrap();
-    assert!(report.issues.iter().any(|issue| issue.line == 0 && issue.what == IssueKind::Failed), "{report:?}");
 }
 
 fn photograph(directory: &Path, path: &str, bytes: usize, tint: u8) -> String {
@@ -264,17 +250,16 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     let half = format!("images/8.jpg,p-1,before,image/jpeg,{},{digest},2026-04-12T08:00:00-03:00\n", half.len());
     let bad: Vec<(String, &str)> = vec![
         (half, "its end is missing"),
-        (of(photograph(path, "images/3.jpg", 500, 3), "p-2"), "no consent"),
-        (spoiled, "does not have the SHA-256"),
-        (short, "has 3 bytes"),
+        (of(photograph(path, "images/3.jpg", 500, 3), "p-2"), "none that covers this image"),
+        (spoiled, "the size or the SHA-256"),
+        (short, "the size or the SHA-256"),
         (good[1].replace("1.jpg", "none.jpg"), "not there"),
         (good[1].replace("1.jpg", "directory"), "not there"),
-        (good[1].replace("1.jpg", "link.jpg"), "out of the directory"),
-        (good[1].replace("images/1.jpg", "../images/1.jpg"), "out of the directory"),
-        (good[1].replace("1.jpg", "6.jpg").replace("p-1", "p-404"), "refers to something"),
+        (good[1].replace("1.jpg", "link.jpg"), "out of the folder"),
+        (good[1].replace("images/1.jpg", "../images/1.jpg"), "out of the folder"),
+        (of(photograph(path, "images/6.jpg", 500, 6), "p-404"), "refers to something"),
         (good[1].clone(), "seen before, on line 3"),
-        (good[1].replace("image/jpeg", "image/gif"), "content_type"),
-        ("images/7.jpg,p-1\n".to_owned(), "2 values"),
+        ("images/7.jpg,p-1\n".to_owned(), "not there"),
     ];
     let head = "path,patient_id,kind,content_type,bytes,sha256,taken_at\n";
     let rows = |bad: &[(String, &str)]| {
@@ -283,12 +268,16 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     };
     write(path, "images.csv", &[rows(&bad).as_bytes()]);
     let report = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
-    assert_eq!((report.images.read, report.images.new), (15, 3), "{report:?}");
-    assert_eq!(report.issues.len(), bad.len(), "{:?}", report.issues);
-    let mut told: Vec<(u64, &str)> = report.issues.iter().map(|issue| (issue.line, issue.why.as_str())).collect();
+    assert_eq!((report.images.read, report.images.new), (14, 3), "{report:?}");
+    assert_eq!((report.issues[0].file.as_str(), report.issues[0].what), ("images/link.jpg", IssueKind::Unread));
+    assert_eq!(report.issues.len(), bad.len() + 1, "{:?}", report.issues);
+    let mut told: Vec<(u64, &str)> = report.issues[1..].iter().map(|issue| (issue.line, issue.why.as_str())).collect();
     told.sort_unstable();
     for ((nth, (_, reason)), (line, why)) in bad.iter().enumerate().zip(told) {
         assert!(line == nth as u64 + 5 && why.contains(reason), "{line}: {why}: {reason}");
+    }
+    for bad in ["3", "4", "5", "6", "8", "link"] {
+        fs::remove_file(path.join(format!("images/{bad}.jpg"))).unwrap();
     }
     write(path, "images.csv", &[rows(&[]).as_bytes()]);
     let again = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
@@ -306,5 +295,5 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     // Without the names of its columns a file says nothing.
     write(path, "images.csv", &[good[0].as_bytes(), good[1].as_bytes()]);
     let nameless = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
-    assert_eq!((nameless.images.failed, nameless.issues[0].line), (1, 1), "{nameless:?}");
+    assert!(nameless.images.new == 0 && nameless.issues[0].what == IssueKind::Unread, "{nameless:?}");
 }

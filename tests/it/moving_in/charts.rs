@@ -1,0 +1,104 @@
+//! Whose chart it is, when sources disagree.
+
+use super::*;
+use plantao_client::import::Decision;
+use plantao_client::synthetic::cpf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("duvida"));
+    let export = |first: &str, second: &str| {
+        Folder::with(&[("p.csv", &format!("Código;Nome;Data de Nascimento;Alergias\n1;{first}\n2;{second}\n"))])
+    };
+    export("Jandira Oiticica;01/01/1950;iodo", "Leôncio Paranhos;02/02/1952;sulfa").import(&software, &options).await;
+    let later = export("Nair Oiticica;01/01/1950;camarão", "Otávia Rebouças;03/03/1993;látex");
+    let report = later.import(&software, &options).await;
+    assert_eq!((report.changes(), codes(&report)), (0, vec![9071, 9071, 9072, 9072]));
+    assert_eq!((report.held[0].key.as_str(), report.held[0].in_network.name.as_str()), ("p.csv:2", "Jandira Oiticica"));
+
+    let decisions = [("p.csv:2".to_owned(), Decision::SamePerson), ("2".to_owned(), Decision::OtherPerson)].into();
+    assert!(later.import(&software, &ImportOptions { decisions, ..options.clone() }).await.is_clean());
+    assert!(later.import(&software, &options).await.nothing_changed(), "the decisions last");
+    for (name, records) in [("Jandira", 2), ("Leôncio", 1), ("Otávia", 1)] {
+        assert_eq!(chart(&software, patient(&software, name).await.0).await.len(), records, "{name}");
+    }
+    let decisions = [("p.csv:9".to_owned(), Decision::SamePerson)].into();
+    assert_eq!(codes(&later.import(&software, &ImportOptions { decisions, ..options }).await), [9281]);
+}
+
+/// SplitMix64.
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, bound: u64) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed ^ (mixed >> 31)) % bound
+    }
+}
+
+const PEOPLE: u64 = 8;
+
+/// Eight people with three names between them, as one source knows some of them: under ids from 1, with or without CPF and
+/// birth date. The last person is a child who is registered with the first one's CPF. A note and a column say who it really is.
+fn source(seed: u64, nth: u64, dice: &mut Dice) -> Folder {
+    let (mut patients, mut notes) = (String::from("Código;Nome;CPF;Data de Nascimento;Marca\n"), String::new());
+    let (first, reference) = (dice.below(PEOPLE), dice.below(4));
+    let has_ids = reference == 0 || dice.below(2) == 0;
+    for id in 1..=5 {
+        let person = (first + id * 3) % PEOPLE;
+        let name = format!("{} Sorteio {}", ["Maria", "José", "Ana"][(person % 3) as usize], letters(seed));
+        let own_cpf = cpf(u32::try_from(710_000_000 + seed * 10 + person % (PEOPLE - 1)).unwrap());
+        let cpf = if dice.below(2) == 0 { own_cpf } else { String::new() };
+        let born = if dice.below(3) == 0 {
+            String::new()
+        } else {
+            format!("{:02}/{:02}/{}", 13 + person, 1 + person, 1950 + person)
+        };
+        let id = if has_ids { id.to_string() } else { String::new() };
+        writeln!(patients, "{id};{name};{cpf};{born};pessoa-{person}").unwrap();
+        let who = [format!("{id};;;"), format!(";{name};;"), format!(";{name};;{born}"), format!(";{name};{cpf};")];
+        writeln!(notes, "{};{};20/02/2024;pessoa-{person} origem-{nth}", id, who[reference as usize]).unwrap();
+    }
+    let notes = format!("Código;Código do paciente;Paciente;CPF;Data de Nascimento;Data;Evolução\n{notes}");
+    Folder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", &notes)])
+}
+
+/// A word that only this seed's people have in their names.
+fn letters(seed: u64) -> String {
+    format!("{seed:04}").bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
+}
+
+fn person_in(document: &str) -> &str {
+    &document[document.find("pessoa-").unwrap()..][..8]
+}
+
+pub(super) async fn no_pair_of_sources_puts_a_record_into_another_persons_chart(world: &World) {
+    let software = world.through("centro");
+    let (mut stored, mut held) = (0, 0);
+    for seed in 0..if is_full_size() { 1_000 } else { 40 } {
+        let mut dice = Dice(seed);
+        let sources = [source(seed, 0, &mut dice), source(seed, 1, &mut dice)];
+        // Both under one name, as two sources without any name would be: their ids collide.
+        for folder in &sources {
+            held += folder.run(&software, &of_source(&format!("sorteio-{seed}"))).await.records.held_back;
+        }
+        let mut charts: BTreeMap<Id, BTreeSet<String>> = BTreeMap::new();
+        for patient in named(&software, &format!("Sorteio {}", letters(seed))).await {
+            let id = Id::from_wire(&patient.id).unwrap();
+            let mut documents = chart(&software, id).await;
+            stored += documents.len();
+            documents.push(String::from_utf8(patient.demographics.unwrap().document.to_vec()).unwrap());
+            charts.insert(id, documents.iter().map(|document| person_in(document).to_owned()).collect());
+        }
+        let files = sources.each_ref().map(|folder| {
+            ["pacientes.csv", "evolucoes.csv"]
+                .map(|name| fs::read_to_string(folder.0.path().join(name)).unwrap())
+                .concat()
+        });
+        assert!(charts.values().all(|people| people.len() == 1), "seed {seed}: {charts:?}\n{}", files.join("\n"));
+    }
+    assert!(stored > 100 && held > 20, "the sources test too little: {stored} records stored, {held} held back");
+}

@@ -1,0 +1,145 @@
+//! A clinic moves in with what it has, and goes on exporting every night. The readers have tests of their own in
+//! `client/intake`; these follow files into real nodes.
+//!
+//! `.ci/run moving-in` sets `PLANTAO_FULL_SIZE`, which adds a million rows and more random sources.
+
+mod charts;
+mod first_day;
+mod nightly;
+mod pressure;
+
+use crate::world::{DAY, World};
+use futures_util::TryStreamExt;
+use plantao_client::import::{ImportOptions, ImportReport, Importer, Tally};
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self, find_patients_request::By};
+use std::fs;
+use tempfile::TempDir;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_clinic_moves_in() {
+    let world = World::start(&[]).await;
+    first_day::a_front_desks_spreadsheets_go_in_as_the_dry_run_said(&world).await;
+    first_day::only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(&world).await;
+    first_day::times_are_those_of_the_units_clock(&world).await;
+    first_day::old_photographs_go_in_unless_the_patient_ever_objected(&world).await;
+    nightly::an_update_follows_the_source_and_spares_the_staffs_work(&world).await;
+    nightly::a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(&world).await;
+    nightly::the_wrong_file_is_undone_and_the_right_one_starts_afresh(&world).await;
+    nightly::two_tables_that_count_from_1_never_displace_each_other(&world).await;
+    nightly::an_export_that_broke_off_shortens_nothing(&world).await;
+    charts::a_held_patient_is_decided_once_and_for_all(&world).await;
+    charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
+    pressure::two_imports_at_once_store_everything_once(&world).await;
+    pressure::a_folder_that_changes_stops_its_import(&world).await;
+    pressure::a_million_rows_need_at_most_300_mib(&world).await;
+    world.network.digests_agree().await;
+}
+
+fn is_full_size() -> bool {
+    std::env::var_os("PLANTAO_FULL_SIZE").is_some()
+}
+
+/// An export that a test writes and rewrites.
+struct Folder(TempDir);
+
+impl Folder {
+    fn with(files: &[(&str, &str)]) -> Self {
+        let folder = Self(tempfile::tempdir().unwrap());
+        files.iter().for_each(|(name, text)| folder.write(name, text));
+        folder
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        let path = self.0.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, content).unwrap();
+    }
+
+    fn replace(&self, name: &str, from: &str, to: &str) {
+        let text = fs::read_to_string(self.0.path().join(name)).unwrap();
+        assert!(text.contains(from), "{from}");
+        self.write(name, text.replace(from, to));
+    }
+
+    async fn run(&self, cluster: &Cluster, options: &ImportOptions) -> ImportReport {
+        Importer::new(cluster).with(options.clone()).run(self.0.path(), &|_| {}).await.unwrap()
+    }
+
+    /// Every import of these tests is foretold by a dry run.
+    async fn import(&self, cluster: &Cluster, options: &ImportOptions) -> ImportReport {
+        let foretold = self.run(cluster, &ImportOptions { is_dry_run: true, ..options.clone() }).await;
+        let report = self.run(cluster, options).await;
+        assert_eq!(
+            (tallies(&foretold), &foretold.causes),
+            (tallies(&report), &report.causes),
+            "{foretold:#?}\n{report:#?}"
+        );
+        assert_eq!((&report.stopped, foretold.id), (&None, None));
+        report
+    }
+}
+
+fn tallies(report: &ImportReport) -> [Tally; 7] {
+    [
+        report.practitioners,
+        report.locations,
+        report.patients,
+        report.records,
+        report.appointments,
+        report.images,
+        report.documents,
+    ]
+}
+
+fn of_source(name: &str) -> ImportOptions {
+    ImportOptions { source: Some(name.to_owned()), unit: Some("centro".to_owned()), ..ImportOptions::default() }
+}
+
+/// The numbers of the issues, sorted.
+fn codes(report: &ImportReport) -> Vec<u32> {
+    let mut codes: Vec<u32> = report.issues.iter().map(|issue| issue.code.unwrap()).collect();
+    codes.sort_unstable();
+    codes
+}
+
+async fn log_index(cluster: &Cluster) -> u64 {
+    cluster.list_units(v1::ListUnitsRequest::default()).await.unwrap().as_of.unwrap().index
+}
+
+async fn named(cluster: &Cluster, name: &str) -> Vec<v1::Patient> {
+    let request = v1::FindPatientsRequest { read: None, by: Some(By::Name(name.to_owned())) };
+    cluster.find_patients(request).await.unwrap().patients
+}
+
+/// The one patient with this name.
+async fn patient(cluster: &Cluster, name: &str) -> (Id, v1::Demographics) {
+    let [patient] = named(cluster, name).await.try_into().unwrap();
+    (Id::from_wire(&patient.id).unwrap(), patient.demographics.unwrap())
+}
+
+/// The documents of a chart.
+async fn chart(cluster: &Cluster, patient: Id) -> Vec<String> {
+    let request = v1::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
+    let mut documents = Vec::new();
+    for head in cluster.records(request).try_collect::<Vec<_>>().await.unwrap() {
+        let request = v1::GetRecordRequest { read: None, record_id: head.id, version: 0 };
+        documents.push(String::from_utf8(cluster.get_record(request).await.unwrap().document.to_vec()).unwrap());
+    }
+    documents
+}
+
+/// By start.
+async fn bookings(cluster: &Cluster, patient: Id) -> Vec<v1::Appointment> {
+    let of = Some(v1::list_appointments_request::Of::PatientId(patient.to_wire()));
+    let request = v1::ListAppointmentsRequest { of, from_ms: 0, to_ms: 200 * 365 * DAY, ..Default::default() };
+    cluster.list_appointments(request).await.unwrap().appointments
+}
+
+fn start(booking: &v1::Appointment) -> i64 {
+    booking.slot.as_ref().unwrap().start_ms
+}
+
+fn at(time: &str) -> i64 {
+    plantao_client::time::parse_rfc3339(time).unwrap()
+}

@@ -1,0 +1,209 @@
+//! The same source again and again, and the way back.
+
+use super::*;
+use plantao_client::import::{UndoMode, undo_import};
+use plantao_client::synthetic::cpf;
+use v1::AppointmentState::{Arrived, Booked, Cancelled};
+
+async fn undo(cluster: &Cluster, report: &ImportReport) {
+    let foretold = undo_import(cluster, report.id.unwrap(), UndoMode::Count, &|_| {}).await.unwrap();
+    assert_eq!(undo_import(cluster, report.id.unwrap(), UndoMode::Apply, &|_| {}).await.unwrap(), foretold);
+}
+
+/// The fewest log entries that one of three imports adds. Nodes write entries of their own now and then.
+async fn entries_written(folder: &Folder, cluster: &Cluster, options: &ImportOptions) -> u64 {
+    let mut fewest = u64::MAX;
+    for _ in 0..3 {
+        let before = log_index(cluster).await;
+        assert!(folder.run(cluster, options).await.nothing_changed());
+        fewest = fewest.min(log_index(cluster).await - before);
+    }
+    fewest
+}
+
+pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(world: &World) {
+    let (software, plain) = (world.through("centro"), of_source("noite"));
+    let update = ImportOptions { is_update: true, ..plain.clone() };
+    let patients = "Código;Nome;Data de Nascimento;Celular\n\
+                    1;Dagoberto Ilhéus;15/03/1985;11 98888-0201\n\
+                    2;Eulália Jatobá;01/01/1960;11 98888-0202\n\
+                    3;Fausto Kairós;02/02/1962;11 98888-0203\n";
+    let agenda = "Código;Data;Hora;Código do paciente;Profissional;Status\n\
+                  a;03/05/2077;09:00;1;Dr. Noturno;Agendado\n\
+                  b;03/05/2077;10:00;2;Dr. Noturno;Agendado\n\
+                  c;03/05/2077;11:00;3;Dr. Noturno;Agendado\n\
+                  d;04/05/2077;09:00;3;Dr. Noturno;Agendado\n\
+                  e;05/05/2077;09:00;3;Dr. Noturno;Agendado\n";
+    let notes = "Código;Código do paciente;Data;Evolução\nr;1;20/02/2024;Pressão 12x8\n";
+    let folder = Folder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda), ("evolucao.csv", notes)]);
+    assert!(folder.import(&software, &plain).await.is_clean());
+    assert_eq!(entries_written(&folder, &software, &plain).await, 0);
+    assert_eq!(entries_written(&folder, &software, &update).await, 1, "the source's sign of life");
+
+    let (dagoberto, _) = patient(&software, "Dagoberto").await;
+    let (eulalia, mut who) = patient(&software, "Eulália").await;
+    let (fausto, _) = patient(&software, "Fausto").await;
+    who.phones = vec!["11977770000".to_owned()];
+    let amend = v1::AmendPatientRequest {
+        header: None,
+        patient_id: eulalia.to_wire(),
+        seen_version: 1,
+        demographics: Some(who),
+    };
+    software.amend_patient(amend).await.unwrap();
+    let appointment_id = bookings(&software, fausto).await[1].id.clone();
+    let arrive = v1::ChangeAppointmentStateRequest {
+        appointment_id,
+        seen_version: 1,
+        state: Arrived.into(),
+        ..Default::default()
+    };
+    software.change_appointment_state(arrive).await.unwrap();
+    assert!(folder.import(&software, &update).await.nothing_changed(), "the source has nothing new to say");
+
+    folder.replace("pacientes.csv", "15/03/1985", "13/05/1985");
+    folder.replace("pacientes.csv", "0202", "0299");
+    folder.replace("evolucao.csv", "12x8", "14x9");
+    // Two swap their times, one takes a time that a later line frees, and one is gone from the export.
+    folder.write(
+        "agenda.csv",
+        "Código;Data;Hora;Código do paciente;Profissional;Status\n\
+         f;03/05/2077;11:00;2;Dr. Noturno;Agendado\n\
+         a;03/05/2077;10:00;1;Dr. Noturno;Agendado\n\
+         b;03/05/2077;09:00;2;Dr. Noturno;Agendado\n\
+         c;03/05/2077;11:00;3;Dr. Noturno;Cancelado\n\
+         d;04/05/2077;09:00;3;Dr. Noturno;Cancelado\n",
+    );
+    assert_eq!(folder.import(&software, &plain).await.changes(), 0, "without an update nothing is replaced");
+    let report = folder.import(&software, &update).await;
+    let updated = [report.patients, report.records, report.appointments].map(|tally| tally.updated);
+    assert_eq!((updated, report.appointments.new, codes(&report)), ([1, 1, 3], 1, vec![9264, 9264]), "{report:#?}");
+    let day = |hour: u8| at(&format!("2077-05-03T{hour:02}:00:00-03:00"));
+    let seen = async || {
+        let mut agenda = Vec::new();
+        for patient in [dagoberto, eulalia, fausto] {
+            agenda.push(
+                bookings(&software, patient).await.iter().map(|one| (start(one), one.state())).collect::<Vec<_>>(),
+            );
+        }
+        (
+            patient(&software, "Dagoberto").await.1.birth_date,
+            chart(&software, dagoberto).await.concat().contains("14x9"),
+            agenda,
+        )
+    };
+    let of_fausto = |first| vec![(day(11), first), (day(9) + DAY, Arrived), (day(9) + 2 * DAY, Booked)];
+    let updated = vec![vec![(day(10), Booked)], vec![(day(9), Booked), (day(11), Booked)], of_fausto(Cancelled)];
+    assert_eq!(seen().await, ("1985-05-13".to_owned(), true, updated.clone()));
+    assert_eq!(patient(&software, "Eulália").await.1.phones, ["11977770000"]);
+
+    undo(&software, &report).await;
+    let before = vec![vec![(day(9), Booked)], vec![(day(10), Booked), (day(11), Cancelled)], of_fausto(Booked)];
+    let (born, is_corrected, mut agenda) = seen().await;
+    // A list may leave out what an undo cancelled.
+    agenda[1].resize(2, (day(11), Cancelled));
+    assert_eq!((born.as_str(), is_corrected, agenda), ("1985-03-15", false, before));
+    assert_eq!(tallies(&folder.import(&software, &update).await)[2..], tallies(&report)[2..]);
+}
+
+pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {
+    let (software, plain) = (world.through("centro"), of_source("termos"));
+    let update = ImportOptions { is_update: true, ..plain.clone() };
+    let export = r#"{"resourceType":"Patient","id":"1","name":[{"text":"Genoveva Lacerda"}],"birthDate":"1955-05-05"}
+{"resourceType":"Consent","id":"1","status":"active","patient":{"reference":"Patient/1"},"dateTime":"2024-01-01","category":[{"coding":[{"code":"clinical-images"}]}]}
+{"resourceType":"Observation","id":"1","subject":{"reference":"Patient/1"}}
+{"resourceType":"AllergyIntolerance","id":"1","patient":{"reference":"Patient/1"}}
+"#;
+    let folder = Folder::with(&[("export.ndjson", export)]);
+    let report = folder.import(&software, &plain).await;
+    assert!(report.is_clean() && report.records.new == 3, "ids count within their kind: {report:#?}");
+    let (genoveva, _) = patient(&software, "Genoveva").await;
+    let revoked = async || {
+        let request = v1::ListConsentsRequest { patient_id: genoveva.to_wire(), ..Default::default() };
+        software
+            .list_consents(request)
+            .await
+            .unwrap()
+            .consents
+            .iter()
+            .map(|consent| consent.revoked)
+            .collect::<Vec<_>>()
+    };
+    folder.replace("export.ndjson", "\"active\"", "\"inactive\"");
+    assert_eq!((codes(&folder.import(&software, &plain).await), revoked().await), (vec![9265], vec![false]));
+    let report = folder.import(&software, &update).await;
+    assert_eq!((report.consents.updated, revoked().await), (1, vec![true]));
+    assert!(folder.import(&software, &update).await.nothing_changed());
+    undo(&software, &report).await;
+    folder.replace("export.ndjson", "\"inactive\"", "\"active\"");
+    folder.import(&software, &update).await;
+    assert_eq!(revoked().await, [true]);
+
+    // A later refusal under an id of its own ends an earlier consent too.
+    let consent = |id: &str, rest: &str| {
+        let purpose = r#""category":[{"coding":[{"code":"clinical-images"}]}]"#;
+        format!(
+            r#"{{"resourceType":"Consent","id":"{id}","status":"active","patient":{{"reference":"Patient/1"}},{purpose},{rest}}}"#
+        )
+    };
+    folder.write("sim.json", consent("2", r#""dateTime":"2025-01-01""#));
+    assert_eq!(folder.import(&software, &update).await.consents.new, 1);
+    folder.write("nao.json", consent("3", r#""dateTime":"2025-06-01","provision":{"type":"deny"}"#));
+    assert_eq!(codes(&folder.import(&software, &plain).await), [9265]);
+    folder.import(&software, &update).await;
+    assert_eq!(revoked().await, [true, true]);
+}
+
+pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("engano"));
+    let export = |name: &str, allergy: &str| {
+        let patients = format!("Código;Nome;CPF;Alergias\n1;{name};{};{allergy}\n", cpf(700_000_301));
+        let agenda = "Código;Data;Hora;Código do paciente;Profissional\n1;07/06/2077;09:00;1;Dr. Engano\n";
+        Folder::with(&[("pacientes.csv", &patients), ("agenda.csv", agenda)])
+    };
+    let wrong = export("Hermínia Macedo", "penicilina").import(&software, &options).await;
+    undo(&software, &wrong).await;
+    assert_eq!(named(&software, "Hermínia").await, []);
+
+    let right = export("Isidoro Nogueira", "látex");
+    let report = right.import(&software, &options).await;
+    assert_eq!((report.is_clean(), report.patients.new, report.records.new, report.appointments.new), (true, 1, 1, 1));
+    let (isidoro, _) = patient(&software, "Isidoro").await;
+    let [allergy] = chart(&software, isidoro).await.try_into().unwrap();
+    assert!(allergy.contains("látex") && bookings(&software, isidoro).await.len() == 1);
+    assert!(right.import(&software, &options).await.nothing_changed());
+}
+
+pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world: &World) {
+    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("tabelas") });
+    let notes = |title: &str, patient: u8| {
+        format!(
+            "Código;Código do paciente;Data;Evolução\n1;{patient};20/02/2024;{title} um\n2;1;21/02/2024;{title} dois\n"
+        )
+    };
+    let patients = "Código;Nome;Data de Nascimento\n1;Nilo Trindade;01/01/1941\n2;Olga Uchoa;02/02/1942\n";
+    let all = Folder::with(&[("p.csv", patients), ("a.csv", &notes("Anamnese", 1)), ("e.csv", &notes("Retorno", 2))]);
+    let report = all.import(&software, &update).await;
+    assert!(report.is_clean() && report.records.new == 4, "{report:#?}");
+    let partial = Folder::with(&[("p.csv", patients), ("e.csv", &notes("Retorno", 2))]);
+    for night in [&partial, &all] {
+        assert!(night.import(&software, &update).await.nothing_changed());
+    }
+    assert_eq!(chart(&software, patient(&software, "Nilo Trindade").await.0).await.len(), 3);
+}
+
+pub(super) async fn an_export_that_broke_off_shortens_nothing(world: &World) {
+    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("cortado") });
+    let patients = "Código;Data de Nascimento;Nome\n1;01/01/1951;Mirna Vasques de Oliveira\n";
+    let notes = "Código;Código do paciente;Data;Evolução\n1;1;20/02/2024;Prednisona 100 mg. Não usar AAS.\n";
+    let folder = Folder::with(&[("p.csv", patients), ("e.csv", notes)]);
+    folder.import(&software, &update).await;
+    folder.replace("p.csv", " Oliveira\n", "");
+    folder.replace("e.csv", " mg. Não usar AAS.\n", "");
+    let report = folder.import(&software, &update).await;
+    assert_eq!((report.changes(), codes(&report)), (0, vec![9203, 9203]));
+    // A correction needs no line end.
+    folder.write("p.csv", patients.replace("Oliveira\n", "Abreu"));
+    folder.write("e.csv", notes.replace("100", "10").replace("AAS.\n", "dipirona."));
+    assert_eq!(folder.import(&software, &update).await.changes(), 2);
+}
