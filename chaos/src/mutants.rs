@@ -34,6 +34,9 @@ const CUTS: [Kind; 1] = [Kind::Isolate];
 /// For an outbox that is not durable: power must fail while requests wait.
 const CUTS_AND_POWER: [Kind; 3] = [Kind::Isolate, Kind::Kill, Kind::KillAll];
 
+/// For a chunk that is deleted too early. Nodes delete only while they have a leader, so nothing may take that away for long.
+const SWITCHOVERS: [Kind; 1] = [Kind::Switchover];
+
 /// Which bugs, and how many seeds each gets.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Mutants {
@@ -68,11 +71,12 @@ pub(crate) struct Mutants {
     ground: Ground,
 }
 
-/// How faults come, and which.
+/// How faults come, which, and whether every photographer is careless.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Weather {
     profile: &'static str,
     faults: &'static [Kind],
+    all_careless: bool,
 }
 
 /// A seed, and the faults that it chooses from.
@@ -82,8 +86,7 @@ impl Mutants {
     /// The faults under which a bug shows. The first seeds without a bug get the usual ones.
     fn weather_of(&self, bug: Option<Bug>) -> Weather {
         let (profile, faults): (Profile, &[Kind]) = match bug {
-            // A storm leaves the nodes no time to delete a chunk.
-            Some(Bug::EpochIgnored) => (Profile::Calm, &FAULTS),
+            Some(Bug::EpochIgnored) => (Profile::Calm, &SWITCHOVERS),
             // Conflicts need a majority that goes on while one node is cut off, and a storm of cuts leaves none.
             Some(Bug::ProvisionalVersionPlain | Bug::ForecastKeyKept | Bug::TrailNotSearched) => {
                 (Profile::Standard, &CUTS)
@@ -91,7 +94,7 @@ impl Mutants {
             Some(Bug::OutboxNotSynced) => (self.profile, &CUTS_AND_POWER),
             _ => (self.profile, &FAULTS),
         };
-        Weather { profile: profile.name(), faults }
+        Weather { profile: profile.name(), faults, all_careless: bug == Some(Bug::EpochIgnored) }
     }
 
     /// A line of progress, for people only.
@@ -214,13 +217,15 @@ async fn control(
     Ok(())
 }
 
-fn words(arguments: &Mutants, (seed, Weather { profile, faults }): Run, bug: Option<Bug>) -> Vec<String> {
+fn words(arguments: &Mutants, (seed, weather): Run, bug: Option<Bug>) -> Vec<String> {
+    let Weather { profile, faults, all_careless } = weather;
     let nodes = nodes_of(&arguments.nodes, seed).to_string();
     let (seed, seconds) = (seed.to_string(), arguments.duration.to_string());
     let mut words =
         ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();
     words.extend(["--healing", "8", "--first-only", "--faults"].map(str::to_owned));
     words.push(faults.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(","));
+    words.extend(all_careless.then(|| "--careless".to_owned()));
     words.extend(bug.into_iter().flat_map(|bug| ["--bug".to_owned(), bug.name().to_owned()]));
     words
 }

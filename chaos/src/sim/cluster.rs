@@ -229,6 +229,8 @@ pub(crate) struct Options {
     pub(crate) seed: u64,
     pub(crate) nodes: u64,
     pub(crate) lan: bool,
+    /// Whether every photographer is careless with uploads.
+    pub(crate) all_careless: bool,
     /// Whether there is a host more than there are nodes, for faults that need one.
     pub(crate) has_spare: bool,
     /// What is done in a second takes so many.

@@ -39,6 +39,9 @@ struct Arguments {
     /// Only these kinds of fault.
     #[arg(long, value_enum, value_name = "KIND,…", value_delimiter = ',', default_values_t = KINDS)]
     faults: Vec<Kind>,
+    /// Every photographer leaves most uploads unfinished, and comes back while their chunks are being deleted.
+    #[arg(long)]
+    careless: bool,
     /// An empty directory for the nodes' files; it stays.
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
@@ -95,7 +98,8 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
         options: Options {
             seed,
             nodes: arguments.nodes,
-            lan: seed % 2 == 1,
+            lan: seed % 2 == 1 || arguments.careless,
+            all_careless: arguments.careless,
             has_spare: arguments.faults.iter().any(|kind| matches!(kind, Kind::Clone | Kind::NewAddress)),
             pace: arguments.pace,
             directory: arguments.dir,

@@ -63,7 +63,7 @@ const CLERKS: u64 = 3;
 /// Programs that store images. A third, the careless one, stores as much as both, in every third seed: and only where messages are
 /// fast, because at the end every node is asked for every image.
 const fn photographers(options: &Options) -> u32 {
-    if options.lan && options.seed.is_multiple_of(3) { 3 } else { 2 }
+    if options.all_careless || (options.lan && options.seed.is_multiple_of(3)) { 3 } else { 2 }
 }
 
 /// What a run found, as one line of JSON.
@@ -347,7 +347,10 @@ impl Run {
             let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(&ended));
             self.sim.client(format!("f{number}"), async move {
                 until(&ready).await;
-                let photographer = Photographer::new(&world, number, seed, &clinic, &album).slower(pace);
+                let mut photographer = Photographer::new(&world, number, seed, &clinic, &album).slower(pace);
+                if world.0.options.all_careless {
+                    photographer = photographer.careless();
+                }
                 Box::pin(photographer.run(stop)).await;
                 ended.set(ended.get() + 1);
                 Ok(())

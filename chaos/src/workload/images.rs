@@ -285,6 +285,11 @@ impl<W: World> Photographer<W> {
         Self { pace, ..self }
     }
 
+    /// The same, careless whatever its number.
+    pub(crate) fn careless(self) -> Self {
+        Self { is_careless: true, ..self }
+    }
+
     /// The same, with another way to the network.
     pub(super) fn through(self, cluster: Cluster) -> Self {
         Self { cluster, ..self }
