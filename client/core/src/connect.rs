@@ -5,8 +5,8 @@
 
 use crate::config::{Context, ContextFault};
 use crate::detour::Detours;
-use crate::identity::Slug;
 use crate::id::Id;
+use crate::identity::Slug;
 use crate::network_clock::NetworkClock;
 use crate::retry::RetryPolicy;
 use crate::services::Acting;

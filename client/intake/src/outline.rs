@@ -55,6 +55,9 @@ pub struct Layout {
     pub kind: Option<TableKind>,
     /// The line with the columns' titles.
     pub header_line: u32,
+    /// The last row, if no line end follows it. Some programs write so, and so does an export that was cut short.
+    #[serde(skip)]
+    pub open_line: Option<u32>,
     /// From left to right.
     pub columns: Vec<Column>,
 }

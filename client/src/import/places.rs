@@ -1,7 +1,6 @@
 //! Which unit, professional and room an item means. Tables and calendars have only names and numbers, so a professional or a
 //! room that the network lacks is registered when the first booking needs it.
 
-use super::Zone;
 use super::directory::{Directory, Listed, REMEMBERED_MAX, label, only};
 use super::intake::values::{key, line};
 use super::intake::{Booking, Fault, Mention, Moment, Place};
@@ -77,7 +76,7 @@ impl Run<'_> {
     pub(super) fn instant(&mut self, unit: Id, moment: Moment) -> i64 {
         match &self.network.options.zone {
             Some(zone) => zone.instant(moment),
-            None => self.directory.zones.entry(unit).or_insert_with(Zone::default).instant(moment),
+            None => self.directory.zones.entry(unit).or_default().instant(moment),
         }
     }
 

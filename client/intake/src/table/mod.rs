@@ -73,6 +73,8 @@ pub(crate) struct Table {
     series: Option<&'static str>,
     /// That of its own patients, or in another kind of table that of the export's.
     numbering: Numbering,
+    /// As in its [`Layout`](crate::Layout).
+    open_line: Option<u32>,
 }
 
 impl Table {
@@ -87,6 +89,7 @@ impl Table {
             corrections,
             has_visits,
             series: None,
+            open_line: None,
             numbering: Numbering::default(),
         }
     }

@@ -59,7 +59,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     let missing = missing_column(kind, &matching);
     let has_visits = kind == TableKind::Patients && matching.has_visits();
     headings = matching.headings;
-    let layout = Some(layout(Some(kind), header.line, &headings));
+    let layout = layout(Some(kind), header.line, &headings);
     let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
     table.series = charts::series(name, &table.headings);
     let table = match missing {
@@ -70,7 +70,8 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
             None => Ok(table),
         },
     };
-    Ok(Survey { layout, table })
+    let open_line = table.as_ref().ok().and_then(|table| table.open_line);
+    Ok(Survey { layout: Some(Layout { open_line, ..layout }), table })
 }
 
 fn first_rows(rows: &mut dyn Rows) -> io::Result<Vec<Row>> {
@@ -88,7 +89,7 @@ fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading]) -> La
     let is_shown = |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_ours);
     let width = headings.iter().rposition(is_shown).map_or(0, |last| last + 1);
     let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
-    Layout { kind, header_line, columns: headings[..width].iter().map(column).collect() }
+    Layout { kind, header_line, open_line: None, columns: headings[..width].iter().map(column).collect() }
 }
 
 /// What a table of this kind cannot do without.
@@ -109,12 +110,13 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
 fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Problem, u32)>> {
     let mut proofs = vec![Proofs::default(); table.headings.len()];
     let (mut width, mut second_header) = (table.headings.len(), None);
-    let mut numbering = Numbering::default();
+    let (mut numbering, mut open_line) = (Numbering::default(), None);
     table.each_row(rows, &mut |row| {
         if table.kind == TableKind::Patients {
             numbering.add(table, &row);
         }
         width = width.max(row.cells.len());
+        open_line = row.is_unterminated.then_some(row.line);
         if is_header(&row, &table.corrections) {
             second_header = Some(row.line);
             return ControlFlow::Break(());
@@ -124,7 +126,7 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Prob
         }
         ControlFlow::Continue(())
     })?;
-    table.numbering = numbering;
+    (table.numbering, table.open_line) = (numbering, open_line);
     if rows.origin() != Origin::Text {
         table.headings.resize(width, Heading::new(""));
     }
