@@ -109,12 +109,12 @@ impl<T> Candidate<T> {
         let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.patient);
         v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
     }
-}
 
-impl Claim {
-    /// Within one file an id is one item's. Another file may count from 1 again.
-    fn is_other_item(&self, other: &Self) -> bool {
-        self.owner != other.owner || (self.place.part != other.place.part && self.content != other.content)
+    /// Whether another item has claimed this id. A second table of records may count from 1 again. A patient's booking or
+    /// consent in two files is rather an old export beside a new one, and must not go in twice.
+    fn differs_from(&self, earlier: &Claim) -> bool {
+        let is_of_other_table = earlier.place.part != self.place.part && earlier.content != self.content;
+        earlier.owner != self.claim().owner || (self.kind == Kind::Record && is_of_other_table)
     }
 }
 
@@ -134,8 +134,7 @@ impl Run<'_> {
             let second = asked.and_then(|_| of_seconds.next());
             let is_other_kind = first.exists && first.record_kind != one.record_kind;
             let is_other_patient = first.exists && first.patient_id != one.patient.to_wire();
-            let is_claimed =
-                self.claims.claimed.get(&one.id).is_some_and(|earlier| earlier.is_other_item(&one.claim()));
+            let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
             // The table that has the first id may be missing tonight.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
             if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {

@@ -190,6 +190,16 @@ pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world
         assert!(night.import(&software, &update).await.nothing_changed());
     }
     assert_eq!(chart(&software, patient(&software, "Nilo Trindade").await.0).await.len(), 3);
+
+    // Yesterday's agenda beside today's is no second table.
+    for (name, hour) in [("ontem.csv", 9), ("hoje.csv", 10)] {
+        all.write(
+            name,
+            format!("Código;Data;Hora;Código do paciente;Profissional\n1;05/07/2077;{hour}:00;1;Dr. Noturno\n"),
+        );
+    }
+    let report = all.import(&software, &update).await;
+    assert_eq!((report.appointments.new, codes(&report)), (1, vec![9210]));
 }
 
 pub(super) async fn an_export_that_broke_off_shortens_nothing(world: &World) {
