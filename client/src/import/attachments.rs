@@ -155,8 +155,6 @@ impl Run<'_> {
             _ if finding.is_denied => return Err(Fault::Denied.into()),
             _ if finding.exists && finding.is_same => return Ok(None),
             _ if finding.exists => return Err(Trouble::About(Fault::FileDiffers, upload.id.to_string())),
-            // The same bytes in a second folder.
-            _ if self.claims.claim_entry(upload.id, place).is_some() => return Ok(None),
             _ => {}
         }
         if let Some((of_patient, patient)) = of_patient.transpose()?.zip(patient) {
@@ -168,7 +166,8 @@ impl Run<'_> {
             // The signed term of a refusal is kept, and names no consent.
             upload.consent = None;
         }
-        Ok(Some(upload))
+        // The same bytes may lie in a second folder.
+        Ok(self.claims.claim_entry(upload.id, place).is_none().then_some(upload))
     }
 
     async fn open(&self, file: &Attachment) -> Result<Content, Fault> {

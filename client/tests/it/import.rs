@@ -160,7 +160,7 @@ async fn each_bad_line_is_told_with_its_reason_and_the_good_ones_are_taken() {
         ("patients.ndjson", 5, "the id is not"),
         ("patients.ndjson", 6, "no unit of this name"),
         ("patients.ndjson", 9, "not UTF-8"),
-        ("patients.ndjson", 11, "not JSON"),
+        ("patients.ndjson", 11, "longer than"),
         ("patients.ndjson", 12, "no FHIR resource"),
         ("patients.ndjson", 13, "no FHIR resource"),
         ("patients.ndjson", 14, "not JSON"),
