@@ -4,6 +4,8 @@
 /// Why something is not imported, or not all of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[expect(missing_docs, reason = "each message says it")]
+// `docs/errors.md` is made from these messages, which must stay on one line.
+#[rustfmt::skip]
 pub enum Fault {
     #[error("the line is longer than {} bytes", crate::LINE_BYTES_MAX)]
     TooLong,
@@ -111,9 +113,7 @@ pub enum Fault {
     PatientNotListed,
     #[error("held back: several patients fit, or only a name says who it is")]
     AmbiguousPatient,
-    #[error(
-        "held back: the name, the birth date or the CPF here is not that of the patient whom the number or the folder means"
-    )]
+    #[error("held back: the name, the birth date or the CPF here is not that of the patient whom the number or the folder means")]
     OtherPatient,
     #[error("nothing says which unit this belongs to")]
     NoUnit,
@@ -123,9 +123,7 @@ pub enum Fault {
     ChangedByStaff,
     #[error("the source has withdrawn or limited this consent, but in the network it is still valid")]
     ConsentStaysValid,
-    #[error(
-        "the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image"
-    )]
+    #[error("the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image")]
     ImagesRefused,
     #[error("the network's format level is too low for this")]
     OldNetwork,
@@ -133,9 +131,7 @@ pub enum Fault {
     Denied,
     #[error("the line says that this registration was merged into another one, which was not imported with it")]
     MergedIntoMissing,
-    #[error(
-        "the line says that two registrations are one person; the network had both already, apart, and kept them so"
-    )]
+    #[error("the line says that two registrations are one person; the network had both already, apart, and kept them so")]
     KeptApart,
     #[error("the network has no unit of this name")]
     UnknownUnit,
@@ -147,9 +143,7 @@ pub enum Fault {
     IdTaken,
     #[error("the source has withdrawn this consent: nothing was granted")]
     ConsentWithdrawn,
-    #[error(
-        "the source has this consent as valid, but the network has revoked it, and no import takes a revocation back"
-    )]
+    #[error("the source has this consent as valid, but the network has revoked it, and no import takes a revocation back")]
     ConsentStaysRevoked,
     #[error("the booking does not end after its start, or lasts more than 24 hours")]
     BadLength,
@@ -157,9 +151,7 @@ pub enum Fault {
     PatientOverlap,
     #[error("a booking or a block that is not of this source holds the professional or the room")]
     SlotTaken,
-    #[error(
-        "the row has no patient, so it is a block; it is over, or beyond the next 300 of its professional, and was left out"
-    )]
+    #[error("the row has no patient, so it is a block; it is over, or beyond the next 300 of its professional, and was left out")]
     BlockLeftOut,
     #[error("the network has another file under this id; a file is never replaced")]
     FileDiffers,

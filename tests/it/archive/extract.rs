@@ -88,9 +88,8 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
         .output(0, &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()));
     clinic.output(0, "grep -q '\"replaces\"' de-sul/patients.ndjson && grep -q replaced-by de-sul/patients.ndjson");
     // Under another id, so that the import makes a second consent of it.
-    clinic.output(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >termo/linha");
-    let mut consent: serde_json::Value =
-        serde_json::from_slice(&std::fs::read(clinic.path("termo/linha")).unwrap()).unwrap();
+    clinic.output(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >linha");
+    let mut consent: serde_json::Value = serde_json::from_slice(&std::fs::read(clinic.path("linha")).unwrap()).unwrap();
     consent["id"] = "copia".into();
     std::fs::write(clinic.path("termo/records.ndjson"), format!("{consent}\n")).unwrap();
     other.run_node("sul").await;
