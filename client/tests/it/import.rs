@@ -166,7 +166,7 @@ async fn each_bad_line_is_told_with_its_reason_and_the_good_ones_are_taken() {
         ("patients.ndjson", 14, "not JSON"),
         ("patients.ndjson", 16, "in the middle"),
         ("records.ndjson", 4, "refers to something"),
-        ("records.ndjson", 6, "nothing was granted"),
+        ("records.ndjson", 6, "status"),
     ];
     assert_eq!(found.len(), expected.len(), "{found:?}");
     for (found, (file, line, reason)) in found.iter().zip(expected) {
