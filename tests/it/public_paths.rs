@@ -47,8 +47,9 @@ fn released_paths_still_resolve() {
     {
         use plantao_client::import::{
             CONCURRENCY, ConflictReport, Fault, ISSUES_MAX, ImageFault, ImportError, ImportReport, Importer, Issue,
-            IssueKind, LINE_BYTES_MAX, OnProgress, Phase, Progress, ReadBackReport, Tally, Zone, read_back,
-            read_back_images, read_back_images_of, read_back_of, submit_conflicting, submit_conflicting_of,
+            IssueKind, LINE_BYTES_MAX, OnProgress, Phase, Progress, ReadBackReport, Tally, Zone, fhir_again,
+            image_rows_again, read_back, read_back_images, read_back_images_of, read_back_of, submit_conflicting,
+            submit_conflicting_of,
         };
     }
     {

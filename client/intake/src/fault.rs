@@ -169,6 +169,11 @@ impl Fault {
         self.entry().0
     }
 
+    /// As [`Self::number`], in the form that released programs call.
+    pub const fn code(&self) -> Option<u32> {
+        Some(self.number())
+    }
+
     /// What to do about it.
     pub const fn help(&self) -> &'static str {
         self.entry().1

@@ -31,7 +31,7 @@ pub use item::*;
 pub use limits::Limits;
 pub use media::examine;
 pub use outline::*;
-pub use table::{Corrections, CorrectionsError, CorrectionsFault, guard_cell};
+pub use table::{Corrections, CorrectionsError, CorrectionsFault, guard_cell, read_file_rows};
 
 /// The longest line or single resource that is read, in bytes.
 pub const LINE_BYTES_MAX: usize = 1 << 20;

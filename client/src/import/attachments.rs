@@ -192,7 +192,7 @@ impl Run<'_> {
             return Err(Fault::AmbiguousPatient.into());
         }
         match header {
-            Some(header) if self.contradicts(reference, chart, header).await? => Err(Fault::OtherPatient.into()),
+            Some(header) if !self.fits_header(reference, chart, header).await? => Err(Fault::OtherPatient.into()),
             _ => Ok(chart),
         }
     }

@@ -89,13 +89,13 @@ impl Run<'_> {
         Ok(answer?)
     }
 
-    /// Whether `who` says something that is not true of the patient of `chart`, which `reference` led to.
-    pub(super) async fn contradicts(&self, reference: &Who, chart: Chart, who: &Who) -> Result<bool, Trouble> {
+    /// Whether the header of a file may be about the patient of `chart`, which `reference` led to.
+    pub(super) async fn fits_header(&self, reference: &Who, chart: Chart, who: &Who) -> Result<bool, Trouble> {
         let persona = match self.roster.find(reference)? {
             Some(member) => member.persona,
             None => persona(&self.network.patient(chart.patient, 0).await?),
         };
-        Ok(persona.contradicts(who))
+        Ok(persona.fits_header(who))
     }
 
     async fn stranger(&mut self, place: Place, who: &Who, need: Need) -> Result<Chart, Trouble> {

@@ -134,6 +134,8 @@ pub(super) struct Persona {
     pub(super) birth: u32,
     /// Hashes of the first words of the civil and the social name.
     first_names: [u32; 2],
+    /// Hash of the last word of the civil name.
+    last_name: u32,
 }
 
 fn hash(word: &str) -> u32 {
@@ -147,7 +149,8 @@ fn number<T: std::str::FromStr + Default>(text: &str) -> T {
 impl Persona {
     pub(super) fn new(names: [&str; 2], cpf: &str, birth_date: &str) -> Self {
         let first_names = names.map(|name| hash(key(name).split(' ').next().unwrap_or_default()));
-        Self { cpf: number(cpf), birth: number(birth_date), first_names }
+        let last_name = hash(key(names[0]).rsplit(' ').next().unwrap_or_default());
+        Self { cpf: number(cpf), birth: number(birth_date), first_names, last_name }
     }
 
     pub(super) fn of(who: &v1::Demographics) -> Self {
@@ -171,6 +174,15 @@ impl Persona {
 
     pub(super) fn is_born_on(&self, date: &str) -> bool {
         self.birth != 0 && self.birth == number::<u32>(date)
+    }
+
+    /// Whether the header of a file may be about this person. Nobody's number vouches for it, so a first name is too little: the
+    /// last name, the birth date or the CPF must agree too.
+    pub(super) fn fits_header(&self, who: &Who) -> bool {
+        let name = key(&who.name);
+        let has_last_name = name.split(' ').any(|word| hash(word) == self.last_name);
+        let has_cpf = self.cpf != 0 && self.cpf == number::<u64>(&who.cpf);
+        !self.contradicts(who) && (name.is_empty() || has_last_name || has_cpf || self.is_born_on(&who.birth_date))
     }
 
     /// Whether a reference says something that is not true of this person. The first name may stand anywhere in its name,
@@ -246,6 +258,16 @@ mod tests {
         for (one, other) in [("Jo\u{fffd}o", "Joaquim"), ("\u{fffd}", "Ana"), ("Ana", "Anabela"), ("", "")] {
             assert!(!same_first_name(one, other), "{one} {other}");
         }
+    }
+
+    #[test]
+    fn an_exam_of_another_maria_is_not_hers() {
+        let maria = Persona::of(&who("Maria da Silva", "", "1980-02-29"));
+        let fits = |name: &str, born: &str| {
+            maria.fits_header(&Who { name: name.into(), birth_date: born.into(), ..Who::default() })
+        };
+        assert!(fits("MARIA SILVA", "") && fits("Maria Prado", "1980-02-29"));
+        assert!(!fits("MARIA SOUZA", "") && !fits("MARIA SILVA", "1955-01-01"));
     }
 
     #[test]

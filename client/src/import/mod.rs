@@ -33,6 +33,7 @@ mod overlaps;
 mod patients;
 mod places;
 mod records;
+mod released;
 mod report;
 mod roster;
 mod run;
@@ -43,6 +44,7 @@ mod zone;
 pub use conflicting::{ConflictReport, submit_conflicting, submit_conflicting_of};
 pub use intake::{Fault, LINE_BYTES_MAX, PURPOSE_SYSTEM, Phase, guard_cell, is_cpf_system, is_fhir_id};
 pub use plantao_client_intake as intake;
+pub use released::{ImageFault, fhir_again, image_rows_again};
 pub use report::{
     Cause, FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueKind, Person, ProbableDuplicate, RefusedRow,
     Tally,
@@ -66,9 +68,6 @@ pub const CONCURRENCY: usize = 64;
 
 const _: () = assert!(intake::DOCUMENT_BYTES_MAX == limits::DOCUMENT_BYTES_MAX);
 const _: () = assert!(intake::APPOINTMENT_DOCUMENT_BYTES_MAX == limits::APPOINTMENT_DOCUMENT_BYTES_MAX);
-
-/// What can be wrong with a row of a table of files.
-pub type ImageFault = Fault;
 
 /// How far it is.
 #[derive(Clone, Copy, PartialEq, Debug)]

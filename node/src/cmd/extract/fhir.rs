@@ -212,6 +212,19 @@ pub(super) fn consent(id: &str, row: &ConsentRow) -> Value {
     resource("Consent", id, &[], fields)
 }
 
+/// That an import met a consent of this patient that was not a plain yes. As a withdrawn consent, it keeps photographs without a
+/// consent out of the next network too, and takes no other consent back.
+pub(super) fn objection(patient: PatientId) -> Value {
+    let fields = json!({
+        "status": "inactive",
+        "patient": reference("Patient", patient),
+        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
+        "category": [concept("http://loinc.org", "59284-0")],
+        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTOUT"),
+    });
+    resource("Consent", &format!("objection-{patient}"), &[], fields)
+}
+
 /// One version of a booking.
 pub(super) struct Booking<'a> {
     pub(super) patient: PatientId,

@@ -194,6 +194,9 @@ impl<'a> Walk<'a> {
         let resource = fhir::patient(patient, &unit.fhir_id, &person, &group).to_string();
         self.current(&document, if person.document.is_empty() { resource.as_bytes() } else { &person.document })?;
         self.out.line("patients.ndjson", resource)?;
+        if rows::has_objection(self.plain.view(), patient)? {
+            self.out.line("records.ndjson", fhir::objection(patient))?;
+        }
         let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
         let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
         let social_name = person.social_name.clone().unwrap_or_default();

@@ -35,7 +35,7 @@ struct Page<'a> {
     fields: &'a Fields,
     /// Why no file can be imported now.
     obstacle: Option<Problem>,
-    /// The file that this session sent last.
+    /// This session's upload, if it has one.
     open: Option<Arc<Job>>,
     imports: v1::ListImportsResponse,
 }
