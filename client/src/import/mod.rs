@@ -82,7 +82,7 @@ pub struct Progress {
     pub rate: f64,
 }
 
-/// Called at the beginning and end of each phase, and after each entry; must be quick.
+/// Called at the beginning of each phase, and after each batch of entries; must be quick.
 pub type OnProgress<'a> = &'a (dyn Fn(Progress) + Send + Sync);
 
 /// Why an import could not begin. What goes wrong later is in its report.

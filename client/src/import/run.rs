@@ -171,8 +171,8 @@ impl<'a> Run<'a> {
 
     /// The items of the next batch. It counts the entries that could not be read, and lists what was set aside.
     pub(super) async fn next(&mut self, batches: &mut Batches) -> Result<Option<Vec<(Place, Item)>>, Halt> {
-        for _ in 0..std::mem::take(&mut batches.handed_out) {
-            self.ledger.advance(1);
+        if batches.handed_out > 0 {
+            self.ledger.advance(std::mem::take(&mut batches.handed_out));
         }
         self.check_contact()?;
         let Some(entries) = batches.next().await? else { return Ok(None) };

@@ -21,7 +21,9 @@ async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
     let told = AtomicU64::new(0);
     let on_progress = |progress: plantao_client::import::Progress| {
         assert!(progress.done <= progress.total);
-        told.fetch_add(1, Ordering::Relaxed);
+        if progress.done == progress.total {
+            told.fetch_add(progress.done, Ordering::Relaxed);
+        }
     };
     let report = Importer::new(&cluster).run(directory.path(), &on_progress).await.unwrap();
     // Programs run these in tasks of their own.
@@ -44,7 +46,7 @@ async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
     ]
     .map(|tally| tally.new);
     assert_eq!(new, [3, 12, 9, 40, 500, 40, 300]);
-    assert!(told.load(Ordering::Relaxed) > 800);
+    assert_eq!(told.load(Ordering::Relaxed), 3 + 12 + 9 + 40 + 500 + 300, "each phase reports its end once");
 
     let again = Importer::new(&cluster).run(directory.path(), &|_| {}).await.unwrap();
     assert!(again.nothing_changed() && !report.nothing_changed(), "{again:?}");

@@ -78,6 +78,11 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     std::fs::write(clinic.path("termo.txt"), "termo").unwrap();
     clinic.output(0, &format!("{tool} {grant}"));
 
+    let refusal =
+        r#"{"resourceType":"Consent","id":"nao","status":"rejected","patient":{"reference":"Patient/helena"}}"#;
+    std::fs::write(clinic.path("recusa.json"), refusal).unwrap();
+    clinic.says(3, &format!("{tool} import recusa.json"), "PLT-9075");
+
     other.digests_agree().await;
     other.stop("sul").await;
     let paper = format!("\u{feff}{}.\r\n", std::fs::read_to_string(other.recovery()).unwrap().trim());
@@ -87,6 +92,7 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     clinic
         .output(0, &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()));
     clinic.output(0, "grep -q '\"replaces\"' de-sul/patients.ndjson && grep -q replaced-by de-sul/patients.ndjson");
+    clinic.output(0, "grep objection- de-sul/records.ndjson | grep -q inactive");
     // Under another id, so that the import makes a second consent of it.
     clinic.output(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >linha");
     let mut consent: serde_json::Value = serde_json::from_slice(&std::fs::read(clinic.path("linha")).unwrap()).unwrap();
