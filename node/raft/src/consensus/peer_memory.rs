@@ -38,8 +38,8 @@ use plantao_node_store::storage::wal::{Ballot, EntryId};
 const PEERS_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
 /// A node says something every second. One that is silent for longer is not connected, whatever its connections look like.
 const CONNECTED_MAX: Duration = Duration::from_secs(3);
-/// How long a start counts as connected that has not called yet: the leader works with it, or it said that it hears one. Both are
-/// asked every second. It is short, because the end of such a start is not seen.
+/// How long a start counts as connected without a connection of Hello: the leader works with it, or it said that it hears one. Both
+/// are asked every second. It is short, because the end of such a start is not seen.
 const WORKS_MAX: Duration = Duration::from_secs(2);
 /// How long a refused machine counts as running after it was last heard.
 const REFUSED_MAX: Duration = Duration::from_secs(5);
@@ -226,8 +226,12 @@ impl PeerState {
         if let Some(connection) = connection {
             self.address = place(told, connection);
             self.connection = Some(connection.clone());
-        } else if self.address.is_empty() {
-            self.address.clone_from(&told.peer_address);
+        } else {
+            // The start has outlived the connection of its last Hello, so that connection's end was not its own.
+            self.connection.take_if(|connection| !(connection.is_open)());
+            if self.address.is_empty() {
+                self.address.clone_from(&told.peer_address);
+            }
         }
     }
 

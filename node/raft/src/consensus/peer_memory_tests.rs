@@ -329,3 +329,22 @@ fn forged_numbers_fill_no_memory() {
     }
     assert_eq!(memory.record().peers.len(), PEERS_MAX);
 }
+
+/// Hello and Raft have connections of their own, and a Hello that looks for a node at another address closes its one at once.
+#[test]
+fn a_machine_that_is_still_heard_stays_after_the_connection_of_its_hello_has_closed() {
+    for is_still_heard in [true, false] {
+        let (memory, begin, original) = (PeerMemory::new(US), Instant::now(), disk());
+        let (hello, is_open) = connection("b");
+        hear(&memory, &PeerProgress { led: true, ..original.progress() }, Some(&hello), begin).unwrap();
+        is_open.store(false, Ordering::Relaxed);
+        if is_still_heard {
+            hear(&memory, &original.progress(), None, at(begin, 500)).unwrap();
+        }
+        let mut later = original.clone();
+        later.start(12);
+        let verdict = hear(&memory, &later.progress(), Some(&connection("c").0), at(begin, 550));
+        assert_eq!(matches!(verdict, Err(Objection::Twice { .. })), is_still_heard, "{verdict:?}");
+        assert_eq!(hear(&memory, &later.progress(), None, at(begin, 2_100)), Ok(()), "the original is silent");
+    }
+}
