@@ -26,7 +26,7 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
     let mut records: BTreeMap<Id, Vec<Told>> = BTreeMap::new();
     let mut agendas: BTreeMap<i64, Vec<Told>> = BTreeMap::new();
     for call in calls {
-        if let Some((one, other)) = double_booking_in(&call.outcome) {
+        if let Some((one, other)) = double_booking_in(&call.outcome, calls) {
             findings.add("double booking", format!("an agenda showed {} and {} together", one.id, other.id));
         }
         // The same request again is no further write, and a local read may be old.
@@ -71,19 +71,37 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
     }
 }
 
-/// When the link returns, a forecast may show a provisional booking beside a confirmed one that has won its slot. Two bookings of
-/// the same sort never overlap.
-fn double_booking_in(outcome: &Outcome) -> Option<(Booking, Booking)> {
+/// When the link returns, a forecast may show a provisional booking beside a confirmed one that has won its slot. A provisional
+/// check-in gives that winner a provisional version too. Two confirmed bookings never overlap, nor do two that wait for their slots.
+fn double_booking_in(outcome: &Outcome, calls: &[Call]) -> Option<(Booking, Booking)> {
     match outcome {
         Outcome::Agenda { bookings, .. } => double_booking(bookings),
         Outcome::Forecast(forecast) => {
-            let Outcome::Agenda { bookings, .. } = &**forecast else { return None };
-            let (provisional, confirmed): (Vec<_>, Vec<_>) =
+            let Outcome::Agenda { bookings, as_of } = &**forecast else { return None };
+            let (mut provisional, confirmed): (Vec<_>, Vec<_>) =
                 bookings.iter().copied().partition(|it| is_provisional(it.version));
+            provisional.retain(|booking| waits_for_its_slot(booking, as_of.index, calls));
             double_booking(&provisional).or_else(|| double_booking(&confirmed))
         }
         _ => None,
     }
+}
+
+/// Whether an outbox took a request for this slot, and the log had not granted it at `index`.
+fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
+    calls.iter().any(|call| {
+        let (Operation::Book { appointment, slot, .. } | Operation::Move { appointment, slot, .. }) = &call.operation
+        else {
+            return false;
+        };
+        let waits = match call.outcome {
+            Outcome::Delivered { index: delivered, .. } => delivered > index,
+            Outcome::Provisional { .. } | Outcome::WithoutEffect => true,
+            Outcome::Unknown => call.opts_in,
+            _ => false,
+        };
+        waits && (*appointment, *slot) == (booking.id, booking.slot)
+    })
 }
 
 /// Forecasts and requests without an effect have no place in an order. Nor has a note for a patient whose provisional registration
@@ -199,5 +217,19 @@ mod tests {
         let list = Operation::ListAgenda { unit: id(1), from_ms: 0, to_ms: 100, local: true };
         let shown = Outcome::Agenda { bookings: [booking(1), booking(2)].to_vec(), as_of: AsOf { index: 1, node: 1 } };
         assert_eq!(found(&[book(1, 1), call(5, Some(6), list, shown)]), (1, 1));
+    }
+
+    #[test]
+    fn a_forecast_may_show_a_loser_beside_the_winner_but_not_two_that_wait() {
+        let slot = Slot { unit: id(1), practitioner: id(1), room: id(1), start_ms: 10, end_ms: 20 };
+        let book = |n, outcome| call(1, Some(2), Operation::Book { appointment: id(n), patient: id(n), slot }, outcome);
+        let booking = |n| Booking { id: id(n), patient: id(n), slot, stage: Stage::Booked, version: (1 << 31) + 1 };
+        let shown = Outcome::Agenda { bookings: [booking(1), booking(2)].to_vec(), as_of: AsOf { index: 5, node: 1 } };
+        let shown = Outcome::Forecast(Box::new(shown));
+        let beside = |other| double_booking_in(&shown, &[book(1, Outcome::WithoutEffect), book(2, other)]).is_some();
+        assert!(!beside(Outcome::Confirmed { version: 1, changed: true, index: 5 }));
+        assert!(!beside(Outcome::Delivered { version: 1, index: 5 }));
+        assert!(beside(Outcome::Delivered { version: 1, index: 6 }));
+        assert!(beside(Outcome::WithoutEffect));
     }
 }
