@@ -626,3 +626,11 @@ fn released_paths_still_resolve() {
         use plantao_node::upgrade::{NodeProgram, Picture, Refusal, Upgrades};
     }
 }
+
+#[test]
+fn released_faults_of_an_import_keep_their_variants() {
+    use plantao_client::import::{Fault, ImageFault};
+    let other = ImageFault::from(Fault::OtherKind { expected: "Patient" });
+    assert!(matches!(other, ImageFault::Line(Fault::OtherKind { expected: "Patient" })));
+    assert_eq!(ImageFault::OtherSize { found: 1, said: 2 }.to_string(), "the file has 1 bytes, the row says 2");
+}

@@ -87,7 +87,7 @@ fn beside_errors() -> BTreeMap<u32, Beside> {
         sources(&root().join(name), &mut files);
         for path in files {
             let text = std::fs::read_to_string(path).unwrap();
-            let Some(codes) = body(&text, "fn code(&self)").or_else(|| body(&text, "fn entry(&self)")) else {
+            let Some(codes) = body(&text, "fn entry(&self)").or_else(|| body(&text, "fn code(&self)")) else {
                 continue;
             };
             let sentences: BTreeMap<String, String> = text

@@ -17,6 +17,9 @@ pub enum Fault {
     NotJson { column: usize },
     #[error("the line is no FHIR resource: it has no resourceType")]
     NotFhir,
+    /// Released programs name it. No reader gives it, because a file may hold resources of any kind.
+    #[error("the resource is no {expected}, which this file is for")]
+    OtherKind { expected: &'static str },
     #[error("a resource of this kind is no patient record")]
     NotARecord,
     #[error("the resource has not the shape of FHIR R4 at column {column}")]
@@ -192,7 +195,7 @@ impl Fault {
             Self::Truncated => (9203, "copy or export the file again: its end is missing"),
             Self::NotJson { .. } => (9204, "export the file again, or correct it at this place"),
             Self::NotFhir => (9205, "export FHIR R4 resources"),
-            Self::NotARecord => (9206, "leave it out, or enter it by hand"),
+            Self::NotARecord | Self::OtherKind { .. } => (9206, "leave it out, or enter it by hand"),
             Self::Shape { .. } => (9207, "compare the resource with FHIR R4 at this place"),
             Self::Missing { .. } => (9208, "fill it in, and import again"),
             Self::BadId => (9209, "correct the id"),

@@ -4,11 +4,68 @@ use super::intake::{self, Fault, Item, Owner};
 use super::labels::Labels;
 use super::zone::Zone;
 use crate::id::{Id, LabelKind, id_of};
-use crate::images::image_id;
+use crate::images::{IMAGE_BYTES_MAX, image_id};
 use std::collections::HashMap;
 
-/// What can be wrong with a row of a table of files.
-pub type ImageFault = Fault;
+/// What could be wrong with a row of `images.csv`. The importer reports all of it as a [`Fault`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "each message says it")]
+pub enum ImageFault {
+    #[error(transparent)]
+    Line(#[from] Fault),
+    #[error("the first line does not name {column}")]
+    Column { column: &'static str },
+    #[error("the first line names a column that is not known, or one twice")]
+    OtherColumn,
+    #[error("a double quote stands where none may be")]
+    Quote,
+    #[error("the row has {found} values, the first line {expected}")]
+    Values { found: usize, expected: usize },
+    #[error("path leads out of the directory")]
+    Outside,
+    #[error("content_type is none of image/jpeg, image/png, image/webp, image/heic and application/dicom")]
+    Type,
+    #[error("bytes is not a number from 1 to {IMAGE_BYTES_MAX}")]
+    Bytes,
+    #[error("sha256 is not 64 hexadecimal digits")]
+    Digest,
+    #[error("kind is not 1 to 64 letters and digits")]
+    Kind,
+    #[error("the file is not there, is no plain file, or cannot be read")]
+    NoFile,
+    #[error("the file has {found} bytes, the row says {said}")]
+    OtherSize { found: u64, said: u64 },
+    #[error("the file does not have the SHA-256 of the row")]
+    OtherDigest,
+    #[error("the patient has no consent that covers clinical images now")]
+    NoConsent,
+    #[error("the files hold the patient's refusal of clinical images, or the row names a consent that was not given")]
+    Refused,
+}
+
+impl ImageFault {
+    /// What to do about it.
+    pub const fn help(&self) -> &'static str {
+        match self {
+            Self::Line(fault) => fault.help(),
+            Self::Column { .. } | Self::OtherColumn => {
+                "begin the file with: path,patient_id,kind,content_type,bytes,sha256,taken_at"
+            }
+            Self::Quote | Self::Values { .. } => "put a value with a comma or a quote into double quotes",
+            Self::Outside => "write the path relative to the directory of images.csv",
+            Self::Type => "convert the image, or correct its type",
+            Self::Bytes => "write the size of the file in bytes",
+            Self::Digest => "write what sha256sum prints",
+            Self::Kind => "write a word such as before, after or exam",
+            Self::NoFile => "copy the file to where the row says, and import again",
+            Self::OtherSize { .. } | Self::OtherDigest => "copy the file again: it is not the one of the row",
+            Self::Refused => {
+                "leave the image out, or grant a new consent for clinical images and name it in consent_id"
+            }
+            Self::NoConsent => "grant a consent for clinical images, and import again",
+        }
+    }
+}
 
 /// The id and the document of each good line of a file of FHIR, without a network.
 #[doc(hidden)]
