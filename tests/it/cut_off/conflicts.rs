@@ -189,6 +189,56 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     assert_nothing_pending(world).await;
 }
 
+/// What a person applies is what the item showed: its day, its text in the chart, and the patient who is in the way.
+pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
+    let (desk, centro) = (desk(world), world.through("centro"));
+    let (patient, namesake) = (new_patient(world).await, id());
+    let (booked, allergy) = (new_booking(world, patient, slot(world, 40, 0)).await, note(world, patient, "dipirona"));
+    centro.add_record(allergy.clone()).await.unwrap();
+    let mut registered = registration(world, namesake, "Olívia Sarmento");
+    registered.demographics.as_mut().unwrap().cpf = plantao_client::synthetic::cpf(161_803_398);
+    cut(world).await;
+    centro.move_appointment(moving(&booked, 1, slot(world, 47, 0))).await.unwrap();
+    provisional(desk.change_appointment_state(changing(&booked, 1, AppointmentState::Arrived)).await);
+
+    let (record_id, reason) = (allergy.record_id.clone(), "engano".to_owned());
+    let withdraw = wire::WithdrawRecordRequest { header: None, record_id, seen_version: 1, reason, undo: false };
+    centro.withdraw_record(withdraw).await.unwrap();
+    let (record_id, reason, document) = (allergy.record_id.clone(), "nova reação".to_owned(), "penicilina".into());
+    let amend = wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document };
+    provisional(desk.amend_record(amend).await);
+
+    new_booking(world, patient, slot(world, 41, 0)).await;
+    provisional(desk.book(booking(patient, slot(world, 41, 0))).await);
+
+    centro.register_patient(registered.clone()).await.unwrap();
+    let (patient_id, demographics) = (patient.to_wire(), registered.demographics);
+    let correction = wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics };
+    provisional(desk.amend_patient(correction).await);
+    reconnect(world).await;
+
+    let clinician = outside(world, CLINICIAN);
+    let [arrival, text, twice, cpf] = &pending(world, CLINICIAN).await[..] else { panic!("not four items") };
+    clinician.resolve_pending(apply(arrival)).await.unwrap();
+    let now = appointment(&centro, &booked).await.unwrap();
+    assert_eq!((now.state(), now.slot), (AppointmentState::Arrived, booked.slot));
+
+    clinician.resolve_pending(apply(text)).await.unwrap();
+    let found = record(&centro, &allergy).await.unwrap();
+    assert_eq!((found.head.unwrap().withdrawn, found.document), (false, "penicilina".into()));
+
+    let holder = twice.content.clone().unwrap().holder.unwrap();
+    assert_eq!(holder.resource.unwrap().kind(), wire::ResourceKind::Patient);
+
+    assert_eq!(chart(world, namesake).await.same_cpf_patient_ids, [patient.to_wire()]);
+    assert_eq!(chart(world, patient).await.same_cpf_patient_ids, [namesake.to_wire()]);
+    for item in [twice, cpf] {
+        clinician.resolve_pending(discard(item)).await.unwrap();
+    }
+    assert!(chart(world, namesake).await.same_cpf_patient_ids.is_empty());
+    assert_nothing_pending(world).await;
+}
+
 async fn reception_reads_no_note(world: &World) {
     let request = wire::ListPendingRequest { content: true, ..Default::default() };
     let seen = outside(world, RECEPTION).list_pending(request).await.unwrap().items;

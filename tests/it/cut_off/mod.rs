@@ -42,6 +42,7 @@ async fn conflicts_go_to_people() {
     conflicts::of_100_bookings_the_10_that_collide_wait_for_a_person(&world).await;
     conflicts::a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(&world).await;
     conflicts::notes_survive_a_patient_who_was_registered_on_both_sides(&world).await;
+    conflicts::an_item_shows_what_applying_it_gives(&world).await;
     conflicts::corrections_on_both_sides_are_applied_or_discarded(&mut world).await;
     restore::open_items_and_results_come_back_from_the_archive(&mut world).await;
 }

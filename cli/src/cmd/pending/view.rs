@@ -6,7 +6,9 @@ use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::when::{self, Zone};
 use plantao_proto::admin::v1::PendingSummary;
-use plantao_proto::public::v1::{Appointment, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder};
+use plantao_proto::public::v1::{
+    Appointment, Demographics, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder,
+};
 use plantao_text::outbox::{self as say, OutboxWord};
 use plantao_text::{Lang, Word, codes, size};
 use serde_json::{Map, Value, json};
@@ -130,6 +132,7 @@ fn content_fields(people: &People<'_>, content: &PendingContent) -> Vec<(Word, S
         (OutboxWord::OtherPatient.into(), ids::text(&content.existing_patient_id)),
     ];
     fields.extend(content.wanted.iter().map(|one| (OutboxWord::Wanted.into(), booking(one))));
+    fields.extend(content.wanted_patient.clone().map(|who| (OutboxWord::Wanted.into(), patient_text(who))));
     fields.extend(content.current.iter().map(|one| (OutboxWord::InNetwork.into(), booking(one))));
     fields.extend(content.holder.iter().map(|one| (OutboxWord::HeldBy.into(), holder_text(people, one))));
     for step in &content.steps {
@@ -153,9 +156,13 @@ fn holder_text(people: &People<'_>, holder: &SlotHolder) -> String {
     }
 }
 
+fn patient_text(who: Demographics) -> String {
+    joined(&[who.name, who.cpf, who.birth_date, who.phones.join(", "), who.email])
+}
+
 fn step_content(lang: Lang, step: &PendingStep) -> String {
     if let Some(who) = step.demographics.clone() {
-        return joined(&[who.name, who.cpf, who.birth_date, who.phones.join(", "), who.email]);
+        return patient_text(who);
     }
     match &step.file {
         Some(file) => joined(&[file.name.clone(), size(lang, file.bytes), ids::text(&step.object_id)]),

@@ -15,6 +15,7 @@ use plantao_proto::public::v1::{self, ResourceKind};
 /// So many times are suggested on the wanted day, and one more on the next working day.
 const SAME_DAY_MAX: usize = 2;
 const SLOT_TAKEN: u32 = 1204;
+const KEEPS_THE_OTHER: &str = "O que foi feito aqui é descartado, e isso não pode ser desfeito. O paciente continua com o agendamento confirmado.";
 
 pub(super) struct Rebooking {
     /// The hidden fields of the suggested times.
@@ -35,6 +36,10 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
     // A booking that the unit cancelled needs no time, whoever has that time now.
     let needs_time = !matches!(wanted.state(), Cancelled | NoShow);
     let holder = content.holder.as_ref().filter(|_| needs_time);
+    let is_booked_twice =
+        holder.and_then(|it| it.resource.as_ref()).is_some_and(|it| it.kind() == ResourceKind::Patient);
+    // Another time or an encaixe would give a patient who has this booking a second one.
+    let is_taken = holder.is_some() && !is_booked_twice;
     let mut sides = vec![own_side(case, &wanted, &names)];
     sides.extend(holder.map(|holder| holder_side(case, holder)));
     sides.extend(content.current.as_ref().map(|current| current_side(case, current, &names)));
@@ -52,12 +57,21 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
                 (format!("Confira com {first_name} o que vale:"), Some((APPLY, "Vale o que foi feito aqui")))
             }
             Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
+            None if !needs_time => (
+                "Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(),
+                Some((APPLY, "Fechar a pendência")),
+            ),
             None if case.item.code == SLOT_TAKEN => (
                 "O horário estava ocupado, e agora está livre.".to_owned(),
                 Some((APPLY, "Registrar como foi feito aqui")),
             ),
             None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
         };
+    } else if is_booked_twice {
+        card.advice = format!(
+            "{first_name} já tem um agendamento confirmado neste horário. Se é o mesmo atendimento, descarte este e use aquele."
+        );
+        card.discard = card.discard.map(|discard| Discard { consequence: KEEPS_THE_OTHER, ..discard });
     } else if wanted.state() == Booked && content.phones.is_empty() {
         card.advice =
             format!("{first_name} não tem telefone no cadastro. Avise de outro jeito e ofereça outro horário:");
@@ -67,7 +81,7 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
         card.advice =
             format!("{first_name} já veio à unidade. Um encaixe mantém o atendimento neste horário. Ou ofereça outro:");
     }
-    if holder.is_some() && !visit.can_squeeze_in() {
+    if is_taken && !visit.can_squeeze_in() {
         card.hint =
             "Para manter o horário como encaixe, peça a um profissional de saúde ou à gerência que abra Pendências.";
     }
@@ -77,8 +91,8 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
             ("sala", id_text(&slot.room_id)),
             ("minutos", minutes(&slot).to_string()),
         ];
-        let times = if holder.is_some() { suggested_times(visit, &slot, &around(content)).await? } else { Vec::new() };
-        card.rebooking = Some(Rebooking { fields, times, offers_encaixe: holder.is_some() && visit.can_squeeze_in() });
+        let times = if is_taken { suggested_times(visit, &slot, &around(content)).await? } else { Vec::new() };
+        card.rebooking = Some(Rebooking { fields, times, offers_encaixe: is_taken && visit.can_squeeze_in() });
     }
     Ok(card)
 }

@@ -8,10 +8,17 @@ use crate::pages::fhir::Summary;
 use crate::pages::{history, patients, record, words};
 use crate::problem::STALE_VERSION;
 use axum::body::Bytes;
+use plantao_client::identity::Kind;
 use plantao_client::patients::called;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, MediaType, PendingAction};
 use plantao_text::Lang;
+
+const ASK_FOR_A_MERGE: &str = "Se é a mesma pessoa, peça à gerência que abra Pendências e junte os cadastros.";
+const KEEP_REGISTRATION: Discard = Discard {
+    caption: "Manter o cadastro como está",
+    consequence: "Os dados salvos aqui são descartados, e isso não pode ser desfeito. Anote antes o que quiser aproveitar.",
+};
 
 pub(super) async fn patient(case: &Case<'_>) -> Card {
     let (content, name) = (case.content, case.patient_name());
@@ -21,23 +28,38 @@ pub(super) async fn patient(case: &Case<'_>) -> Card {
     own.details.push(case.signature("salvo"));
     let mut sides = vec![own];
     sides.extend(registered(case, &content.patient_id).await);
-    sides.extend(registered(case, &content.existing_patient_id).await);
+    if !content.existing_patient_id.is_empty() {
+        let other = registered(case, &content.existing_patient_id).await;
+        sides.extend(other.map(|side| Side { label: Some("Já tem este CPF"), ..side }));
+        return cpf_of_another(case, sides);
+    }
     let (title, advice) = match case.item.code {
         STALE_VERSION => {
             (format!("O cadastro de {name} mudou em dois lugares"), "Confira com o paciente o que vale:".into())
         }
         _ => (format!("Uma alteração no cadastro de {name} não entrou"), case.reason()),
     };
-    let discard = Discard {
-        caption: "Manter o cadastro como está",
-        consequence: "Os dados salvos aqui são descartados, e isso não pode ser desfeito. Anote antes o que quiser aproveitar.",
-    };
     Card {
         title,
         sides,
         advice,
         apply: Some((APPLY, "Valem os dados daqui")),
-        discard: Some(discard),
+        discard: Some(KEEP_REGISTRATION),
+        ..Card::default()
+    }
+}
+
+/// The rules refuse this correction for as long as the other patient has the CPF, so the card does not offer to apply it.
+fn cpf_of_another(case: &Case<'_>, sides: Vec<Side>) -> Card {
+    let [own, other] = [&case.content.patient_id, &case.content.existing_patient_id].map(|id| id_text(id));
+    let may_merge = case.visit.has_role(Kind::Manager);
+    Card {
+        title: format!("O CPF informado para {} já está em outro cadastro", case.patient_name()),
+        sides,
+        advice: "Se é a mesma pessoa, junte os cadastros antes de fechar esta pendência.".to_owned(),
+        link: may_merge.then(|| (format!("/juntar?id={other}&outro={own}"), "Juntar os cadastros…")),
+        discard: Some(KEEP_REGISTRATION),
+        hint: if may_merge { "" } else { ASK_FOR_A_MERGE },
         ..Card::default()
     }
 }
@@ -59,11 +81,7 @@ pub(super) async fn same_cpf(case: &Case<'_>) -> Card {
         advice: "É a mesma pessoa?".to_owned(),
         apply: Some((MERGE, "Juntar os cadastros")),
         discard: Some(discard),
-        hint: if case.item.may_apply {
-            ""
-        } else {
-            "Se é a mesma pessoa, peça à gerência que abra Pendências e junte os cadastros."
-        },
+        hint: if case.item.may_apply { "" } else { ASK_FOR_A_MERGE },
         ..Card::default()
     }
 }
@@ -75,6 +93,7 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
     let request = v1::GetRecordRequest { read: Some(LOCAL), record_id: first.object_id, version: 0 };
     let current = if is_consent { None } else { case.visit.cluster.get_record(request).await.ok() };
     let authored_ms = current.as_ref().and_then(|found| found.head.as_ref()).map_or(0, |head| head.authored_ms);
+    let is_withdrawn = current.as_ref().and_then(|found| found.head.as_ref()).is_some_and(|head| head.withdrawn);
     let own = Side {
         href: format!("/prontuario?paciente={}", id_text(&content.patient_id)),
         texts: content.steps.iter().map(|step| written(case, step, authored_ms)).collect(),
@@ -89,7 +108,7 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
         }
         STALE_VERSION => (
             format!("Um registro de {name} mudou em dois lugares"),
-            "Qual texto vale? Se valer o daqui, o outro fica guardado como versão anterior.".to_owned(),
+            question_about_record(&content.steps, is_withdrawn).to_owned(),
             "Vale o que foi feito aqui",
         ),
         _ => (format!("Um registro de {name} não entrou no prontuário"), case.reason(), "Pôr no prontuário"),
@@ -99,6 +118,22 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
         consequence: "O que foi escrito aqui não entra no prontuário, e isso não pode ser desfeito. Copie antes o que quiser aproveitar.",
     };
     Card { title, sides, advice, apply: Some((APPLY, apply)), discard: Some(discard), ..Card::default() }
+}
+
+/// Says what applying does to a record that both sides changed. `is_withdrawn` is how the network has it.
+fn question_about_record(steps: &[v1::PendingStep], is_withdrawn: bool) -> &'static str {
+    let is_turn = |step: &v1::PendingStep| step.action() == PendingAction::WithdrawRecord;
+    // A withdrawal or a return that is alone in its item contradicts the network, or it would have counted as done.
+    let is_only_turn = matches!(steps, [only] if is_turn(only));
+    match is_withdrawn {
+        true if is_only_turn || !steps.iter().any(is_turn) => {
+            "Este registro foi retirado do prontuário. Se valer o que foi feito aqui, ele volta."
+        }
+        false if is_only_turn => {
+            "Aqui este registro foi retirado. Se valer o que foi feito aqui, ele sai do prontuário."
+        }
+        _ => "Qual texto vale? Se valer o daqui, o outro fica guardado como versão anterior.",
+    }
 }
 
 pub(super) async fn file(case: &Case<'_>) -> Card {

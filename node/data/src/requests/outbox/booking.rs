@@ -72,6 +72,11 @@ impl Wanted {
         Occupancy::of(self.state) == Occupancy::Held
     }
 
+    /// An arrival, a no-show and a confirmation are about one time, so they never follow a move of the other side.
+    fn concerns_its_slot(&self) -> bool {
+        (self.sets.slot || self.sets.state || self.sets.confirmation) && self.state != AppointmentState::Cancelled
+    }
+
     /// A person's other choice. A patient who is to come at another time has neither arrived nor confirmed, unless they are
     /// waiting in the unit for a later turn.
     pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>, now: ClusterTime) {
@@ -109,7 +114,7 @@ impl Wanted {
                 encaixe_reason,
                 document: self.document.clone(),
             });
-        } else if self.sets.slot && self.holds_slot() {
+        } else if self.concerns_its_slot() {
             drafts.push(Draft::Move { id, seen_version, slot, encaixe_reason });
         }
         if self.sets.service || (is_replaced && self.service != named_in(&self.document)) {
@@ -168,12 +173,11 @@ impl Requests {
         Ok(Some(wanted))
     }
 
-    /// Asks in the order of the rule: professional, room, patient.
+    /// Asks about the patient first, because both sides may have made the same booking.
     pub(super) fn holder_of(&self, item: &PendingRow, wanted: &Wanted) -> Result<Option<Holder>, Error> {
         let (view, slot) = (self.view(), wanted.slot);
         let patients = rows::same_person(view, wanted.patient)?.into_iter().map(Resource::Patient);
-        let resources =
-            [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)].into_iter().chain(patients);
+        let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);
         for resource in resources.filter(|_| wanted.holds_slot()) {
             let other = agenda::first_overlap(view, resource, slot.interval, Some(wanted.id))?;
             if let Some(row) = other.map(|id| rows::appointment(view, id)).transpose()?.flatten() {

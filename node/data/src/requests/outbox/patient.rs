@@ -6,7 +6,7 @@ use crate::requests::{DemographicsContent, Draft, Error, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::provisional::Topic;
-use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX, PendingRow};
 use plantao_domain::{Actor, PatientId};
 
 /// What a chart lacks until people have decided.
@@ -26,11 +26,12 @@ impl Requests {
         loop {
             let items = rows::pending_items(self.view(), None, after, PAGE_ROWS_MAX)?;
             for item in &items {
-                let named = || item.patient.into_iter().chain(item.other_patient);
+                let other = item.other_patient.or(self.holder_of_corrected_cpf(item)?);
+                let named = || item.patient.into_iter().chain(other);
                 match item.topic {
                     _ if !named().any(|id| own.contains(&id)) => {}
                     Topic::Chart => found.has_writing = true,
-                    Topic::SameCpf => found.same_cpf.extend(named().filter(|id| !own.contains(id))),
+                    _ if other.is_some() => found.same_cpf.extend(named().filter(|id| !own.contains(id))),
                     _ => {}
                 }
             }
@@ -38,6 +39,18 @@ impl Requests {
             if after.is_none() {
                 return Ok(found);
             }
+        }
+    }
+
+    /// Of an item about a registration: the other patient who has the CPF that the unit typed.
+    fn holder_of_corrected_cpf(&self, item: &PendingRow) -> Result<Option<PatientId>, Error> {
+        if item.topic != Topic::Patient {
+            return Ok(None);
+        }
+        let last = rows::pending_steps(self.view(), item.id)?.pop();
+        match or_erased(last.map(|step| self.open_step(&step)).transpose())?.as_ref().and_then(Entry::draft) {
+            Some(Draft::AmendPatient { id, content, .. }) => self.other_with_cpf(*id, &content.cpf),
+            _ => Ok(None),
         }
     }
 

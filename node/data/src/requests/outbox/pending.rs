@@ -170,7 +170,7 @@ impl Requests {
         Ok(content)
     }
 
-    fn other_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
+    pub(super) fn other_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
         if cpf.is_empty() {
             return Ok(None);
         }

@@ -118,10 +118,21 @@ impl Requests {
                 let is_created = steps.first().and_then(Entry::draft).is_some_and(Draft::is_creation);
                 let is_taken = is_created && item.code == Rejection::Exists { what: What::Record }.code();
                 let drafts = steps.iter().filter_map(Entry::draft).cloned();
-                Ok(drafts.map(|draft| if is_taken { beside_the_other(item, draft) } else { draft }).collect())
+                let mut drafts: Vec<Draft> =
+                    drafts.map(|draft| if is_taken { beside_the_other(item, draft) } else { draft }).collect();
+                drafts.extend(return_to_chart(&drafts));
+                Ok(drafts)
             }
         }
     }
+}
+
+/// A text that a person chose must be seen, also if the other side has withdrawn its record. If not, this holds already.
+fn return_to_chart(drafts: &[Draft]) -> Option<Draft> {
+    let Draft::AmendRecord { id, reason, .. } = drafts.last()? else { return None };
+    let is_withdrawn_here = drafts.iter().any(|draft| matches!(draft, Draft::WithdrawRecord { .. }));
+    let draft = Draft::WithdrawRecord { id: *id, seen_version: 0, reason: reason.clone(), undo: true, document_of: 0 };
+    (!is_withdrawn_here).then_some(draft)
 }
 
 /// Both sides have used one id for different contents. A patient is corrected, and a record or a consent gets an id of its own.
