@@ -164,6 +164,10 @@ pub enum Fault {
     ConsentUndated,
     #[error("the duration is no whole number of minutes, and no time such as 1h30")]
     BadDuration,
+    #[error("the chart has a record with this number, and with another date and another text; that record stays")]
+    OtherRecord,
+    #[error("the booking has several patients, and only the first one was booked")]
+    SeveralPatients,
 }
 
 impl Fault {
@@ -247,7 +251,7 @@ impl Fault {
             Self::NoUnit => (9262, "name the unit with --unit"),
             Self::Overlap => (9263, "correct the time, or import it as an encaixe with --encaixe"),
             Self::ChangedByStaff => (9264, "compare the two, and correct by hand what is wrong"),
-            Self::ConsentStaysValid => (9265, "import with --update, or use plantao consent revoke"),
+            Self::ConsentStaysValid => (9265, "use plantao consent revoke; --update revokes it too, unless the refusal has no date"),
             Self::ImagesRefused => (9266, "leave the image out, or grant a new consent for clinical images and import again"),
             Self::OldNetwork => (9267, "finish the upgrade with plantao upgrade finalize, and import again"),
             Self::MergedIntoMissing => (9126, "export the other patient too, and merge the two: plantao patient merge"),
@@ -266,6 +270,8 @@ impl Fault {
             Self::NobodyToDecide => (9281, "copy the key from the report, and import the same paths as then"),
             Self::ConsentUndated => (9285, "write its date into a column Data da autorização and import again, or use plantao consent grant"),
             Self::BadDuration => (9286, "write it as 90, or as 1h30"),
+            Self::OtherRecord => (9287, "if this is another record, import both tables together; if it is a correction, make it by hand"),
+            Self::SeveralPatients => (9288, "book the others by hand, as encaixes"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration"),
         }
     }

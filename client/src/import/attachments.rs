@@ -147,8 +147,10 @@ impl Run<'_> {
         };
         let finding =
             self.locate(gallery, &mut upload, *kind, of_patient.as_ref().and_then(|of| of.as_deref().ok())).await?;
-        if let Some(expected) = &mut self.expected {
-            expected.extend(Expected::of(*kind, place, &finding, &upload.content.sha256, upload.content.bytes));
+        if self.expected.is_some() {
+            let stays_out = !finding.exists && *kind == Kind::Image && self.is_refused(gallery, &mut upload).await;
+            let expected = Expected::of(*kind, place, &finding, &upload.content.sha256, upload.content.bytes);
+            self.expected.get_or_insert_default().extend(expected.filter(|_| !stays_out));
             return Ok(None);
         }
         match finding {
@@ -265,6 +267,13 @@ impl Run<'_> {
         let of_patient = Arc::new(OfPatient { consents, has_objection, images });
         gallery.patients.insert(chart.patient, Arc::clone(&of_patient));
         Ok(of_patient)
+    }
+
+    /// Whether an import leaves this image out because of what its patient said.
+    async fn is_refused(&mut self, gallery: &mut Gallery, upload: &mut Upload) -> bool {
+        let Some(patient) = upload.patient else { return false };
+        let Ok(of) = self.of_patient(gallery, Chart { patient, unit: upload.unit }).await else { return false };
+        matches!(self.cover(upload, patient, &of), Err(Trouble::Problem(it)) if it.fault == Fault::ImagesRefused)
     }
 
     /// Gives an image the consent that covers it, or [`NO_CONSENT`].

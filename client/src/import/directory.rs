@@ -5,6 +5,7 @@ use super::intake::values::key;
 use super::intake::{Fault, Item, Mention, Phase, Place, Practitioner, Room, Unit};
 use super::labels::is_uuid;
 use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::places::bare;
 use super::run::{Batches, Halt, Run};
 use super::{ImportError, Zone};
 use crate::error::Error;
@@ -36,6 +37,12 @@ impl Listed {
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         std::iter::once(&self.name).chain(self.former_names.iter().map(|former| &former.name)).map(String::as_str)
     }
+
+    /// A correction of a professional's name keeps the first name.
+    fn is_other_person(&self, name: &str) -> bool {
+        let first = |name: &str| bare(name).split(' ').next().map(str::to_owned);
+        self.names().all(|known| first(known) != first(name))
+    }
 }
 
 /// What the network has, and what this import added.
@@ -57,6 +64,8 @@ pub(super) struct Directory {
     pub(super) spare_rooms: HashMap<String, Room>,
     /// What names and numbers of tables were found to mean in a unit.
     pub(super) meanings: HashMap<(EntryKind, Id, Mention), Id>,
+    /// Professionals of the files whose id is somebody else's in the network, by that id.
+    pub(super) displaced: HashMap<String, Id>,
 }
 
 /// More names than this are no clinic's units or rooms.
@@ -192,6 +201,14 @@ impl Run<'_> {
         let begins = |unit: &str| text.strip_prefix(unit).is_some_and(|rest| rest.starts_with(['-', '.']));
         let labels = self.directory.unit_labels.iter().filter(|(label, _)| begins(label));
         let of_id = labels.max_by_key(|(label, _)| label.len()).map(|(_, unit)| *unit);
+        // The ids of professionals are shared by all sources, and two programs may both have a professional 1.
+        let is_taken = self.directory.practitioners.get(&id).is_some_and(|listed| listed.is_other_person(&name));
+        if is_taken && self.network.options.source.is_some() && !is_uuid(&text) && !self.claims.has(id) {
+            let unit = of_id.filter(|_| unit.is_none()).map_or_else(|| self.unit_of(place, unit.as_ref()), Ok)?;
+            let (own, change) = self.named_entry(EntryKind::Practitioner, unit, &text, &name, document).await?;
+            self.directory.displaced.insert(text, own);
+            return Ok(change);
+        }
         let known = of_id.or(self.directory.practitioners.get(&id).map(|listed| listed.unit));
         let unit = match known {
             Some(known) if unit.is_none() => known,
@@ -245,7 +262,7 @@ impl Run<'_> {
             let is_same = is_update || theirs.document.is_empty() || theirs.document == ours.document;
             return if is_same { Ok(Change::Unchanged) } else { Err(Trouble::Different(vec!["other data"])) };
         }
-        if !is_update {
+        if !is_update || (kind == EntryKind::Practitioner && theirs.is_other_person(&ours.name)) {
             return Err(Trouble::Different(vec!["name"]));
         }
         if !theirs.former_names.is_empty() {

@@ -28,7 +28,7 @@ pub(super) fn under_one_id(ours: &v1::Demographics, theirs: &v1::Demographics) -
     }
     let contradicted = contradict(&ours.cpf, &theirs.cpf);
     match (name, birth) {
-        (true, true) if !contradicted => Agreement::Same,
+        (true, true) if !contradicted && !may_be_twins(&ours.name, &theirs.name) => Agreement::Same,
         (false, false) => Agreement::Other,
         (true, false) | (false, true) if contradicted => Agreement::Other,
         _ => Agreement::Perhaps,
@@ -40,6 +40,7 @@ pub(super) fn under_one_cpf(ours: &v1::Demographics, theirs: &v1::Demographics) 
     let name = same_first_name(&ours.name, &theirs.name);
     let is_born_apart = contradict(&ours.birth_date, &theirs.birth_date);
     match name {
+        true if may_be_twins(&ours.name, &theirs.name) => Agreement::Perhaps,
         true if agree(&ours.birth_date, &theirs.birth_date) => Agreement::Same,
         true if !is_born_apart && same_name(&ours.name, &theirs.name) => Agreement::Same,
         false if is_born_apart => Agreement::Other,
@@ -103,6 +104,16 @@ fn words(name: &str) -> Vec<String> {
 
 fn same_first_name(one: &str, other: &str) -> bool {
     words(one).first().zip(words(other).first()).is_some_and(|(one, other)| same_word(one, other))
+}
+
+/// "Ana Clara Reis" and "Ana Luísa Reis": the last names agree, and each has a second name that the other lacks.
+fn may_be_twins(one: &str, other: &str) -> bool {
+    // Initials and words such as "da" tell nobody apart.
+    let is_name = |word: &String| word.chars().count() > 2 && !matches!(word.as_str(), "das" | "dos");
+    let [one, other] = [one, other].map(|name| words(name).into_iter().filter(is_name).collect::<Vec<_>>());
+    let ([_, ours, .., our_last], [_, theirs, .., their_last]) = (&one[..], &other[..]) else { return false };
+    let lacks = |name: &[String], word: &str| !name.iter().any(|own| same_word(own, word));
+    same_word(our_last, their_last) && lacks(&one, theirs) && lacks(&other, ours)
 }
 
 pub(super) fn same_name(one: &str, other: &str) -> bool {
@@ -215,6 +226,8 @@ mod tests {
             (who("MARIA JOSE SOUZA", "", "1980-02-29"), Agreement::Same, "first name and birth date"),
             (who(" María", "", "1980-02-29"), Agreement::Same, "accents and blanks aside"),
             (who("Maria José da Silva", "", ""), Agreement::Perhaps, "a name is not enough"),
+            (who("Maria J. Silva", "", "1980-02-29"), Agreement::Same, "an initial"),
+            (who("Maria Clara da Silva", "", "1980-02-29"), Agreement::Perhaps, "her twin"),
             (who("Marta", "", "1980-02-29"), Agreement::Perhaps, "a birth date is not enough"),
             (who("Maria José da Silva", "11144477735", "1980-02-29"), Agreement::Perhaps, "two CPFs"),
             (who("Theo da Silva", "52998224725", "2019-05-04"), Agreement::Perhaps, "her child, with her CPF"),
@@ -239,6 +252,8 @@ mod tests {
         ] {
             assert_eq!(under_one_cpf(&jose, &who(name, "52998224725", born)), agreement, "{name} {born}");
         }
+        let [clara, luisa] = ["Ana Clara Reis", "Ana Luísa Reis"].map(|name| who(name, "52998224725", "2015-03-03"));
+        assert_eq!(under_one_cpf(&clara, &luisa), Agreement::Perhaps, "twins with their mother's CPF");
     }
 
     #[test]

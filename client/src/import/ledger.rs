@@ -242,6 +242,10 @@ impl<'a> Ledger<'a> {
         self.outline(place).and_then(|outline| outline.table.as_ref()?.open_line) == Some(place.line)
     }
 
+    pub(super) fn is_row(&self, place: Place) -> bool {
+        self.outline(place).is_some_and(|outline| outline.table.is_some())
+    }
+
     fn outline(&self, place: Place) -> Option<&Outline> {
         self.export.outlines().get(place.part as usize)
     }

@@ -18,7 +18,7 @@ const NAME_CHARS_MAX: usize = 300;
 const TITLES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
 
 /// A name without case, accents and titles.
-fn bare(name: &str) -> String {
+pub(super) fn bare(name: &str) -> String {
     let name = key(name);
     let rest: Vec<&str> = name.split(' ').skip_while(|word| TITLES.contains(word)).collect();
     if rest.is_empty() { name } else { rest.join(" ") }
@@ -82,27 +82,38 @@ impl Run<'_> {
 
     /// The unit of a booking: that of its room, its own, the chosen one, or its professional's. `None`: only its patient can tell.
     pub(super) fn unit_of_booking(&mut self, place: Place, booking: &Booking) -> Result<Option<Id>, Fault> {
-        let unit_by_id = |list: &std::collections::BTreeMap<Id, Listed>, kind, mention: &Option<Mention>| match mention
-        {
-            Some(Mention::Id(text)) => list.get(&id_of(kind, text)).map(|listed| listed.unit),
-            _ => None,
-        };
         let directory = &self.directory;
-        if let Some(unit) = unit_by_id(&directory.rooms, LabelKind::Room, &booking.room) {
-            return Ok(Some(unit));
+        if let Some(Mention::Id(text)) = &booking.room
+            && let Some(room) = directory.rooms.get(&id_of(LabelKind::Room, text))
+        {
+            return Ok(Some(room.unit));
         }
         if booking.unit.is_some() {
             return self.unit_of(place, booking.unit.as_ref()).map(Some);
         }
-        let of_practitioner = unit_by_id(&directory.practitioners, LabelKind::Practitioner, &booking.practitioner);
+        let of_practitioner = match &booking.practitioner {
+            Some(Mention::Id(text)) => directory.practitioners.get(&self.practitioner_id(text)).map(|it| it.unit),
+            _ => None,
+        };
         Ok(directory.chosen.or(of_practitioner).or(directory.default))
+    }
+
+    /// Whom this source means by an id of FHIR. Its label finds a displaced professional whom tonight's files do not list.
+    fn practitioner_id(&self, text: &str) -> Id {
+        let label = self.labels.named(text);
+        let labelled = || {
+            let all = self.directory.practitioners.iter();
+            only(all.filter(|(_, listed)| label != text && listed.label == label)).map(|(id, _)| *id)
+        };
+        let displaced = self.directory.displaced.get(text).copied().or_else(labelled);
+        displaced.unwrap_or_else(|| id_of(LabelKind::Practitioner, text))
     }
 
     pub(super) async fn practitioner_of(&mut self, unit: Id, mention: Option<&Mention>) -> Result<Id, Trouble> {
         let field = "practitioner";
         match mention {
             Some(Mention::Id(text)) => {
-                let id = Some(id_of(LabelKind::Practitioner, text));
+                let id = Some(self.practitioner_id(text));
                 Ok(id
                     .filter(|id| self.directory.practitioners.contains_key(id))
                     .ok_or(Fault::UnknownReference { field })?)

@@ -3,6 +3,7 @@
 use super::CONCURRENCY;
 use super::charts::Need;
 use super::identify::{Candidate, Identified};
+use super::intake::values::{self, DateOrder};
 use super::intake::{Fault, Item, Phase, Place, Who};
 use super::labels::{derived, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
@@ -16,11 +17,12 @@ use crate::time::TIME_MS_MIN;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_proto::public::v1;
+use serde_json::Value;
 
 const REASON_ERROR: &str = "Marcado como erro no programa de origem (importação)";
 
 enum Entry {
-    Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool },
+    Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool, is_row: bool },
     Consent(consents::Stated),
 }
 
@@ -93,7 +95,8 @@ impl Run<'_> {
                     ..Default::default()
                 };
                 let (is_entered_in_error, may_be_cut) = (record.is_entered_in_error, self.ledger.is_open_line(place));
-                let entry = Entry::Record { request, is_entered_in_error, may_be_cut };
+                let entry =
+                    Entry::Record { request, is_entered_in_error, may_be_cut, is_row: self.ledger.is_row(place) };
                 (Kind::Record, v1::ItemKind::Record, id, record.kind, entry)
             }
             Item::Consent(consent) => {
@@ -142,8 +145,8 @@ fn expectation(one: &Identified<Entry>) -> Option<Expected> {
 async fn write(network: &Network, one: Identified<Entry>) -> (Kind, Place, Outcome, Option<[Id; 3]>) {
     let Identified { place, query, finding, item, .. } = one;
     match item {
-        Entry::Record { request, is_entered_in_error, may_be_cut } => {
-            let record = Record { network, query: &query, finding: &finding, request, may_be_cut };
+        Entry::Record { request, is_entered_in_error, may_be_cut, is_row } => {
+            let record = Record { network, query: &query, finding: &finding, request, may_be_cut, is_row };
             let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
             (Kind::Record, place, network.unless_overtaken(outcome, &query).await, None)
         }
@@ -162,6 +165,8 @@ struct Record<'a> {
     finding: &'a v1::ItemFinding,
     request: v1::AddRecordRequest,
     may_be_cut: bool,
+    /// Its id is a number in a table, and the next table may count from 1 again.
+    is_row: bool,
 }
 
 impl Record<'_> {
@@ -177,15 +182,13 @@ impl Record<'_> {
         }
         self.network.check_update(finding, Vec::new())?;
         if self.may_be_cut {
-            let read =
-                v1::GetRecordRequest { read: Some(self.network.read), record_id: finding.id.clone(), version: 0 };
-            check_whole(
-                &self.request.document,
-                &self.network.ask(self.network.cluster.get_record(read)).await?.document,
-            )?;
+            check_whole(&self.request.document, &self.stored().await?)?;
         }
         // A record keeps its date for ever, so another date makes another record.
         if finding.authored_ms != self.request.authored_ms {
+            if self.is_row && !is_revived && undated(&self.request.document) != undated(&self.stored().await?) {
+                return Err(Trouble::About(Fault::OtherRecord, shown(&finding.id)));
+            }
             self.add(self.network.retract(self.query, finding).await?).await?;
             return Ok(Change::Updated);
         }
@@ -200,6 +203,12 @@ impl Record<'_> {
             self.network.write(|cluster| cluster.amend_record(request)).await?;
         }
         Ok(Change::Updated)
+    }
+
+    async fn stored(&self) -> Result<Bytes, Trouble> {
+        let (read, record_id) = (Some(self.network.read), self.finding.id.clone());
+        let request = v1::GetRecordRequest { read, record_id, version: 0 };
+        Ok(self.network.ask(self.network.cluster.get_record(request)).await?.document)
     }
 
     async fn add(&self, record_id: Bytes) -> Outcome {
@@ -240,4 +249,19 @@ impl Record<'_> {
         };
         self.network.write(|cluster| cluster.withdraw_record(request)).await.map(drop)
     }
+}
+
+/// A document without the values that are dates.
+fn undated(document: &[u8]) -> Value {
+    fn blank_dates(value: &mut Value) {
+        match value {
+            Value::String(text) if values::moment(text, DateOrder::DayFirst).is_some() => text.clear(),
+            Value::Array(all) => all.iter_mut().for_each(blank_dates),
+            Value::Object(fields) => fields.values_mut().for_each(blank_dates),
+            _ => {}
+        }
+    }
+    let mut value = serde_json::from_slice(document).unwrap_or_default();
+    blank_dates(&mut value);
+    value
 }

@@ -94,6 +94,7 @@ impl IssueKind {
             | Fault::ConsentStaysValid
             | Fault::ConsentStaysRevoked
             | Fault::FileDiffers
+            | Fault::OtherRecord
             | Fault::KeptApart => Self::Different,
             Fault::ConsentRefused
             | Fault::ConsentUnclear

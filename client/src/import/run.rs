@@ -12,7 +12,7 @@ use super::merges::Merges;
 use super::network::{Lost, Network};
 use super::roster::Roster;
 use super::verify::Expected;
-use super::{ImportError, ImportOptions, ImportReport, OnProgress};
+use super::{ImportError, ImportOptions, ImportReport, Issue, OnProgress};
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::services::LINEARIZABLE;
@@ -82,6 +82,12 @@ pub(super) async fn import(
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;
+    }
+    if run.ledger.report.is_clean() && Phase::ALL.iter().all(|phase| run.export.count(*phase) == 0) {
+        // A failed export may leave the titles of its tables.
+        for table in run.export.outlines().iter().filter(|outline| outline.table.is_some()) {
+            run.ledger.report.issue(Issue::of_fault(&table.name, 0, Fault::Empty));
+        }
     }
     let is_finished = run.ledger.report.stopped.is_none() && is_whole(&run.export);
     match network.finish(is_finished, run.ledger.report.issue_count).await {

@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::gallery::png;
+use plantao_client::import::intake::Export;
 use plantao_client::import::{ImportError, IssueKind};
+use plantao_client::services::LINEARIZABLE;
 use plantao_client::synthetic::cpf;
 use v1::AppointmentState::{Booked, Cancelled, Closed, NoShow};
 
@@ -126,4 +128,9 @@ pub(super) async fn old_photographs_go_in_unless_the_patient_ever_objected(world
         assert!(images.len() == count && images.iter().all(|image| image.consent_id.is_empty()), "{images:?}");
     }
     assert_eq!(folder.import(&software, &options).await.changes(), 0);
+
+    let export = Export::open(&[folder.0.path().to_owned()], Default::default(), &|_| {}).unwrap();
+    let importer = Importer::new(&software).with(options);
+    let [_, files] = importer.read_back(export.into(), LINEARIZABLE, &|_| {}).await.unwrap();
+    assert!(files.holds(), "a photograph that stayed out is not missing: {files:#?}");
 }

@@ -7,6 +7,7 @@ mod charts;
 mod first_day;
 mod nightly;
 mod pressure;
+mod rights;
 
 use crate::world::{DAY, World};
 use futures_util::TryStreamExt;
@@ -27,9 +28,12 @@ async fn a_clinic_moves_in() {
     nightly::a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(&world).await;
     nightly::the_wrong_file_is_undone_and_the_right_one_starts_afresh(&world).await;
     nightly::two_tables_that_count_from_1_never_displace_each_other(&world).await;
+    nightly::next_years_table_takes_no_record_out_of_a_chart(&world).await;
+    nightly::each_program_keeps_its_professional_1(&world).await;
     nightly::an_export_that_broke_off_shortens_nothing(&world).await;
     charts::a_held_patient_is_decided_once_and_for_all(&world).await;
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
+    rights::other_units_and_roles_neither_import_nor_undo(&world).await;
     pressure::two_imports_at_once_store_everything_once(&world).await;
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;

@@ -1,7 +1,7 @@
 //! The same source again and again, and the way back.
 
 use super::*;
-use plantao_client::import::{UndoMode, undo_import};
+use plantao_client::import::{Fault, UndoMode, undo_import};
 use plantao_client::synthetic::cpf;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
 
@@ -200,6 +200,48 @@ pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world
     }
     let report = all.import(&software, &update).await;
     assert_eq!((report.appointments.new, codes(&report)), (1, vec![9210]));
+}
+
+pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &World) {
+    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("anos") });
+    let export = |row: &str| {
+        let notes = format!("Código;Código do paciente;Data;Evolução\n{row}\n");
+        Folder::with(&[("p.csv", "Código;Nome;Nascimento\n1;Tarsila Xavante;01/02/1949\n"), ("e.csv", &notes)])
+    };
+    export("1;1;10/01/2025;Melanoma").import(&software, &update).await;
+    let report = export("1;1;20/11/2026;Dieta").import(&software, &update).await;
+    assert_eq!((report.changes(), codes(&report)), (0, vec![9287]));
+    let report = export("1;1;11/01/2025;Melanoma").import(&software, &update).await;
+    assert_eq!((report.records.updated, codes(&report)), (1, vec![]), "only the date was corrected");
+    let [note] = chart(&software, patient(&software, "Tarsila Xavante").await.0).await.try_into().unwrap();
+    assert!(note.contains("Melanoma") && note.contains("2025-01-11"), "{note}");
+
+    let titles = Folder::with(&[("p.csv", "Código;Nome;Nascimento\n")]);
+    assert_eq!(codes(&titles.import(&software, &update).await), [Fault::Empty.number()]);
+}
+
+pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
+    let software = world.through("centro");
+    let mut seen = Vec::new();
+    for (source, name, doctor) in [("um", "Paulo Ximenes", "Dra. Elisa"), ("dois", "Pietra Yamada", "Dr. Fábio")] {
+        let booking = |id: u8| {
+            format!(
+                r#"{{"resourceType":"Appointment","id":"{id}","start":"2077-08-0{id}T09:00:00-03:00","participant":[{{"actor":{{"reference":"Patient/1"}}}},{{"actor":{{"reference":"Practitioner/1"}}}}]}}"#
+            )
+        };
+        let people = format!(
+            r#"{{"resourceType":"Patient","id":"1","name":[{{"text":"{name}"}}]}}
+{{"resourceType":"Practitioner","id":"1","name":[{{"text":"{doctor}"}}]}}"#
+        );
+        let update = ImportOptions { is_update: true, ..of_source(source) };
+        let first = Folder::with(&[("p.ndjson", &people), ("a.json", &booking(1))]);
+        assert_eq!(first.import(&software, &update).await.practitioners.new, 1);
+        assert!(first.import(&software, &update).await.nothing_changed());
+        assert!(Folder::with(&[("a.json", &booking(2))]).import(&software, &update).await.is_clean());
+        let booked = bookings(&software, patient(&software, name).await.0).await;
+        seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
+    }
+    assert!(seen[0] == seen[1] && seen[1] != seen[2] && seen[2] == seen[3], "{seen:?}");
 }
 
 pub(super) async fn an_export_that_broke_off_shortens_nothing(world: &World) {

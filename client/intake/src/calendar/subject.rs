@@ -43,6 +43,11 @@ const SERVICES: &[&str] = &[
     "curativo", "biopsia", "ultrassom", "coleta", "retirada", "pontos", "pos", "pre", "operatorio", "appointment", "consultation",
     "follow", "up", "checkup", "visit", "session", "exam",
 ];
+/// Whole words, because "Cancela" and "Faltin" are family names.
+#[rustfmt::skip]
+const CALLED_OFF: &[&str] = &[
+    "cancelado", "cancelada", "cancelou", "desmarcado", "desmarcada", "desmarcou", "desistiu", "faltou", "cancelled", "canceled",
+];
 const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
 
 /// What an event is about.
@@ -105,10 +110,15 @@ fn has_service(text: &str) -> bool {
 }
 
 /// The pieces of a summary between its dashes, colons and brackets. A hyphen within a word separates only a service.
+/// A word that calls the booking off is a piece of its own.
 fn parts_of(summary: &str) -> Vec<String> {
     let is_hyphenated_service = |word: &str| word.split('-').filter(|half| is_in(SERVICES, half)).count() == 1;
-    let words =
-        summary.split(' ').map(|word| if is_hyphenated_service(word) { word.replace('-', "|") } else { word.into() });
+    let is_denied = key(summary).split(' ').any(|word| word == "nao");
+    let words = summary.split(' ').map(|word| match word {
+        _ if is_hyphenated_service(word) => word.replace('-', "|"),
+        _ if !is_denied && CALLED_OFF.contains(&key(word).as_str()) => format!("|{word}|"),
+        _ => word.into(),
+    });
     let text = words.collect::<Vec<String>>().join(" ").replace("- ", "|").replace(" -", "|");
     let parts = text.split(['|', ':', ';', ',', '/', '(', ')', '[', ']', '–', '—', '•']).map(str::trim);
     parts.filter(|part| part.contains(char::is_alphabetic)).map(str::to_owned).collect()

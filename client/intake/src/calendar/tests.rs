@@ -39,6 +39,18 @@ fn instant(text: &str) -> Moment {
 }
 
 #[test]
+fn a_word_that_calls_a_booking_off_is_no_part_of_a_name() {
+    for (summary, name, status) in [
+        ("CANCELADO Isa Dom - Botox", "Isa Dom", Status::Cancelled),
+        ("Isa Dom faltou", "Isa Dom", Status::NoShow),
+        ("Isa Cancela - Botox", "Isa Cancela", Status::Booked),
+    ] {
+        let booking = one(&format!("SUMMARY:{summary}"));
+        assert_eq!((booking.patient.unwrap().name.as_str(), booking.status), (name, status), "{summary}");
+    }
+}
+
+#[test]
 fn the_patient_and_the_service_come_from_the_summary() {
     for (summary, name, service) in [
         ("Maria Silva - Retorno", "Maria Silva", "Retorno"),

@@ -4,7 +4,7 @@ use super::index::Index;
 use super::json::{Json, Object};
 use super::reference::Reference;
 use super::resource::{Resource, concept_codes, has_time};
-use crate::fault::Fault;
+use crate::fault::{Fault, Problem};
 use crate::item::{Booking, Mention, Moment, Status, Who};
 use crate::values::{self, DateOrder, SERVICE_CHARS_MAX};
 use bytes::Bytes;
@@ -13,7 +13,12 @@ use jiff::SignedDuration;
 /// The participants of one booking that are read.
 const PARTICIPANTS_MAX: usize = 64;
 
-pub(super) fn booking(resource: &Resource<'_>, index: &Index, document: Bytes) -> Result<Booking, Fault> {
+pub(super) fn booking(
+    resource: &Resource<'_>,
+    index: &Index,
+    document: Bytes,
+    set_aside: &mut Vec<Problem>,
+) -> Result<Booking, Fault> {
     let fields = &resource.fields;
     let id = resource.id()?;
     let status = match fields.text("status").as_ref() {
@@ -29,7 +34,8 @@ pub(super) fn booking(resource: &Resource<'_>, index: &Index, document: Bytes) -
             values::later(start, length).ok_or(Fault::BadTime { field: "end" })?
         }
     };
-    let Participants { patient, practitioner, room } = Participants::read(resource, index)?;
+    let Participants { patient, has_more_patients, practitioner, room } = Participants::read(resource, index)?;
+    set_aside.extend(has_more_patients.then(|| Problem::from(Fault::SeveralPatients)));
     Ok(Booking { id, patient, practitioner, room, unit: None, start, end, status, service: service(fields), document })
 }
 
@@ -54,6 +60,7 @@ fn service(fields: &Object<'_>) -> String {
 #[derive(Default)]
 struct Participants {
     patient: Option<Who>,
+    has_more_patients: bool,
     practitioner: Option<Mention>,
     room: Option<Mention>,
 }
@@ -88,6 +95,7 @@ impl Participants {
             (None, _) => return Err(unclear),
         };
         found.patient = patient.map(|patient| index.patient(patient, resource)).transpose().map_err(|_| unclear)?;
+        found.has_more_patients = patients.iter().any(|other| index.patient(other, resource).ok() != found.patient);
         Ok(found)
     }
 }

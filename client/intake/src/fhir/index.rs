@@ -10,13 +10,15 @@ use super::resource::{Resource, Scope, concept_name};
 use crate::fault::Fault;
 use crate::item::{Mention, Who};
 use crate::values::{self, ID_BYTES_MAX};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 /// The keys of one table. With ordinary keys, a full table takes about 20 MiB.
 const KEYS_MAX: usize = 100_000;
 /// The identifiers of one resource that are remembered.
 const IDENTIFIERS_MAX: usize = 4;
+/// The servers that are remembered. An export is usually of one.
+const SERVERS_MAX: usize = 1_000;
 /// The longest `fullUrl` that is remembered.
 const URL_BYTES_MAX: usize = 512;
 
@@ -25,6 +27,8 @@ pub(super) struct Index {
     /// Whatever else takes part in a booking, and organizations.
     directory: Table,
     patients: Table,
+    /// The servers in the `fullUrl`s of patients.
+    patient_servers: HashSet<String>,
     drugs: Table,
     /// The organization in the first `PractitionerRole` that refers to a professional by this key.
     employers: HashMap<String, Reference>,
@@ -96,6 +100,9 @@ impl Index {
 
     fn remember_patient(&mut self, patient: &Resource<'_>) {
         let Ok(id) = patient.id() else { return };
+        if self.patient_servers.len() < SERVERS_MAX {
+            self.patient_servers.extend(server_of(patient.full_url));
+        }
         if referenced_id(patient.full_url, "Patient") != Some(&id) {
             // No key: outside of this Bundle the same URL may mean another patient.
             self.patients.insert(patient, Vec::new(), id);
@@ -121,6 +128,9 @@ impl Index {
         let unknown = Fault::UnknownReference { field: "subject" };
         if !reference.id.is_empty() {
             let target = self.patients.in_bundle(reference, resource.scope);
+            if target.is_none() && self.is_of_other_server(reference) {
+                return Err(unknown);
+            }
             let id = target.map_or(&reference.id, |target| &target.value);
             let is_id = id.len() <= ID_BYTES_MAX && !id.contains(char::is_control);
             return is_id.then(|| Who { id: id.clone(), ..Who::default() }).ok_or(unknown);
@@ -136,6 +146,12 @@ impl Index {
             None if !reference.display.is_empty() => Ok(Who { name: reference.display.clone(), ..Who::default() }),
             _ => Err(unknown),
         }
+    }
+
+    /// Patient 2 of another server is not patient 2 of these files.
+    fn is_of_other_server(&self, patient: &Reference) -> bool {
+        let known = &self.patient_servers;
+        !known.is_empty() && server_of(&patient.url).is_some_and(|server| !known.contains(&server))
     }
 
     /// The unit, professional or room that a reference means.
@@ -183,6 +199,12 @@ impl Index {
         };
         (!name.is_empty()).then_some(name)
     }
+}
+
+/// The host in an absolute URL.
+fn server_of(url: &str) -> Option<String> {
+    let host = url.split_once("://")?.1.split(['/', ':']).next()?;
+    (host.len() <= URL_BYTES_MAX).then(|| host.to_ascii_lowercase())
 }
 
 /// What may take part in a booking, besides a patient.

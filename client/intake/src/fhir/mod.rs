@@ -120,7 +120,7 @@ impl Reader {
             "Practitioner" => people::practitioner(resource, index, document).map(Item::Practitioner),
             "Location" => people::room(resource, index, document).map(Item::Room),
             "Patient" => people::patient(resource, index, document, set_aside).map(Item::Patient),
-            "Appointment" => booking::booking(resource, index, document).map(Item::Booking),
+            "Appointment" => booking::booking(resource, index, document, set_aside).map(Item::Booking),
             "Consent" => consent::consent(resource, index, document).map(Item::Consent),
             // These may hide clinical data, so they are reported and not passed over.
             "Bundle" | "Parameters" => Err(Fault::NotARecord),

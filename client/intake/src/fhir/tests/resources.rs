@@ -74,6 +74,27 @@ fn two_bundles_with_the_same_full_url_keep_their_patients_apart() {
 }
 
 #[test]
+fn a_patient_of_another_server_is_not_the_one_with_the_same_id() {
+    let about = |url: &str| ("", with(finding("r"), json!({"subject": {"reference": url}})));
+    let entries = read_all(&[bundle(&[
+        ("http://a.example/fhir/Patient/2", someone("2")),
+        about("https://A.example:8443/Patient/2"),
+        about("http://b.example/fhir/Patient/2"),
+    ])]);
+    assert_eq!(items!(Record, entries).len(), 1);
+    assert_eq!(entries[2].item.as_ref().unwrap_err().fault, Fault::UnknownReference { field: "subject" });
+}
+
+#[test]
+fn a_second_patient_of_an_appointment_is_listed() {
+    let faults_with = |ids: [u8; 2]| {
+        let participant = ids.map(|id| json!({"actor": {"reference": format!("Patient/{id}")}}));
+        faults(&read_all(&[appointment(json!({ "participant": participant }))])[0])
+    };
+    assert_eq!([[1, 1], [1, 2]].map(faults_with), [vec![], vec![Fault::SeveralPatients]]);
+}
+
+#[test]
 fn only_kinds_that_are_about_no_patient_are_passed_over() {
     let group = json!({"subject": {"reference": "Group/1"}});
     let kinds =

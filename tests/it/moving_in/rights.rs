@@ -1,0 +1,35 @@
+//! An import gives nobody a right that they lack on the page.
+
+use super::*;
+use plantao_client::import::{UndoMode, undo_import};
+
+const STRANGERS: [&str; 5] = [
+    "jardins/clinician/helena",
+    "jardins/reception/julia",
+    "rede/finance/fabio",
+    "rede/auditor/alice",
+    "rede/dpo/dora",
+];
+
+pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World) {
+    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("direitos") });
+    let folder = Folder::with(&[
+        ("p.csv", "Código;Nome;Nascimento;Alergias\n1;Zuleica Wanderley;01/02/1949;látex\n"),
+        ("a.csv", "Código;Data;Hora;Código do paciente;Profissional\n1;06/09/2077;09:00;1;Dr. Direito\n"),
+    ]);
+    let import = folder.import(&software, &update).await.id.unwrap();
+    let (zuleica, _) = patient(&software, "Zuleica Wanderley").await;
+    let seen = async || {
+        (patient(&software, "Zuleica").await, chart(&software, zuleica).await, bookings(&software, zuleica).await)
+    };
+    let before = seen().await;
+    folder.replace("p.csv", "látex\n", "iodo\n2;Zuleica Outra;03/04/1950;\n");
+    folder.replace("a.csv", "09:00", "10:00");
+    for who in STRANGERS {
+        let stranger = world.network.client(who, &["centro"]);
+        let tried = Importer::new(&stranger).with(update.clone()).run(folder.0.path(), &|_| {}).await;
+        assert!(!tried.as_ref().is_ok_and(ImportReport::is_clean), "{who}: {tried:#?}");
+        assert!(undo_import(&stranger, import, UndoMode::Apply, &|_| {}).await.is_err(), "{who}");
+        assert_eq!(seen().await, before, "{who}");
+    }
+}
