@@ -216,6 +216,11 @@ impl Recognition {
         self.0.suspensions.now(Instant::now())
     }
 
+    /// Whether this node takes no part only because a peer may not have noticed its restart yet.
+    pub fn may_be_taken_for_a_clone(&self) -> bool {
+        self.0.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
+    }
+
     /// Machines that run under a number of this network and are refused here.
     pub fn refused(&self) -> Vec<Refused> {
         self.0.peers.refused(Instant::now())

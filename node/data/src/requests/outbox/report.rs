@@ -105,6 +105,10 @@ impl Requests {
         };
         // While requests wait, new ones are taken from the first moment of a start on. A restart must not bring more time.
         let is_alone = self.is_cut_off() || (has_requests && !self.has_majority());
+        // A peer that notices a restart late suspends this node for a moment. New writes must not overtake what waits meanwhile.
+        let recognition = self.consensus().recognition();
+        let is_refused =
+            recognition.suspension().is_some() && !(has_requests && recognition.may_be_taken_for_a_clone());
         let state = if settings.accept_for.is_zero() {
             State::TurnedOff
         } else if self.level()? < LEVEL_HISTORIES {
@@ -113,7 +117,7 @@ impl Requests {
             State::NoUnit
         } else if self.keyring().is_sealed() || !is_loaded {
             State::Sealed
-        } else if self.consensus().recognition().suspension().is_some() || is_removed(view, self.node().0) {
+        } else if is_refused || is_removed(view, self.node().0) {
             State::OldCopy
         } else if is_alone && self.data_age_ms() > self.accept_for_ms() {
             State::CutOffTooLong
