@@ -211,7 +211,8 @@ impl Site {
     }
 
     pub(crate) fn start(&mut self, machine: &str) {
-        let process = self.run(machine, "plantaod run >>plantaod.log 2>&1 & echo $!");
+        // Under libfaketime the node must not share the shell's semaphore: the shell ends and removes it while the node opens it.
+        let process = self.run(machine, "unset FAKETIME_SHARED; plantaod run >>plantaod.log 2>&1 & echo $!");
         self.nodes.insert(machine.to_owned(), process.trim().parse().unwrap());
     }
 
