@@ -168,6 +168,8 @@ pub enum Fault {
     OtherRecord,
     #[error("the booking has several patients, and only the first one was booked")]
     SeveralPatients,
+    #[error("this row replaced the whole text of the record with its number; the old text is an earlier version")]
+    Rewritten,
 }
 
 impl Fault {
@@ -272,6 +274,7 @@ impl Fault {
             Self::BadDuration => (9286, "write it as 90, or as 1h30"),
             Self::OtherRecord => (9287, "if this is another record, import both tables together; if it is a correction, make it by hand"),
             Self::SeveralPatients => (9288, "book the others by hand, as encaixes"),
+            Self::Rewritten => (9289, "if these are two records, undo the import, and import both tables together"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration"),
         }
     }

@@ -196,7 +196,10 @@ impl Run<'_> {
                 return named.map(|(_, change)| change);
             }
         };
-        let id = id_of(LabelKind::Practitioner, &text);
+        let (shared, own) = (id_of(LabelKind::Practitioner, &text), self.practitioner_id(&text));
+        // A professional whom an earlier import displaced stays the same one when her name is corrected.
+        let is_displaced = self.directory.practitioners.get(&own).is_some_and(|listed| !listed.is_other_person(&name));
+        let id = if is_displaced { own } else { shared };
         // In the standard layout a professional's id begins with that of the unit.
         let begins = |unit: &str| text.strip_prefix(unit).is_some_and(|rest| rest.starts_with(['-', '.']));
         let labels = self.directory.unit_labels.iter().filter(|(label, _)| begins(label));

@@ -99,7 +99,7 @@ impl Run<'_> {
     }
 
     /// Whom this source means by an id of FHIR. Its label finds a displaced professional whom tonight's files do not list.
-    fn practitioner_id(&self, text: &str) -> Id {
+    pub(super) fn practitioner_id(&self, text: &str) -> Id {
         let label = self.labels.named(text);
         let labelled = || {
             let all = self.directory.practitioners.iter();

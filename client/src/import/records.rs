@@ -18,8 +18,11 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_proto::public::v1;
 use serde_json::Value;
+use std::collections::HashSet;
 
 const REASON_ERROR: &str = "Marcado como erro no programa de origem (importação)";
+/// Shorter words are mostly articles and prepositions, which any two texts share.
+const WORD_BYTES_MIN: usize = 4;
 
 enum Entry {
     Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool, is_row: bool },
@@ -47,9 +50,12 @@ impl Run<'_> {
                 continue;
             }
             let jobs = identified.into_iter().map(|one| write(network, one).boxed()).collect();
-            for (kind, place, outcome, moved) in concurrently(jobs, CONCURRENCY).await {
+            for Written { kind, place, outcome, moved, is_rewritten } in concurrently(jobs, CONCURRENCY).await {
                 if let Some([from, patient, to]) = moved {
                     self.claims.note_move(from, patient, to);
+                }
+                if is_rewritten && outcome.is_ok() {
+                    self.ledger.set_aside(place, Fault::Rewritten);
                 }
                 self.ledger.count(kind, place, outcome);
             }
@@ -141,20 +147,31 @@ fn expectation(one: &Identified<Entry>) -> Option<Expected> {
     Expected::of(kind, one.place, &one.finding, &one.query.sha256, document.len() as u64)
 }
 
-/// The last part is the id in the source, the patient and the id in the network of a consent that was replaced.
-async fn write(network: &Network, one: Identified<Entry>) -> (Kind, Place, Outcome, Option<[Id; 3]>) {
+struct Written {
+    kind: Kind,
+    place: Place,
+    outcome: Outcome,
+    /// The id in the source, the patient and the id in the network of a consent that was replaced.
+    moved: Option<[Id; 3]>,
+    /// The correction of a record kept none of its words, so it may be another record with the same number.
+    is_rewritten: bool,
+}
+
+async fn write(network: &Network, one: Identified<Entry>) -> Written {
     let Identified { place, query, finding, item, .. } = one;
     match item {
         Entry::Record { request, is_entered_in_error, may_be_cut, is_row } => {
-            let record = Record { network, query: &query, finding: &finding, request, may_be_cut, is_row };
+            let mut record =
+                Record { network, query: &query, finding: &finding, request, may_be_cut, is_row, is_rewritten: false };
             let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
-            (Kind::Record, place, network.unless_overtaken(outcome, &query).await, None)
+            let outcome = network.unless_overtaken(outcome, &query).await;
+            Written { kind: Kind::Record, place, outcome, moved: None, is_rewritten: record.is_rewritten }
         }
         Entry::Consent(mut stated) => {
             let outcome = Box::pin(stated.write(network, &query, &finding)).await;
             let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
-            (Kind::Consent, place, outcome, moved)
+            Written { kind: Kind::Consent, place, outcome, moved, is_rewritten: false }
         }
     }
 }
@@ -167,10 +184,11 @@ struct Record<'a> {
     may_be_cut: bool,
     /// Its id is a number in a table, and the next table may count from 1 again.
     is_row: bool,
+    is_rewritten: bool,
 }
 
 impl Record<'_> {
-    async fn store(self) -> Outcome {
+    async fn store(&mut self) -> Outcome {
         let finding = self.finding;
         if !finding.exists {
             return self.add(finding.id.clone()).await;
@@ -192,13 +210,14 @@ impl Record<'_> {
             self.add(self.network.retract(self.query, finding).await?).await?;
             return Ok(Change::Updated);
         }
+        self.is_rewritten = self.is_row && !is_revived && share_no_word(&self.request.document, &self.stored().await?);
         let seen_version = finding.version + u32::from(is_revived);
         if is_revived {
             self.set_withdrawn(false).await?;
         }
         if !finding.is_same {
             let (record_id, reason, document) =
-                (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document);
+                (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document.clone());
             let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document };
             self.network.write(|cluster| cluster.amend_record(request)).await?;
         }
@@ -224,7 +243,7 @@ impl Record<'_> {
         outcome
     }
 
-    async fn withdraw(self) -> Outcome {
+    async fn withdraw(&self) -> Outcome {
         let finding = self.finding;
         if finding.is_withdrawn {
             return Ok(Change::Unchanged);
@@ -249,6 +268,16 @@ impl Record<'_> {
         };
         self.network.write(|cluster| cluster.withdraw_record(request)).await.map(drop)
     }
+}
+
+/// Whether the stored row has a text, and the new one keeps no word of it.
+fn share_no_word(new: &[u8], stored: &[u8]) -> bool {
+    let [new, stored] = [new, stored].map(|document| {
+        let document: Value = serde_json::from_slice(document).unwrap_or_default();
+        let text = values::key(document["summary"].as_str().unwrap_or_default());
+        text.split(' ').filter(|word| word.len() >= WORD_BYTES_MIN).map(str::to_owned).collect::<HashSet<String>>()
+    });
+    !stored.is_empty() && new.is_disjoint(&stored)
 }
 
 /// A document without the values that are dates.

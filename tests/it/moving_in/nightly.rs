@@ -215,6 +215,13 @@ pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &Worl
     assert_eq!((report.records.updated, codes(&report)), (1, vec![]), "only the date was corrected");
     let [note] = chart(&software, patient(&software, "Tarsila Xavante").await.0).await.try_into().unwrap();
     assert!(note.contains("Melanoma") && note.contains("2025-01-11"), "{note}");
+    for (text, listed) in [("Melanoma in situ", vec![]), ("Dieta", vec![9289])] {
+        let report = export(&format!("1;1;11/01/2025;{text}")).import(&software, &update).await;
+        assert_eq!(
+            (report.records.updated, Vec::from_iter(report.set_aside.iter().filter_map(|it| it.code))),
+            (1, listed)
+        );
+    }
 
     let titles = Folder::with(&[("p.csv", "Código;Nome;Nascimento\n")]);
     assert_eq!(codes(&titles.import(&software, &update).await), [Fault::Empty.number()]);
@@ -237,6 +244,8 @@ pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
         let first = Folder::with(&[("p.ndjson", &people), ("a.json", &booking(1))]);
         assert_eq!(first.import(&software, &update).await.practitioners.new, 1);
         assert!(first.import(&software, &update).await.nothing_changed());
+        let renamed = Folder::with(&[("p.ndjson", &people.replace(doctor, &format!("{doctor} Lima")))]);
+        assert_eq!(renamed.import(&software, &update).await.practitioners.updated, 1, "{source}");
         assert!(Folder::with(&[("a.json", &booking(2))]).import(&software, &update).await.is_clean());
         let booked = bookings(&software, patient(&software, name).await.0).await;
         seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));

@@ -48,6 +48,12 @@ const SERVICES: &[&str] = &[
 const CALLED_OFF: &[&str] = &[
     "cancelado", "cancelada", "cancelou", "desmarcado", "desmarcada", "desmarcou", "desistiu", "faltou", "cancelled", "canceled",
 ];
+/// Like those above, these end a name.
+#[rustfmt::skip]
+const OTHER_NEWS: &[&str] = &[
+    "nao", "quase", "remarcou", "remarcado", "remarcada", "reagendou", "reagendado", "reagendada", "confirmou", "confirmado",
+    "confirmada",
+];
 const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
 
 /// What an event is about.
@@ -89,9 +95,10 @@ impl Subject {
         let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
             return Self { is_absence, ..Self::block(event) };
         };
+        let status =
+            status.map(|(_, status)| status).or_else(|| parts.iter_mut().find_map(|it| take_status(it, &name)));
         let service = service_beside(&name, &parts);
         contact.who.name = name;
-        let status = status.map(|(_, status)| status);
         Self { patient: Some(contact.who), service, status, is_absence: false, set_aside: contact.set_aside }
     }
 
@@ -110,15 +117,10 @@ fn has_service(text: &str) -> bool {
 }
 
 /// The pieces of a summary between its dashes, colons and brackets. A hyphen within a word separates only a service.
-/// A word that calls the booking off is a piece of its own.
 fn parts_of(summary: &str) -> Vec<String> {
     let is_hyphenated_service = |word: &str| word.split('-').filter(|half| is_in(SERVICES, half)).count() == 1;
-    let is_denied = key(summary).split(' ').any(|word| word == "nao");
-    let words = summary.split(' ').map(|word| match word {
-        _ if is_hyphenated_service(word) => word.replace('-', "|"),
-        _ if !is_denied && CALLED_OFF.contains(&key(word).as_str()) => format!("|{word}|"),
-        _ => word.into(),
-    });
+    let words =
+        summary.split(' ').map(|word| if is_hyphenated_service(word) { word.replace('-', "|") } else { word.into() });
     let text = words.collect::<Vec<String>>().join(" ").replace("- ", "|").replace(" -", "|");
     let parts = text.split(['|', ':', ';', ',', '/', '(', ')', '[', ']', '–', '—', '•']).map(str::trim);
     parts.filter(|part| part.contains(char::is_alphabetic)).map(str::to_owned).collect()
@@ -128,6 +130,17 @@ fn status_in(part: &str) -> Option<Status> {
     let key = key(part);
     let is_one_word = !key.strip_prefix("nao ").unwrap_or(&key).contains(' ');
     values::status(&key).filter(|_| is_one_word)
+}
+
+/// Takes a word that calls the booking off out of a part that otherwise has only the name and services, as in "Retorno
+/// cancelado". Among other words it may be about another booking, as in "vaga de quem cancelou".
+fn take_status(part: &mut String, name: &str) -> Option<Status> {
+    let (called_off, rest): (Vec<&str>, Vec<&str>) =
+        part.split_whitespace().partition(|word| CALLED_OFF.contains(&key(word).as_str()));
+    let is_known = |word: &&str| name.split(' ').any(|of| of == *word) || is_in(SERVICES, word) || is_in(LINKS, word);
+    let status = values::status(called_off.first()?).filter(|_| rest.iter().all(is_known))?;
+    *part = rest.join(" ");
+    Some(status)
 }
 
 /// The part that looks most like a person's name. Of equal ones the first counts.
@@ -147,7 +160,8 @@ fn name_in(part: &str) -> Option<String> {
     let is_of_name = |word: &&str| {
         let is_word =
             word.chars().all(|c| c.is_alphabetic() || matches!(c, '\'' | '’' | '.' | '-' | '\u{300}'..='\u{36f}'));
-        let is_known = is_in(SERVICES, word) || is_in(REMARKS, word) || is_in(&["com", "para", "with", "for"], word);
+        let lists = [SERVICES, REMARKS, CALLED_OFF, OTHER_NEWS, &["com", "para", "with", "for"]];
+        let is_known = lists.iter().any(|list| is_in(list, word));
         is_word && word.starts_with(char::is_alphabetic) && !is_known
     };
     let from_name = part.split_whitespace().skip_while(|word| !is_of_name(word) || is_in(LINKS, word));

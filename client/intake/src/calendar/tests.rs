@@ -44,6 +44,12 @@ fn a_word_that_calls_a_booking_off_is_no_part_of_a_name() {
         ("CANCELADO Isa Dom - Botox", "Isa Dom", Status::Cancelled),
         ("Isa Dom faltou", "Isa Dom", Status::NoShow),
         ("Isa Cancela - Botox", "Isa Cancela", Status::Booked),
+        ("Isa Dom - retorno desmarcado", "Isa Dom", Status::Cancelled),
+        ("Isa Dom - vaga de quem cancelou", "Isa Dom", Status::Booked),
+        ("ISA DOM - ENCAIXE NO HORÁRIO CANCELADO", "ISA DOM", Status::Booked),
+        ("Isa Dom - faltou semana passada", "Isa Dom", Status::Booked),
+        ("Isa Dom NÃO CANCELOU", "Isa Dom", Status::Booked),
+        ("Isa Dom REMARCOU", "Isa Dom", Status::Booked),
     ] {
         let booking = one(&format!("SUMMARY:{summary}"));
         assert_eq!((booking.patient.unwrap().name.as_str(), booking.status), (name, status), "{summary}");
