@@ -12,7 +12,7 @@ use plantao_client::identity::Kind;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 
-const CPF_TAKEN: u32 = 1211;
+pub(super) const CPF_TAKEN: u32 = 1211;
 
 #[derive(Template)]
 #[template(path = "merge_search.html")]

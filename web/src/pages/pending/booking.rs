@@ -52,9 +52,13 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
     };
     let first_name = case.patient_name().split(' ').next().unwrap_or_default();
     if holder.is_none() {
-        (card.advice, card.apply) = match content.current {
-            Some(_) if !case.needs_approval() => {
-                (format!("Confira com {first_name} o que vale:"), Some((APPLY, "Vale o que foi feito aqui")))
+        (card.advice, card.apply) = match &content.current {
+            Some(current) if !case.needs_approval() => {
+                let given_up = given_up(&wanted, current).map(|start_ms| visit.zone.short_moment(start_ms));
+                let warning = given_up
+                    .map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
+                let advice = format!("{}Confira com {first_name} o que vale:", warning.unwrap_or_default());
+                (advice, Some((APPLY, "Vale o que foi feito aqui")))
             }
             Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
             None if !needs_time => (
@@ -68,8 +72,9 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
             None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
         };
     } else if is_booked_twice {
+        let then = if wanted.state() == Booked { "use aquele" } else { "marque a chegada naquele" };
         card.advice = format!(
-            "{first_name} já tem um agendamento confirmado neste horário. Se é o mesmo atendimento, descarte este e use aquele."
+            "{first_name} já tem um agendamento confirmado neste horário. Se é o mesmo atendimento, descarte este e {then}."
         );
         card.discard = card.discard.map(|discard| Discard { consequence: KEEPS_THE_OTHER, ..discard });
     } else if wanted.state() == Booked && content.phones.is_empty() {
@@ -95,6 +100,14 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
         card.rebooking = Some(Rebooking { fields, times, offers_encaixe: is_taken && visit.can_squeeze_in() });
     }
     Ok(card)
+}
+
+/// The start of the confirmed booking, if the patient no longer has it once the unit's side is applied.
+fn given_up(wanted: &v1::Appointment, current: &v1::Appointment) -> Option<i64> {
+    let [wanted_ms, current_ms] = [wanted, current].map(|it| it.slot.as_ref().map_or(0, |slot| slot.start_ms));
+    // A new service alone leaves the booking where it is, and a move shows its two times on the card.
+    let is_about_its_time = wanted.state() != Booked || wanted.confirmed;
+    (current.state() == Booked && wanted_ms != current_ms && is_about_its_time).then_some(current_ms)
 }
 
 pub(super) fn around(content: &v1::PendingContent) -> Around {
@@ -231,6 +244,21 @@ const fn minutes(slot: &v1::Slot) -> i64 {
 
 #[cfg(test)]
 mod tests {
+    use super::{Booked, Cancelled, NoShow, given_up, v1};
+
+    #[test]
+    fn a_no_show_on_the_old_day_costs_the_time_that_the_other_side_booked() {
+        let booking = |state: v1::AppointmentState, start_ms| v1::Appointment {
+            state: state.into(),
+            slot: Some(v1::Slot { start_ms, ..Default::default() }),
+            ..Default::default()
+        };
+        assert_eq!(given_up(&booking(NoShow, 8), &booking(Booked, 22)), Some(22));
+        assert_eq!(given_up(&booking(NoShow, 8), &booking(Booked, 8)), None);
+        assert_eq!(given_up(&booking(NoShow, 8), &booking(Cancelled, 22)), None);
+        assert_eq!(given_up(&booking(Booked, 8), &booking(Booked, 22)), None);
+    }
+
     #[test]
     fn the_suggested_times_are_the_nearest_on_either_side() {
         assert_eq!(super::nearest(vec![480, 840, 960, 990, 1080], 900, 2), [840, 960]);

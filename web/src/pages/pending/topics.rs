@@ -5,6 +5,7 @@
 use super::card::{APPLY, Card, Case, Discard, MERGE, Side};
 use crate::fields::id_text;
 use crate::pages::fhir::Summary;
+use crate::pages::merge::CPF_TAKEN;
 use crate::pages::{history, patients, record, words};
 use crate::problem::STALE_VERSION;
 use axum::body::Bytes;
@@ -37,6 +38,11 @@ pub(super) async fn patient(case: &Case<'_>) -> Card {
         STALE_VERSION => {
             (format!("O cadastro de {name} mudou em dois lugares"), "Confira com o paciente o que vale:".into())
         }
+        // Nobody else has the CPF any more, usually because the two registrations were merged.
+        CPF_TAKEN => (
+            format!("A alteração no cadastro de {name} já pode entrar"),
+            "O CPF já não está em outro cadastro. Confira os dados:".into(),
+        ),
         _ => (format!("Uma alteração no cadastro de {name} não entrou"), case.reason()),
     };
     Card {
@@ -56,9 +62,13 @@ fn cpf_of_another(case: &Case<'_>, sides: Vec<Side>) -> Card {
     Card {
         title: format!("O CPF informado para {} já está em outro cadastro", case.patient_name()),
         sides,
-        advice: "Se é a mesma pessoa, junte os cadastros antes de fechar esta pendência.".to_owned(),
+        advice: "É a mesma pessoa? Então junte os cadastros antes de fechar esta pendência.".to_owned(),
         link: may_merge.then(|| (format!("/juntar?id={other}&outro={own}"), "Juntar os cadastros…")),
-        discard: Some(KEEP_REGISTRATION),
+        discard: Some(Discard {
+            caption: "São duas pessoas",
+            consequence: "Os prontuários continuam separados, e um deixa de avisar sobre as alergias do outro. \
+                          Os dados salvos aqui são descartados. Anote antes o que quiser aproveitar.",
+        }),
         hint: if may_merge { "" } else { ASK_FOR_A_MERGE },
         ..Card::default()
     }
@@ -94,9 +104,14 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
     let current = if is_consent { None } else { case.visit.cluster.get_record(request).await.ok() };
     let authored_ms = current.as_ref().and_then(|found| found.head.as_ref()).map_or(0, |head| head.authored_ms);
     let is_withdrawn = current.as_ref().and_then(|found| found.head.as_ref()).is_some_and(|head| head.withdrawn);
+    let turn = match (&content.steps[..], is_withdrawn) {
+        ([_], false) if case.item.code == STALE_VERSION => "Retirada do prontuário.",
+        ([_], true) if case.item.code == STALE_VERSION => "Devolução ao prontuário.",
+        _ => "Retirada do prontuário, ou devolução a ele.",
+    };
     let own = Side {
         href: format!("/prontuario?paciente={}", id_text(&content.patient_id)),
-        texts: content.steps.iter().map(|step| written(case, step, authored_ms)).collect(),
+        texts: content.steps.iter().map(|step| written(case, step, authored_ms, turn)).collect(),
         details: vec![case.signature("salvo")],
         ..case.own_side()
     };
@@ -270,9 +285,10 @@ fn record_side(case: &Case<'_>, found: v1::GetRecordResponse) -> Option<Side> {
 }
 
 /// What one request wrote, or did. The text leaves out the record's own time, `authored_ms`, as the other side does.
-fn written(case: &Case<'_>, step: &v1::PendingStep, authored_ms: i64) -> String {
+/// `turn` describes a withdrawal or a return.
+fn written(case: &Case<'_>, step: &v1::PendingStep, authored_ms: i64, turn: &str) -> String {
     let text = match step.action() {
-        PendingAction::WithdrawRecord => "Retirada do prontuário, ou devolução a ele.".to_owned(),
+        PendingAction::WithdrawRecord => turn.to_owned(),
         PendingAction::RevokeConsent => "Revogação do termo.".to_owned(),
         _ => text_of(&Summary::of(&step.kind, &step.document, authored_ms, &case.visit.zone)),
     };
