@@ -216,6 +216,7 @@ await shows(renata, dump.location, /exporte as tabelas em CSV/i);
 // An import is never provisional.
 const { location: waiting } = await send(renata, "novos.csv", "Nome;Nascimento\nOtávio Brandão;02/02/1962\n");
 await shows(renata, waiting, /Prévia: 1 item/);
+await shows(renata, waiting, /Nomes já usados: [^.]*segunda/);
 for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGKILL");
 await shows(renata, "/importar", /Não é possível importar agora/);
 await renata.post(waiting, { destino: "centro", previa: 1, acao: "importar" }, 503);

@@ -45,6 +45,8 @@ struct Preview<'a> {
     parts: Vec<Part<'a>>,
     doubts: Vec<Doubt<'a>>,
     has_changed: bool,
+    /// Without its earlier name, a program's patients would go in a second time.
+    earlier_sources: Vec<String>,
     /// It is part of the content, because `live.js` refreshes nothing else.
     failure: Option<Problem>,
 }
@@ -73,7 +75,9 @@ pub(crate) async fn show(mut visit: Visit) -> Answer {
             visit.page(TITLE, &Working { job: &job, step: *step, advance: *advance })
         }
         Stage::Previewed { report, has_changed } => {
-            visit.page(TITLE, &Preview { has_changed: *has_changed, ..Preview::of(&visit, &job, &state, Some(report)) })
+            let (has_changed, earlier_sources) = (*has_changed, super::recent_sources(&visit).await);
+            let preview = Preview { has_changed, earlier_sources, ..Preview::of(&visit, &job, &state, Some(report)) };
+            visit.page(TITLE, &preview)
         }
         Stage::Failed(problem) => {
             visit.page(TITLE, &Preview { failure: Some(problem.clone()), ..Preview::of(&visit, &job, &state, None) })
@@ -195,6 +199,7 @@ impl<'a> Preview<'a> {
             parts: report.map(form::parts).unwrap_or_default(),
             doubts: report.map(|report| form::doubts(&state.choices, report)).unwrap_or_default(),
             has_changed: false,
+            earlier_sources: Vec::new(),
             failure: None,
         }
     }

@@ -23,6 +23,7 @@ use data_encoding::HEXLOWER;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 const TITLE: &str = "Importar";
@@ -97,6 +98,13 @@ async fn check_ready(visit: &Visit) -> Result<(), Problem> {
 async fn list(visit: &Visit, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
     let request = v1::ListImportsRequest { read: Some(LOCAL), page: Some(v1::Page { size, token }) };
     Ok(visit.importing_in(&visit.unit)?.list_imports(request).await?)
+}
+
+/// The names that the listed imports gave to their sources. The preview is also of use without them.
+async fn recent_sources(visit: &Visit) -> Vec<String> {
+    let imports = list(visit, LISTED, Bytes::new()).await.unwrap_or_default().imports;
+    let names = imports.into_iter().filter(|import| import.undone_ms == 0).map(|import| import.source);
+    names.filter(|name| !name.is_empty()).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 fn too_large() -> Problem {
