@@ -14,6 +14,7 @@ const FILES: &[&str] = &[
     "plantao/admin/v1/cluster.proto",
     "plantao/admin/v1/health.proto",
     "plantao/admin/v1/invitations.proto",
+    "plantao/admin/v1/keys.proto",
     "plantao/admin/v1/lead.proto",
     "plantao/admin/v1/members.proto",
     "plantao/admin/v1/notices.proto",
@@ -41,6 +42,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/page.proto",
     "plantao/public/v1/patients.proto",
     "plantao/public/v1/people.proto",
+    "plantao/public/v1/privacy.proto",
     "plantao/public/v1/records.proto",
 ];
 

@@ -40,6 +40,7 @@ pub const fn scope(role: Role, module: Module, action: Action) -> Scope {
         Module::UnitDocuments => images::unit_document_scope(role, action),
         Module::People => crate::people::scope(role, action),
         Module::Pending => crate::provisional::scope(role, action),
+        Module::Privacy => crate::privacy::scope(role, action),
     }
 }
 
@@ -60,7 +61,7 @@ mod tests {
         Role::Integration,
         Role::Node,
     ];
-    const MODULES: [Module; 13] = [
+    const MODULES: [Module; 14] = [
         Module::Directory,
         Module::Patients,
         Module::Agenda,
@@ -74,8 +75,9 @@ mod tests {
         Module::Documents,
         Module::UnitDocuments,
         Module::Pending,
+        Module::Privacy,
     ];
-    const ACTIONS: [Action; 26] = [
+    const ACTIONS: [Action; 27] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -102,6 +104,7 @@ mod tests {
         Action::Block,
         Action::Withdraw,
         Action::Hold,
+        Action::Erase,
     ];
 
     fn print() -> String {

@@ -215,7 +215,12 @@ fn ruling(view: &dyn View, at: ClusterTime, envelope: &Envelope, right: &Right) 
     } else if let Err(rejection) = command.check_limits() {
         Err(rejection.into())
     } else {
-        command.decide(&Case { view, at, actor, via, made_at: made_at(envelope, at), import: None })
+        let case = Case { view, at, actor, via, made_at: made_at(envelope, at), import: None };
+        let mut ruling = command.decide(&case);
+        if let Ok(done @ Done { refusal: None, .. }) = &mut ruling {
+            crate::privacy::interrupt(&case, right, done)?;
+        }
+        ruling
     })
 }
 

@@ -18,7 +18,10 @@ use crate::members::recovery::Recovery;
 use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
-use crate::{agenda, archive, certificates, consents, directory, imports, notices, patients, people, retirement};
+use crate::{
+    agenda, archive, certificates, consents, directory, imports, notices, patients, people, privacy, purge, retirement,
+    rotation,
+};
 use minicbor::{Decode, Encode};
 
 pub use self::envelope::Envelope;
@@ -722,4 +725,73 @@ pub enum Command {
     /// An undo takes a new patient out of use.
     #[n(105)]
     WithdrawPatient(#[n(0)] imports::WithdrawPatient),
+    /// An import leads a label to another registration than its own.
+    #[n(106)]
+    NoteLabel(#[n(0)] imports::NoteLabel),
+    /// An operator asks for new keys.
+    #[n(110)]
+    ProposeRotation(#[n(0)] rotation::Propose),
+    /// An operator has typed a paper passphrase.
+    #[n(111)]
+    NotePaper(#[n(0)] rotation::NotePaper),
+    /// A manager agrees to new keys.
+    #[n(112)]
+    ConfirmRotation(#[n(0)] rotation::Confirm),
+    /// Somebody stops a rotation before its switch.
+    #[n(113)]
+    CancelRotation(#[n(0)] rotation::Cancel),
+    /// A unit holds the new root key.
+    #[n(114)]
+    NoteRoot(#[n(0)] rotation::NoteRoot),
+    /// The new root key, epoch and paper passphrase come into use.
+    #[n(115)]
+    SwitchKeys(#[n(0)] Box<rotation::Switch>),
+    /// Data keys move to the new epoch.
+    #[n(116)]
+    RewrapKeys(#[n(0)] rotation::Rewrap),
+    /// A node has rewritten its files.
+    #[n(117)]
+    NotePurged(#[n(0)] purge::NotePurged),
+    /// The leader advances the clock of waits.
+    #[n(118)]
+    CountMinutes(#[n(0)] privacy::CountMinutes),
+    /// The officer sets the term of charts.
+    #[n(119)]
+    SetRetention(#[n(0)] privacy::SetRetention),
+    /// A legal hold begins.
+    #[n(120)]
+    SetHold(#[n(0)] privacy::SetHold),
+    /// One of two people lifts it.
+    #[n(121)]
+    LiftHold(#[n(0)] privacy::LiftHold),
+    /// The officer asks for an erasure.
+    #[n(122)]
+    RequestErasure(#[n(0)] privacy::Request),
+    /// A manager agrees to it.
+    #[n(123)]
+    ConfirmErasure(#[n(0)] privacy::Confirm),
+    /// Somebody stops it.
+    #[n(124)]
+    CancelErasure(#[n(0)] privacy::Cancel),
+    /// A unit has no provisional work.
+    #[n(125)]
+    NoteDrained(#[n(0)] privacy::NoteDrained),
+    /// The patients' keys are destroyed.
+    #[n(126)]
+    Erase(#[n(0)] privacy::Erase),
+    /// Some of their rows are deleted.
+    #[n(127)]
+    Sweep(#[n(0)] privacy::Sweep),
+    /// A unit has signed the erasure list.
+    #[n(128)]
+    SignErasureList(#[n(0)] privacy::SignList),
+    /// The officer loads a list after a restore.
+    #[n(129)]
+    LoadErasureList(#[n(0)] privacy::LoadList),
+    /// Imports may bring an erased patient's label again.
+    #[n(130)]
+    ReleasePatient(#[n(0)] privacy::Release),
+    /// An operator has destroyed a node's disks or a copy.
+    #[n(131)]
+    DeclareDestroyed(#[n(0)] privacy::DeclareDestroyed),
 }

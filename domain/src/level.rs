@@ -13,7 +13,7 @@
 
 use crate::id::ActorId;
 use crate::outcome::Rejection;
-use crate::row::{key, read};
+use crate::row::{Edit, key, read};
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -84,6 +84,14 @@ pub fn level_row(view: &dyn View) -> Result<Option<LevelRow>, ViewFault> {
 /// The row cannot be read.
 pub fn level(view: &dyn View) -> Result<u32, ViewFault> {
     Ok(level_row(view)?.map_or(LEVEL_FIRST, |row| row.level))
+}
+
+/// Raises the level of restored rows that take later keys or erasures. The network that wrote those had reached it.
+pub(crate) fn raise_restored(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> Result<(), ViewFault> {
+    if level(edit)? < to {
+        edit.put(level_key(), &LevelRow { level: to, raised_at: at, by: ActorId::default(), reason: String::new() });
+    }
+    Ok(())
 }
 
 /// The least level at which programs read a command whole.

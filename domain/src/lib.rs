@@ -12,6 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
+//! privacy, rotation, purge, waits,
 //! imports, provisional, people, retirement, notices, certificates,
 //! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
@@ -45,9 +46,12 @@ pub mod outcome;
 pub mod patients;
 pub mod people;
 pub mod planted;
+pub mod privacy;
 pub mod provisional;
+pub mod purge;
 pub mod records;
 pub mod retirement;
+pub mod rotation;
 mod row;
 pub mod rows;
 mod rule;
@@ -56,6 +60,7 @@ pub mod time;
 mod trail;
 pub mod upgrade;
 pub mod view;
+pub mod waits;
 
 pub use apply::{Applied, apply, early_answer, foresee, is_allowed, stays_in};
 pub use command::{Actor, Command, Envelope, Role, Sealed};

@@ -2,6 +2,7 @@
 
 use crate::id::*;
 use crate::terms::{AppointmentState, Tag};
+use crate::time::ClusterTime;
 use minicbor::{Decode, Encode};
 
 /// A thing that an appointment occupies.
@@ -374,6 +375,73 @@ pub enum Rejection {
     #[n(112)]
     #[error("this id was retracted, or its import was undone")]
     Superseded,
+    /// Only a stub of the patient is left.
+    #[n(120)]
+    #[error("the patient was erased")]
+    PatientErased,
+    /// The term of retention is not over.
+    #[n(121)]
+    #[error("the data of this patient must still be kept")]
+    StillKept {
+        /// The patient as the command named them.
+        #[n(0)]
+        patient: PatientId,
+        /// The end of the term.
+        #[n(1)]
+        until: ClusterTime,
+    },
+    /// A legal hold blocks the erasure.
+    #[n(122)]
+    #[error("this patient is under a legal hold")]
+    OnHold {
+        /// The patient as the command named them.
+        #[n(0)]
+        patient: PatientId,
+    },
+    /// A registration is in one undecided erasure at most.
+    #[n(123)]
+    #[error("another erasure names this patient already")]
+    AlreadyRequested {
+        /// The patient as the command named them.
+        #[n(0)]
+        patient: PatientId,
+    },
+    /// The item may hold a chart entry.
+    #[n(124)]
+    #[error("a pending item concerns this patient")]
+    HasPendingItem {
+        /// The patient as the command named them.
+        #[n(0)]
+        patient: PatientId,
+    },
+    /// The list of open erasures is full.
+    #[n(125)]
+    #[error("50 erasures are open already")]
+    TooManyErasures,
+    /// One human can hold several certificates.
+    #[n(126)]
+    #[error("this needs a person who is signed in, and no certificate")]
+    NeedsOwnSession,
+    /// An erasure, a rotation or a hold has changed meanwhile.
+    #[n(127)]
+    #[error("this is not the next step, or it has been taken already")]
+    NotThisStep,
+    /// The announced days are not over, or a unit may hold provisional work.
+    #[n(128)]
+    #[error("the wait is not over")]
+    StillWaiting,
+    /// The network runs one rotation at a time.
+    #[n(129)]
+    #[error("another key rotation is under way")]
+    RotationUnderWay,
+    /// Every member unit can fetch the new root key.
+    #[n(130)]
+    #[error("the units of the network are not those that were approved")]
+    OtherUnits,
+    /// Only what is out of use can be declared destroyed.
+    #[n(131)]
+    #[error("this node or copy is still in use")]
+    StillAMember,
 }
 
 /// Kinds of objects, for messages.
@@ -409,6 +477,10 @@ pub enum What {
     Person,
     #[n(13)]
     Import,
+    #[n(14)]
+    Erasure,
+    #[n(15)]
+    Copy,
 }
 
 impl std::fmt::Display for What {
@@ -428,6 +500,8 @@ impl std::fmt::Display for What {
             Self::Store => "the chunk store",
             Self::Person => "the person",
             Self::Import => "the import",
+            Self::Erasure => "the erasure",
+            Self::Copy => "the copy",
         })
     }
 }
@@ -473,6 +547,10 @@ pub enum Field {
     Reason,
     #[n(41)]
     Source,
+    #[n(42)]
+    Patients,
+    #[n(43)]
+    Years,
 }
 
 impl std::fmt::Display for Field {
@@ -496,6 +574,8 @@ impl std::fmt::Display for Field {
             Self::Medium => "the medium",
             Self::Reason => "the reason",
             Self::Source => "the source or its interval",
+            Self::Patients => "the list of patients",
+            Self::Years => "the number of years",
         })
     }
 }
@@ -563,6 +643,18 @@ impl Rejection {
             Self::PatientWithdrawn => 1240,
             Self::ImportClosed => 1830,
             Self::Superseded => 1831,
+            Self::PatientErased => 1241,
+            Self::StillKept { .. } => 1242,
+            Self::OnHold { .. } => 1243,
+            Self::AlreadyRequested { .. } => 1244,
+            Self::HasPendingItem { .. } => 1245,
+            Self::TooManyErasures => 1246,
+            Self::NeedsOwnSession => 1811,
+            Self::NotThisStep => 1840,
+            Self::StillWaiting => 1841,
+            Self::RotationUnderWay => 1761,
+            Self::OtherUnits => 1762,
+            Self::StillAMember => 1763,
         }
     }
 
@@ -625,6 +717,20 @@ impl Rejection {
             Self::PatientWithdrawn => "search for the patient again, or register them anew",
             Self::ImportClosed => "start the import again; `plantao import list` shows those that were undone",
             Self::Superseded => "run the import again: it then writes under a new id",
+            Self::PatientErased => "register the person anew if they have come back",
+            Self::StillKept { .. } => {
+                "wait for the end of the term; a patient's request shortens it only if there is no chart"
+            }
+            Self::OnHold { .. } => "leave the patient out, or have two people lift the hold",
+            Self::AlreadyRequested { .. } => "leave the patient out, or cancel the other erasure",
+            Self::HasPendingItem { .. } => "resolve it first: `plantao pending`",
+            Self::TooManyErasures => "wait until one of them has ended, or cancel one",
+            Self::NeedsOwnSession => "sign in on the page with your own login, and do it there",
+            Self::NotThisStep => "look at the current state again",
+            Self::StillWaiting => "wait: the network takes this step by itself",
+            Self::RotationUnderWay => "continue it with `plantao keys rotate`, or stop it with `plantao keys cancel`",
+            Self::OtherUnits => "remove lost nodes with `plantao member remove`, and start again",
+            Self::StillAMember => "first run `plantao member remove` or `plantao archive forget`",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
             Self::LevelTooLow { .. } => {

@@ -86,6 +86,9 @@ bugs! {
     ExpiredApplied "expired-applied" "domain/src/apply.rs" "a request is applied after its time"
     AuditRowMissing "audit-row-missing" "domain/src/audit/chain.rs" "one entry in 64 is not in the trail"
     AuditChainBroken "audit-chain-broken" "domain/src/audit/chain.rs" "one entry in 64 does not name the one before"
+    // Keys and erasure.
+    RewrapSkipsKey "rewrap-skips-key" "domain/src/rotation/switch.rs" "one data key in four stays under the former epoch, which is deleted"
+    EraseTakesAnother "erase-takes-another" "domain/src/privacy/erase.rs" "an erasure destroys the key of a patient whom it does not name"
     // Reads and answers.
     ReadWithoutIndex "read-without-index" "node/data/src/requests/read.rs" "a linearizable read shows the rows as they are here"
     ReadWithoutWaiting "read-without-waiting" "node/data/src/requests/read.rs" "a read does not wait until its index is applied"

@@ -2,7 +2,7 @@
 
 use crate::cbor;
 use crate::id::NodeId;
-use crate::view::{Changes, Order, View, ViewFault};
+use crate::view::{Changes, Order, Overlay, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// A page holds at most this many rows, whatever was asked for.
@@ -135,6 +135,34 @@ pub(crate) fn mark(changes: &mut Changes, key: Vec<u8>) {
 /// Deletes a row.
 pub(crate) fn delete(changes: &mut Changes, key: Vec<u8>) {
     changes.insert(key, None);
+}
+
+/// The rows as a rule has changed them so far, for rules whose steps read what earlier steps wrote.
+pub(crate) type Edit<'a> = Overlay<'a, dyn View + 'a>;
+
+impl Edit<'_> {
+    pub(crate) fn put<T: Encode<()>>(&mut self, key: Vec<u8>, value: &T) {
+        self.write(Changes::from([(key, Some(cbor::encode_row(value)))]));
+    }
+
+    pub(crate) fn delete(&mut self, key: Vec<u8>) {
+        self.write(Changes::from([(key, None)]));
+    }
+}
+
+/// Gets the key and the value of a row.
+type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), ViewFault>;
+
+/// Calls `visit` for each row of a range, page by page.
+pub(crate) fn each(view: &dyn View, mut range: KeyRange, visit: Visit<'_>) -> Result<(), ViewFault> {
+    loop {
+        let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+        page.iter().try_for_each(|(key, value)| visit(key, value))?;
+        match page.last() {
+            Some((last, _)) if page.len() == PAGE_ROWS_MAX => range = range.after(last),
+            _ => return Ok(()),
+        }
+    }
 }
 
 /// The values of a range.

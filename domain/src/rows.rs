@@ -8,7 +8,7 @@
 //! 1c, 1d    archive                         1e, 1f    certificates          90 to 94  notices; a0 to a3  people
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
 //! 30 to 33  patients                        58 to 5c  consents              80 to 8f, b0, b1  images; 81, 82: members
-//! c0 to c4  imports                         d0 to d4  provisional work
+//! c0 to c4  imports                         d0 to d4  provisional work        e0 to ef  privacy, rotation, purge
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.
@@ -31,8 +31,13 @@ pub use crate::members::rows::*;
 pub use crate::notices::rows::*;
 pub use crate::patients::rows::*;
 pub use crate::people::rows::*;
+pub use crate::privacy::rows::{
+    CHART_YEARS_MIN, Drained, ListSignature, PrivacyHead, destroyed_at, drained, erased_keys, erasure, erasures, hold,
+    holds, is_hidden, open_erasures, privacy_head, undecided_erasure_of,
+};
 pub use crate::provisional::rows::*;
 pub use crate::records::rows::*;
+pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, root_held, rotation};
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 
 /// First bytes of keys.
@@ -53,8 +58,12 @@ pub mod prefix {
     pub use crate::notices::rows::prefix::*;
     pub use crate::patients::rows::prefix::*;
     pub use crate::people::rows::prefix::*;
+    pub use crate::privacy::rows::prefix::*;
     pub use crate::provisional::rows::prefix::*;
+    pub use crate::purge::prefix::*;
     pub use crate::records::rows::prefix::*;
+    pub use crate::rotation::rows::prefix::*;
+    pub use crate::waits::prefix::*;
 }
 
 /// Whether a row of this key is only ever put where there is none, in one command as in a group of them, so that a store

@@ -39,6 +39,9 @@ pub enum Module {
     /// Provisional work that waits for a person.
     #[n(12)]
     Pending,
+    /// Retention, legal holds and erasures.
+    #[n(13)]
+    Privacy,
 }
 
 /// What was done to an object.
@@ -106,6 +109,9 @@ pub enum Action {
     /// A provisional request is set aside for a person to decide.
     #[n(25)]
     Hold,
+    /// A patient's key is destroyed, or a node has removed what was left of it.
+    #[n(26)]
+    Erase,
 }
 
 /// What an entry is about.

@@ -18,6 +18,7 @@ const KEYS: &[(&str, &str)] = &[
     ("documents", "documentos"),
     ("unit_documents", "documentos da unidade"),
     ("pending", "pendência"),
+    ("privacy", "privacidade"),
     // What was done.
     ("read", "consultou"),
     ("create", "criou"),
@@ -44,6 +45,7 @@ const KEYS: &[(&str, &str)] = &[
     ("review", "revisou"),
     ("emergency", "abriu em emergência"),
     ("hold", "abriu pendência"),
+    ("erase", "eliminou"),
     ("block", "alterou bloqueio"),
     ("person", "pessoa"),
     ("people", "pessoas"),

@@ -236,6 +236,71 @@ pub fn sensitive_change((what, consequence): Sensitive, by: &str, at: &str) -> (
     (what.to_owned(), body)
 }
 
+/// The subject of a message about a key rotation or an erasure, what it means, and what to do.
+pub type Step = [&'static str; 3];
+
+/// An operator asked for new keys.
+pub const ROTATION_PROPOSED: Step = [
+    "a TI pediu a troca das chaves",
+    "A troca só acontece depois que alguém da gerência a confirmar na página Privacidade.",
+    "Fale com a TI, por telefone ou pessoalmente, antes de confirmar. Se ninguém pediu a troca, cancele-a na mesma página.",
+];
+/// A rotation without the paper or the stick waits.
+pub const ROTATION_WAITS: Step = [
+    "uma troca das chaves está em espera",
+    "A TI informou que perdeu a senha de papel ou o pendrive da autoridade. A troca acontece três dias depois da confirmação.",
+    "Se a troca não foi combinada, cancele-a agora na página Privacidade.",
+];
+/// Somebody cancelled it.
+pub const ROTATION_CANCELLED: Step = [
+    "a troca das chaves foi cancelada",
+    "As chaves e a senha de papel continuam as mesmas.",
+    "Destrua o papel com a senha nova: ela não abre nada.",
+];
+/// The new keys are in use.
+pub const KEYS_ROTATED: Step = [
+    "as chaves foram trocadas",
+    "Todas as pessoas precisam entrar de novo. Os discos de backup ainda abrem só com a senha de papel antiga.",
+    "Conecte cada disco de backup, e guarde a senha antiga até a TI dizer que ela pode ser destruída. \
+     A gerência envia novos convites a quem a página Pessoas indicar.",
+];
+/// The officer asked for an erasure.
+pub const ERASURE_REQUESTED: Step = [
+    "há um pedido de eliminação de pacientes",
+    "Nada é eliminado antes da confirmação da gerência e de sete dias de espera.",
+    "Confira o pedido na página Privacidade.",
+];
+/// A confirmed erasure waits.
+pub const ERASURE_WAITS: Step = [
+    "uma eliminação de pacientes está em espera",
+    "A eliminação acontece sete dias depois da confirmação, e não pode ser desfeita.",
+    "A página Privacidade mostra quanto tempo falta. Se a eliminação não foi combinada, cancele-a lá.",
+];
+/// A person or a change cancelled it.
+pub const ERASURE_CANCELLED: Step = [
+    "uma eliminação de pacientes foi cancelada",
+    "Ninguém foi eliminado.",
+    "A página Privacidade mostra o motivo. Se a eliminação ainda for necessária, peça-a de novo.",
+];
+/// The e-mail that carries the erasure list.
+pub const ERASURES_LISTED: Step = [
+    "há uma nova lista de eliminações",
+    "A lista em anexo identifica as chaves destruídas. Ela não contém nomes nem dados de pacientes.",
+    "Guarde este e-mail. Com a lista, a restauração de um disco antigo não traz de volta os pacientes eliminados. \
+     Se o anexo faltar, baixe a lista na página Privacidade.",
+];
+/// The name of that attachment.
+pub const ERASURE_LIST_FILE: &str = "eliminacoes.txt";
+
+/// Subject and body of the message about such a step. It names no person.
+#[must_use]
+pub fn step([what, meaning, advice]: Step, at: &str) -> (String, String) {
+    let body = format!(
+        "O que aconteceu\nAviso de {at}: {what}.\n{meaning}\n\nA clínica pode trabalhar?\nSim.\n\nO que fazer\n{advice}\n"
+    );
+    (what.to_owned(), body)
+}
+
 /// Subject and body of the last message of an incident.
 #[must_use]
 pub fn ended(title: &str, at: &str, lasted_ms: i64) -> (String, String) {

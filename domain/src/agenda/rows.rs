@@ -474,6 +474,14 @@ pub(super) fn free(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> 
     Ok(changes)
 }
 
+/// Deletes a booking with its versions.
+pub(crate) fn erase(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
+    let mut changes = free(view, id, row)?;
+    delete(&mut changes, appointment_key(id));
+    (1..=row.version).for_each(|version| delete(&mut changes, appointment_version_key(id, version)));
+    Ok(changes)
+}
+
 /// Takes a cancelled booking out of the agendas of its unit, professional and room. Its patient's agenda keeps it, because the
 /// trail finds there who has seen the patient's name.
 pub(crate) fn unlist(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {

@@ -3,6 +3,7 @@
 use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, Scenario};
 use crate::bounds::{hold, ids, times};
 use crate::id::CopyId;
+use crate::level::{LEVEL_HISTORIES, level};
 use crate::members::layout::is_removed;
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
@@ -46,13 +47,18 @@ impl Rule for NoteCopy {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let copies = rows::archive_copies(case.view)?;
-        let is_known = copies.iter().any(|(id, _)| *id == self.copy);
+        let known = copies.iter().find(|(id, _)| *id == self.copy).map(|(_, row)| row);
         let (key, mut changes) = (rows::archive_copy_key(self.copy), Changes::new());
-        match &self.content {
-            None if !is_known => return Ok(Done::unchanged(0)),
-            None => delete(&mut changes, key),
-            Some(_) if !is_known && copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
-            Some(content) => put(&mut changes, key, &CopyRow::new(content.clone(), case.at)),
+        match (&self.content, known) {
+            (None, None) => return Ok(Done::unchanged(0)),
+            (None, Some(row)) => {
+                delete(&mut changes, key);
+                if level(case.view)? >= LEVEL_HISTORIES {
+                    put(&mut changes, rows::forgotten_copy_key(self.copy), row);
+                }
+            }
+            (Some(_), None) if copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
+            (Some(content), _) => put(&mut changes, key, &CopyRow::new(content.clone(), case.at)),
         }
         Ok(Done::changed(0, changes))
     }

@@ -3,6 +3,7 @@
 //! ```text
 //! 1c copy[16]                         CopyRow
 //! 1d number u32                       DrillRow
+//! e6 copy[16]                         CopyRow of a copy that is out of use, from format level 5 on
 //! ```
 
 use crate::id::{CopyId, NodeId};
@@ -22,6 +23,7 @@ pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
 pub(crate) mod prefix {
     pub const ARCHIVE_COPY: u8 = 0x1c;
     pub const DRILL: u8 = 0x1d;
+    pub const FORGOTTEN_COPY: u8 = 0xe6;
 }
 
 /// What a disk or a bucket holds.
@@ -124,6 +126,9 @@ pub struct CopyMedium {
     /// Differs each time the disk is plugged in; 0 if the computer cannot tell.
     #[n(4)]
     pub connection: u64,
+    /// The time of the oldest file with patients' keys that the copy holds. It has no key that was erased before then.
+    #[n(5)]
+    pub keys_from: Option<ClusterTime>,
 }
 
 /// The disaster that a drill plays.
@@ -264,6 +269,16 @@ pub fn archive_copy_key(id: CopyId) -> Vec<u8> {
 /// All copies that are in use.
 pub fn archive_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
     let found = by_id(view, prefix::ARCHIVE_COPY, None, COPIES_MAX)?;
+    found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
+}
+
+pub(super) fn forgotten_copy_key(id: CopyId) -> Vec<u8> {
+    key(prefix::FORGOTTEN_COPY, &[id.as_bytes()])
+}
+
+/// The copies that were taken out of use. They may still hold the keys of patients who are erased later.
+pub fn forgotten_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
+    let found = by_id(view, prefix::FORGOTTEN_COPY, None, PAGE_ROWS_MAX)?;
     found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 

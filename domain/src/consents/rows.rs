@@ -160,7 +160,7 @@ pub struct ObjectionRow {
     pub unit: UnitId,
 }
 
-pub(super) fn objection_key(patient: PatientId) -> Vec<u8> {
+pub(crate) fn objection_key(patient: PatientId) -> Vec<u8> {
     key(prefix::OBJECTION, &[patient.as_bytes()])
 }
 

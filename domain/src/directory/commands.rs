@@ -4,7 +4,7 @@ use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
 use crate::bounds::{contents, hold, ids, is_name};
 use crate::id::{PractitionerId, RoomId, UnitId};
 use crate::keys;
-use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key};
+use crate::keys::rows::{KeyOwner, WrappedKey};
 use crate::level::LEVEL_PEOPLE;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
@@ -52,7 +52,7 @@ impl Rule for RegisterUnit<'_> {
         let mut changes = Changes::new();
         put(&mut changes, rows::unit_key(id), &row);
         put(&mut changes, rows::unit_slug_key(self.slug), &id);
-        put(&mut changes, data_key_key(KeyOwner::Unit(id)), self.key);
+        keys::add(case.view, &mut changes, KeyOwner::Unit(id), self.key)?;
         Ok(Done::changed(1, changes))
     }
 }

@@ -1,4 +1,4 @@
-//! Deletion of chunks that no part names. Only what was never committed gets here: images are only ever added to.
+//! Deletion of chunks that no part names. They come from uploads that were never committed, and from erased patients.
 //!
 //! A tombstone waits for each store that there was when it was made. A part that names the chunk again ends it at once.
 //! Either way the epoch floor rises to the tombstone's epoch, so that no receipt from before counts for a later part.

@@ -16,6 +16,7 @@
 
 mod commit;
 mod consent;
+mod erasure;
 mod gc;
 mod limits;
 mod manifest;
@@ -30,6 +31,7 @@ mod waiting;
 mod withdrawal;
 
 pub(crate) use commit::CommitUpload;
+pub(crate) use erasure::{erase_file, erase_upload};
 pub(crate) use gc::{DropPart, FinishGc, PutTombstones};
 pub(crate) use placement::RePlace;
 pub(crate) use receipts::PutReceipts;

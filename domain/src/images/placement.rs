@@ -127,7 +127,7 @@ impl<'a> Books<'a> {
     }
 
     /// A part is not placed on a node any more.
-    fn forget(
+    pub(super) fn forget(
         &mut self,
         changes: &mut Changes,
         node: NodeId,

@@ -367,15 +367,15 @@ fn end_tombstones<'a>(
     Ok(head)
 }
 
-/// Ends an open upload without an image: the image's id is free again, and what it named waits to be dropped.
-fn close(
+/// Ends an upload without an image: the image's id is free again, and what it named waits to be dropped.
+pub(super) fn close(
     view: &dyn View,
     id: UploadId,
     row: UploadRow,
     head: &mut ImagesHead,
     changes: &mut Changes,
-) -> Result<(), Stop> {
-    head.open_uploads = head.open_uploads.saturating_sub(1);
+) -> Result<(), ViewFault> {
+    head.open_uploads = head.open_uploads.saturating_sub((row.state == UploadState::Open).into());
     delete(changes, rows::upload_lease_key(row.lease_until, id));
     if let Some(patient) = row.patient {
         delete(changes, rows::upload_by_patient_key(patient, id));

@@ -9,6 +9,8 @@
 //! other rule needs to know of imports. An id is *superseded* when its object was retracted, or created and undone: the
 //! next import then writes to the id's successor.
 
+mod erasure;
+mod labels;
 mod marking;
 mod note;
 pub(crate) mod rows;
@@ -17,8 +19,11 @@ mod standing;
 mod undo;
 mod withdrawal;
 
+pub(crate) use erasure::{forget, release};
+pub(crate) use labels::carry_notes;
 pub(crate) use marking::{Imported, Target};
 
+pub use labels::{Named, NoteLabel, is_erased_or_hidden, named};
 pub use marking::Deed;
 pub use note::{BeginUndo, EVERY_MS_MAX, NoteImport, is_source_name};
 pub use rows::{Detail, Subject};

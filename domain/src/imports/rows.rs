@@ -6,6 +6,7 @@
 //! c2 stage u8 | object[16]                    ImportMark
 //! c3 import[16] | stage u8 | !number u64      ImportItem: in the order of an undo
 //! c4 name                                     StoredSource
+//! c5 label[16] | patient[16]                  ImportId: the import that led the label to this registration
 //! ```
 
 use crate::agenda::BlockTime;
@@ -26,6 +27,7 @@ pub(crate) mod prefix {
     pub const IMPORT_MARK: u8 = 0xc2;
     pub const IMPORT_ITEM: u8 = 0xc3;
     pub const IMPORT_SOURCE: u8 = 0xc4;
+    pub const IMPORT_LABEL: u8 = 0xc5;
 }
 
 /// One run of an importer.
@@ -240,7 +242,7 @@ pub fn imports(
         .collect()
 }
 
-pub(super) fn mark_key(subject: Subject) -> Vec<u8> {
+pub(crate) fn mark_key(subject: Subject) -> Vec<u8> {
     key(prefix::IMPORT_MARK, &[&[subject.stage()], &subject.id()])
 }
 

@@ -114,7 +114,7 @@ pub fn current_subject(view: &dyn View, mut subject: Subject) -> Result<Subject,
     Ok(subject)
 }
 
-fn successor(subject: Subject) -> Subject {
+pub(super) fn successor(subject: Subject) -> Subject {
     let digest = digest::of_bytes(&[&b"successor"[..], &subject.id()].concat());
     let id = digest.first_chunk().copied().unwrap_or_default();
     match subject {

@@ -3,6 +3,7 @@
 //! The answer for an item is the same whether the items before it were undone already or only will be. So a dry run needs no
 //! memory, and predicts what the undo does.
 
+use super::labels::is_erased_or_hidden;
 use super::rows::{Detail, ImportItem, Subject};
 use super::standing::standing;
 use super::withdrawal::has_only;
@@ -24,7 +25,7 @@ const CPF_CHAIN_MAX: u32 = 16;
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
 pub enum Fate {
-    /// The file never arrived, so there is nothing to undo.
+    /// The file never arrived, or the patient was erased, so there is nothing to undo.
     Void,
     Leave(Left),
     AbandonUpload(UploadId),
@@ -94,6 +95,9 @@ impl Undo<'_> {
     }
 
     fn fate_within(&self, item: &ImportItem, depth: u32) -> Planned {
+        if self.is_erased(item.subject)? {
+            return Ok(Fate::Void);
+        }
         let now = standing(self.view, item.subject)?;
         let is_open =
             now.open_item(self.view, self.import, item.subject)?.is_some_and(|open| open.number == item.number);
@@ -119,6 +123,23 @@ impl Undo<'_> {
             },
             (Subject::Block(_) | Subject::Merge(_), _) => Ok(Fate::Leave(Left::Changed)),
         }
+    }
+
+    /// An erasure deletes the items that it finds from an object's mark. Others stay, and their object is gone.
+    fn is_erased(&self, subject: Subject) -> Result<bool, ViewFault> {
+        let view = self.view;
+        let patient = match subject {
+            Subject::Patient(id) | Subject::Merge(id) => Some(id),
+            Subject::Booking(id) => agenda::rows::appointment(view, id)?.map(|row| row.patient),
+            Subject::Record(id) => records::rows::record(view, id)?.map(|row| row.patient),
+            Subject::Consent(id) => consents::rows::consent(view, id)?.map(|row| row.patient),
+            Subject::File(id) => match images::rows::image(view, id)?.and_then(|row| row.patient) {
+                None => return Ok(false),
+                patient => patient,
+            },
+            Subject::Block(_) => return Ok(false),
+        };
+        patient.map_or(Ok(true), |patient| is_erased_or_hidden(view, patient))
     }
 
     fn if_allowed(&self, module: Module, action: Action, unit: Option<UnitId>, fate: Fate) -> Fate {

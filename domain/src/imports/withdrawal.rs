@@ -46,7 +46,7 @@ impl Rule for WithdrawPatient {
         if !is_alone || !has_only(view, self.0, &|subject| Ok(standing(view, subject)?.is_gone()))? {
             return Err(Rejection::StillInUse.into());
         }
-        Ok(Done::changed(row.version, patients::withdraw(case, self.0, row)?))
+        Ok(Done::changed(row.version, patients::withdraw(view, case.at, self.0, row)?))
     }
 }
 

@@ -6,4 +6,4 @@ pub(crate) mod rows;
 mod wrapped;
 
 pub(crate) use rights::scope;
-pub(crate) use wrapped::check_wrapped;
+pub(crate) use wrapped::{add, check_wrapped};

@@ -5,9 +5,10 @@ use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{Amend, Create, HandKey, Read};
+    use Action::{Amend, Confirm, Create, Discard, HandKey, Read};
     match (role, action) {
-        (Role::Operator, Read | Create | Amend) => Scope::Network,
+        (Role::Operator, Read | Create | Amend | Discard) => Scope::Network,
+        (Role::Manager, Read | Confirm | Discard) | (Role::Dpo, Read | Discard) => Scope::Network,
         (Role::Node, HandKey) => Scope::Network,
         _ => Scope::Nowhere,
     }

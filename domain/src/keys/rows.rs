@@ -4,12 +4,15 @@
 //! 11                                  Sealed: the root key, wrapped by the paper passphrase
 //! 12 epoch u32                        Sealed: the epoch's key, wrapped by the root key
 //! 13 owner u8 | id[16]                WrappedKey
+//! e8                                  while keys are wrapped anew: the row from which some may still be under the former epoch
+//! e9 epoch u32                        NetworkKeys, from the first rotation on
 //! ```
 
 use crate::id::{KeyId, PatientId, UnitId};
-use crate::row::{key, read};
-use crate::terms::Sealed;
-use crate::view::{View, ViewFault};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, read};
+use crate::terms::{Sealed, Tag};
+use crate::view::{Order, Row, View, ViewFault};
+use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
 /// First bytes of keys; see the module's table.
@@ -18,6 +21,8 @@ pub(crate) mod prefix {
     pub const RECOVERY_SLOT: u8 = 0x11;
     pub const EPOCH_KEY: u8 = 0x12;
     pub const DATA_KEY: u8 = 0x13;
+    pub const REWRAP_CURSOR: u8 = 0xe8;
+    pub const NETWORK_KEYS: u8 = 0xe9;
 }
 
 /// What a data key belongs to.
@@ -35,6 +40,50 @@ pub enum KeyOwner {
     /// The cluster's tag key (content tags of requests).
     #[n(3)]
     ContentTag,
+    /// The secret that the rotation to this epoch added to the key of every patient and unit.
+    #[n(4)]
+    Generation(#[n(0)] u32),
+    /// The secret that opens the archive files of this past epoch.
+    #[n(5)]
+    Archive(#[n(0)] u32),
+    /// The key of the epoch before the current one, until no key is wrapped under it.
+    #[n(6)]
+    FormerEpoch,
+}
+
+impl KeyOwner {
+    /// The inverse of [`data_key_key`]; `None` for the key of any other row.
+    pub fn of_row(row: &[u8]) -> Option<Self> {
+        let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY])?.split_first()?;
+        let id: [u8; 16] = id.try_into().ok()?;
+        let epoch = u32::try_from(u128::from_be_bytes(id)).ok();
+        Some(match kind {
+            0 => Self::Patient(PatientId::from_bytes(id)),
+            1 => Self::Unit(UnitId::from_bytes(id)),
+            2 => Self::Search,
+            3 => Self::ContentTag,
+            4 => Self::Generation(epoch?),
+            5 => Self::Archive(epoch?),
+            6 => Self::FormerEpoch,
+            _ => return None,
+        })
+    }
+
+    /// Whether the network may destroy this key, which must therefore stay out of files that never change.
+    pub const fn is_destroyable(self) -> bool {
+        matches!(self, Self::Patient(_) | Self::FormerEpoch)
+    }
+}
+
+/// The public keys with which the network signs, before and after the rotation to one epoch.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NetworkKeys {
+    /// Derived from the former root key.
+    #[n(0)]
+    pub before: Tag,
+    /// Derived from the new one.
+    #[n(1)]
+    pub after: Tag,
 }
 
 /// A data key wrapped by the epoch's key-encryption key.
@@ -97,6 +146,9 @@ pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
         KeyOwner::Unit(id) => (1, *id.as_bytes()),
         KeyOwner::Search => (2, [0; 16]),
         KeyOwner::ContentTag => (3, [0; 16]),
+        KeyOwner::Generation(epoch) => (4, u128::from(*epoch).to_be_bytes()),
+        KeyOwner::Archive(epoch) => (5, u128::from(*epoch).to_be_bytes()),
+        KeyOwner::FormerEpoch => (6, [0; 16]),
     };
     key(prefix::DATA_KEY, &[&[kind], &id])
 }
@@ -104,4 +156,51 @@ pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
 /// The wrapped data key of a patient or unit, or one of the cluster's own.
 pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, ViewFault> {
     read(view, &data_key_key(owner))
+}
+
+/// The data keys from the row `from` on, at most `limit` (and [`PAGE_ROWS_MAX`]). An empty `from` is the beginning.
+pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::DATA_KEY, &[]));
+    let found = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let owner = |row: &[u8]| KeyOwner::of_row(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY });
+    found.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
+}
+
+/// The data keys that belong to no patient and no unit: two, and two more for each rotation.
+pub fn network_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
+    data_keys(view, &data_key_key(KeyOwner::Search), PAGE_ROWS_MAX)
+}
+
+/// Every row that holds a key, in order: some 200 bytes for each patient.
+pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
+    let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY + 1] };
+    let mut found = Vec::new();
+    for mut range in [wrapped, KeyRange::with_start(key(prefix::NETWORK_KEYS, &[]))] {
+        loop {
+            let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+            let Some((last, _)) = page.last() else { break };
+            range = range.after(last);
+            found.extend(page);
+        }
+    }
+    Ok(found)
+}
+
+pub(crate) fn rewrap_cursor_key() -> Vec<u8> {
+    key(prefix::REWRAP_CURSOR, &[])
+}
+
+/// The row from which data keys may still be wrapped under the former epoch; `None` if none is.
+pub fn rewrap_cursor(view: &dyn View) -> Result<Option<Vec<u8>>, ViewFault> {
+    Ok(read::<ByteVec>(view, &rewrap_cursor_key())?.map(Vec::from))
+}
+
+/// Key of the row that the rotation to an epoch wrote.
+pub fn network_keys_key(epoch: u32) -> Vec<u8> {
+    key(prefix::NETWORK_KEYS, &[&epoch.to_be_bytes()])
+}
+
+/// One for each rotation, the oldest first.
+pub fn network_keys(view: &dyn View) -> Result<Vec<NetworkKeys>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::NETWORK_KEYS, &[])), Order::Ascending, PAGE_ROWS_MAX)
 }

@@ -1,14 +1,32 @@
-//! Whether a wrapped key can be opened at all.
+//! Whether a wrapped key can be opened at all, and how it enters the rows.
 
-use super::rows::{WrappedKey, epoch_key};
+use super::rows::{self, KeyOwner, WrappedKey};
 use crate::outcome::{Field, Rejection};
+use crate::row::put;
 use crate::rule::Stop;
-use crate::view::View;
+use crate::view::{Changes, View, ViewFault};
+use minicbor::bytes::ByteVec;
 
 /// A data key must be wrapped by an epoch that the state knows, or nobody could ever open it.
 pub(crate) fn check_wrapped(view: &dyn View, key: &WrappedKey) -> Result<(), Stop> {
-    if key.frame.0.is_empty() || epoch_key(view, key.epoch)?.is_none() {
+    if key.frame.0.is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)? {
         return Err(Rejection::Invalid { field: Field::Content }.into());
     }
     Ok(())
+}
+
+/// Stores the key of a new patient or unit. A node that had not seen a rotation yet wrapped it under the former epoch, so
+/// the rewrapping must come back to it.
+pub(crate) fn add(view: &dyn View, changes: &mut Changes, owner: KeyOwner, key: &WrappedKey) -> Result<(), ViewFault> {
+    let row = rows::data_key_key(owner);
+    if rows::rewrap_cursor(view)?.is_some_and(|cursor| row < cursor) && is_of_former_epoch(view, key)? {
+        put(changes, rows::rewrap_cursor_key(), &ByteVec::from(row.clone()));
+    }
+    put(changes, row, key);
+    Ok(())
+}
+
+fn is_of_former_epoch(view: &dyn View, key: &WrappedKey) -> Result<bool, ViewFault> {
+    let former = rows::data_key(view, KeyOwner::FormerEpoch)?;
+    Ok(former.is_some_and(|former| key.epoch.checked_add(1) == Some(former.epoch)))
 }

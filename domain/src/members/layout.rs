@@ -24,7 +24,7 @@ use crate::view::{Changes, View, ViewFault};
 use std::collections::BTreeMap;
 
 pub use super::rows::{LayoutRow, MemberChange, Replacement, Standing, StandingRow};
-pub use super::standings::{Preview, Standings, VOTERS_SAFE_MIN, after, is_removed, preview, standings, voters};
+pub use super::standings::{Preview, Standings, VOTERS_SAFE_MIN, after, is_removed, preview, standings, units, voters};
 pub use crate::bounds::REASON_BYTES_MAX;
 
 /// Changes in one command, and changes that may be staged.

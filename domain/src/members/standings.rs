@@ -4,7 +4,7 @@ use super::rows::{self, LayoutRow, MemberChange, NODES_MAX, NodeRow, Standing, S
 use crate::id::NodeId;
 use crate::outcome::{Rejection, What};
 use crate::view::{View, ViewFault};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Fewer voters than these bear no loss at all.
 pub const VOTERS_SAFE_MIN: usize = 3;
@@ -38,6 +38,16 @@ pub fn standings(view: &dyn View) -> Result<Standings, ViewFault> {
 pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
     let decided = rows::standing(view, node)?.is_some_and(|row| row.standing == Standing::Removed);
     Ok(decided || rows::cluster(view)?.is_some_and(|cluster| cluster.went_on_without(node)))
+}
+
+/// The members that may hold the root key.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn units(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
+    let standings = standings(view)?;
+    let keyed = rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id);
+    Ok(keyed.filter(|id| standings.get(id) != Some(&Standing::Removed)).collect())
 }
 
 /// Nodes that are to vote.

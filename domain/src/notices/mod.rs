@@ -16,5 +16,5 @@ pub use commands::{NoteSent, NoteServed, QueueNotice};
 pub use incident::{Incident, Turn};
 pub use outages::{Stoppage, stoppages};
 pub use rows::{Mail, Notice, Outage, Password, Security};
-pub(crate) use sensitive::announce;
 pub use sensitive::{Sensitive, SensitiveChange};
+pub(crate) use sensitive::{announce, announce_in};

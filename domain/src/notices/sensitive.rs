@@ -1,11 +1,12 @@
-//! Changes with which an operator could take over a manager's login, or hide that.
+//! Changes that the clinic must hear of: those with which an operator could take over a manager's login or hide that, and
+//! the steps of a key rotation and of an erasure.
 //!
 //! The entry that makes such a change also queues its announcement, so no later command can get in between.
 
 use super::outbox::enqueue;
 use super::rows::{self, Notice};
 use crate::level::{LEVEL_HISTORIES, level};
-use crate::row::{delete, put};
+use crate::row::{Edit, delete, put};
 use crate::rule::Case;
 use crate::terms::Role;
 use crate::time::ClusterTime;
@@ -56,6 +57,38 @@ pub enum Sensitive {
     /// The roles or units of a manager changed, or a person became one.
     #[n(5)]
     ManagerDutiesChanged,
+    /// An operator asked for new keys.
+    #[n(6)]
+    RotationProposed,
+    /// A rotation without the paper or the stick waits. Repeated daily.
+    #[n(7)]
+    RotationWaits,
+    /// Somebody cancelled it.
+    #[n(8)]
+    RotationCancelled,
+    /// The new keys are in use.
+    #[n(9)]
+    KeysRotated,
+    /// The officer asked for an erasure.
+    #[n(10)]
+    ErasureRequested,
+    /// A confirmed erasure waits. Repeated daily.
+    #[n(11)]
+    ErasureWaits,
+    /// A person or a change cancelled it.
+    #[n(12)]
+    ErasureCancelled,
+    /// There is a new erasure list, which the e-mail carries.
+    #[n(13)]
+    ErasuresListed,
+}
+
+/// As [`announce`], after the changes of `rows`.
+pub(crate) fn announce_in(case: &Case<'_>, rows: &mut Edit<'_>, kind: Sensitive) -> Result<(), ViewFault> {
+    let mut changes = Changes::new();
+    announce(&Case { view: rows, ..*case }, &mut changes, kind)?;
+    rows.write(changes);
+    Ok(())
 }
 
 /// Records the change, and queues its e-mail for the recipients that the rows have before this entry.

@@ -5,12 +5,13 @@ use crate::bounds::{NO_TOKEN, contents, hold, ids};
 use crate::directory;
 use crate::id::{PatientId, UnitId};
 use crate::keys;
-use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key};
+use crate::keys::rows::{KeyOwner, WrappedKey};
 use crate::level::{LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{Sealed, Tag};
+use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 
@@ -43,9 +44,7 @@ impl Rule for RegisterPatient<'_> {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (id, unit) = (*self.patient, *self.unit);
         if let Some(row) = rows::patient(case.view, id)? {
-            if row.withdrawn_at.is_some() {
-                return Err(Rejection::PatientWithdrawn.into());
-            }
+            check_in_use(&row)?;
             let first = rows::patient_version(case.view, id, 1)?;
             let same = row.unit == unit && first.is_some_and(|first| first.tokens == self.tokens);
             let exists = Rejection::Exists { what: What::Patient };
@@ -56,11 +55,11 @@ impl Rule for RegisterPatient<'_> {
         }
         keys::check_wrapped(case.view, self.key)?;
         check_unique(case.view, id, self.tokens)?;
-        let row = PatientRow { unit, version: 1, registered_at: case.at, withdrawn_at: None };
+        let row = PatientRow { unit, version: 1, registered_at: case.at, withdrawn_at: None, erased_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_key(id), &row);
         put(&mut changes, rows::patient_version_key(id, 1), &version(case, self.tokens, self.content));
-        put(&mut changes, data_key_key(KeyOwner::Patient(id)), self.key);
+        keys::add(case.view, &mut changes, KeyOwner::Patient(id), self.key)?;
         write_tokens(&mut changes, id, &[], self.tokens);
         Ok(Done::changed(1, changes))
     }
@@ -112,15 +111,24 @@ impl Rule for AmendPatient<'_> {
 /// The row of a patient who takes new work.
 pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, Stop> {
     let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
-    if row.withdrawn_at.is_some() { Err(Rejection::PatientWithdrawn.into()) } else { Ok(row) }
+    check_in_use(&row)?;
+    Ok(row)
+}
+
+fn check_in_use(row: &PatientRow) -> Result<(), Rejection> {
+    match (row.erased_at, row.withdrawn_at) {
+        (Some(_), _) => Err(Rejection::PatientErased),
+        (None, Some(_)) => Err(Rejection::PatientWithdrawn),
+        (None, None) => Ok(()),
+    }
 }
 
 /// What changes when a registration goes out of use. No token finds it any more, so its CPF is free.
-pub(crate) fn withdraw(case: &Case<'_>, id: PatientId, row: PatientRow) -> Result<Changes, ViewFault> {
-    let current = rows::patient_version(case.view, id, row.version)?;
+pub(crate) fn withdraw(view: &dyn View, at: ClusterTime, id: PatientId, row: PatientRow) -> Result<Changes, ViewFault> {
+    let current = rows::patient_version(view, id, row.version)?;
     let mut changes = Changes::new();
     write_tokens(&mut changes, id, current.as_ref().map_or(&[], |version| &version.tokens), &[]);
-    put(&mut changes, rows::patient_key(id), &PatientRow { withdrawn_at: Some(case.at), ..row });
+    put(&mut changes, rows::patient_key(id), &PatientRow { withdrawn_at: Some(at), ..row });
     Ok(changes)
 }
 

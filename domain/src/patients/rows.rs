@@ -35,9 +35,12 @@ pub struct PatientRow {
     /// When they were registered.
     #[n(2)]
     pub registered_at: ClusterTime,
-    /// When the undo of an import took the registration out of use; final.
+    /// When an erasure, or the undo of an import, took the registration out of use; final.
     #[n(3)]
     pub withdrawn_at: Option<ClusterTime>,
+    /// When the patient was erased. Only this row and the audit trail stay.
+    #[n(4)]
+    pub erased_at: Option<ClusterTime>,
 }
 
 /// One version of a patient's demographics; never written again.
@@ -78,9 +81,14 @@ pub fn patient(view: &dyn View, id: PatientId) -> Result<Option<PatientRow>, Vie
     read(view, &patient_key(id))
 }
 
-/// Whether the undo of an import took this registration out of use.
+/// Whether an erasure, or the undo of an import, took this registration out of use.
 pub fn is_withdrawn(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
     Ok(patient(view, id)?.is_some_and(|row| row.withdrawn_at.is_some()))
+}
+
+/// Whether this patient was erased.
+pub fn is_erased(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
+    Ok(patient(view, id)?.is_some_and(|row| row.erased_at.is_some()))
 }
 
 /// Key of one version of a patient.
@@ -115,6 +123,12 @@ pub fn patients(
     Ok(page)
 }
 
+/// The ids of all registrations, withdrawn and erased ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn every_patient(view: &dyn View, after: Option<PatientId>, limit: usize) -> Result<Vec<PatientId>, ViewFault> {
+    let found = by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
+    Ok(found.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
+}
+
 /// Key of the row by which a token finds a patient.
 pub fn patient_token_key(token: &Tag, id: PatientId) -> Vec<u8> {
     key(prefix::PATIENT_TOKEN, &[&token.0, id.as_bytes()])
@@ -135,7 +149,7 @@ pub fn patients_by_token(
     found.iter().map(|(key, value)| Ok((PatientId::from_bytes(last_id(key)?), decode(key, value)?))).collect()
 }
 
-pub(super) fn same_person_key(id: PatientId) -> Vec<u8> {
+pub(crate) fn same_person_key(id: PatientId) -> Vec<u8> {
     key(prefix::SAME_PERSON, &[id.as_bytes()])
 }
 

@@ -207,6 +207,33 @@ pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool
     Ok(own.is_some_and(|own| includes(&own, units)))
 }
 
+/// Refuses a certificate, and a person whom a program names: one human can hold several of those.
+pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), Stop> {
+    let is_signed_in = actor.through.is_some_and(|through| !through.is_asserted);
+    if !is_signed_in {
+        return Err(Rejection::NeedsOwnSession.into());
+    }
+    if has_role(view, actor.id, actor.role)? { Ok(()) } else { Err(Rejection::Denied.into()) }
+}
+
+/// Whether a person who has not left has this role, among others.
+pub(crate) fn has_role(view: &dyn View, id: ActorId, role: Role) -> Result<bool, ViewFault> {
+    Ok(rows::person(view, id)?.is_some_and(|row| row.ended_at.is_none() && row.duties().roles().contains(&role)))
+}
+
+/// Ends all sessions and invitations, and marks each authenticator as known to the holder of the former keys.
+pub(crate) fn expose_all(view: &dyn View) -> Result<Changes, ViewFault> {
+    let mut changes = Changes::new();
+    for row in rows::people(view)? {
+        let is_exposed = row.access.has_authenticator().then_some(true);
+        let access = Access { sessions: Vec::new(), invitation: None, is_exposed, ..row.access.clone() };
+        if access != row.access {
+            put(&mut changes, rows::person_key(row.id), &PersonRow { access, ..row });
+        }
+    }
+    Ok(changes)
+}
+
 pub(super) fn check_oversees(case: &Case<'_>, units: &[UnitId]) -> Result<(), Stop> {
     if oversees(case.view, &case.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }

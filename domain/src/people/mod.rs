@@ -17,6 +17,7 @@ mod rights;
 pub(crate) mod rows;
 mod sign_in;
 
+pub(crate) use manage::{check_own_session, expose_all, has_role};
 pub(crate) use rights::scope;
 
 pub use amend::{Amend, Column, Settle};

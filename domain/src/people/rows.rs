@@ -89,6 +89,9 @@ pub struct Access {
     /// Oldest first.
     #[n(6)]
     pub sessions: Vec<Ticket>,
+    /// Set by a key rotation: the holder of the former keys may know the authenticator's key. Format level 5.
+    #[n(7)]
+    pub is_exposed: Option<bool>,
 }
 
 /// A secret that somebody holds.

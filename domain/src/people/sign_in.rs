@@ -141,7 +141,8 @@ impl Rule for Authenticate {
 impl Access {
     fn begin(&mut self, session: Ticket, now: ClusterTime) {
         self.sessions.retain(|running| now < running.until);
-        self.sessions.push(session);
+        let has_second_factor = session.has_second_factor && self.is_exposed.is_none();
+        self.sessions.push(Ticket { has_second_factor, ..session });
         self.sessions.drain(..self.sessions.len().saturating_sub(SESSIONS_MAX));
     }
 }

@@ -110,7 +110,14 @@ mod tests {
         let judge = |now, since, plugged_into: Option<u64>, confirmed_in| {
             let disk = backup("/media/cofre", now, |row| {
                 let (mount_point, volume, folder) = ("/media/cofre".into(), "1f".into(), "/".into());
-                row.medium = Some(CopyMedium { kind: CopyKind::Disk, mount_point, volume, folder, connection: 1 });
+                row.medium = Some(CopyMedium {
+                    kind: CopyKind::Disk,
+                    mount_point,
+                    volume,
+                    folder,
+                    connection: 1,
+                    keys_from: None,
+                });
                 (row.connected_since, row.plugged_into) = (Some(hour(since)), plugged_into.map(NodeId));
                 row.confirmed_in = Some(confirmed_in);
             });

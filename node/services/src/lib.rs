@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! admin ─► health, join ─► api ─► outages, protection ─► backups, plugged_disk, about ─► pages, tasks ◄─ telemetry
-//!       └► notices, lead, leases, members, survivor, upgrade
+//!       └► notices, keys, privacy, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
 #![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
@@ -13,6 +13,7 @@ pub mod api;
 mod backups;
 pub mod health;
 pub mod join;
+pub mod keys;
 pub mod lead;
 pub mod leases;
 mod links;
@@ -21,6 +22,7 @@ pub mod notices;
 pub mod outages;
 pub mod pages;
 pub mod plugged_disk;
+pub mod privacy;
 pub mod protection;
 mod sources;
 pub mod survivor;

@@ -34,6 +34,12 @@ pub(crate) fn hubs(status: &Status, links: &[Link]) -> Vec<Hub> {
     hubs.map(|hub| Hub { name: name(status, hub.node), strands: hub.strands.map(names) }).collect()
 }
 
+/// Whether a node is this one, or this one reaches it.
+pub(crate) fn answers(consensus: &Consensus, node: u64) -> bool {
+    let is_reached = |link: &Link| (link.from, link.to, link.reachable) == (consensus.node(), node, true);
+    node == consensus.node() || known(consensus, &consensus.status()).iter().any(is_reached)
+}
+
 /// A member's name, or its number if it has left.
 pub(crate) fn name(status: &Status, node: u64) -> String {
     status.member(node).map_or_else(|| node.to_string(), |member| member.member.name.clone())

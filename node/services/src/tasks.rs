@@ -110,6 +110,9 @@ tasks! {
     Outages = "outages", Restart, "measures times without a majority";
     Notices = "notices", Restart, "sends e-mail";
     Unseal = "unseal", Report, "fetches the root key";
+    Keys = "keys", Restart, "takes the steps of a key rotation";
+    Erasures = "erasures", Restart, "counts waits, and carries out erasures";
+    Purge = "purge", Restart, "removes destroyed keys from the files of this node";
     DiskSpace = "disk_space", Restart, "watches the space on the disk";
     Events = "events", Restart, "records events";
     NodeMetrics = "node_metrics", Restart, "refreshes the metrics of the node";

@@ -1,10 +1,10 @@
 //! What `restore` and `extract` share: the flags that choose archives and a time, and progress for the person who waits.
 
-use super::histories;
 use super::unseal::read_phrase;
+use super::{erasures, histories};
 use crate::archive::{Loss, Secret, Sources};
 use crate::clock::{Clock as _, SystemClock};
-use plantao_client::time::{ZONE_DEFAULT, parse_in_zone};
+use plantao_client::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
 use std::cell::Cell;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -30,15 +30,25 @@ pub(super) struct ArchiveArguments {
     /// Continue without what is damaged in every copy, and list it.
     #[arg(long)]
     pub(super) accept_loss: bool,
+    /// An erasure list from an e-mail or from `plantao erasure save-list`. Its patients do not come back.
+    #[arg(long, value_name = "FILE")]
+    pub(super) erasures: Vec<PathBuf>,
 }
 
 impl ArchiveArguments {
     pub(super) fn open(&self, runtime: &Handle) -> anyhow::Result<Sources> {
         let loss = if self.accept_loss { Loss::Accept } else { Loss::Refuse };
-        histories::choose(self.history.as_deref(), |history| {
+        let mut sources = histories::choose(self.history.as_deref(), |history| {
             let secret = Secret::Paper(read_phrase(&self.recovery_file)?);
             Ok(Sources::open_history(runtime.clone(), &self.from, secret, loss, history)?)
-        })
+        })?;
+        let (network, key) = (sources.cluster(), sources.newest().grant.network_key);
+        erasures::add_files(sources.erasures_mut(), &self.erasures, network, &key)?;
+        if let Some(until_ms) = sources.rotated_until_ms().filter(|_| self.at.is_none()) {
+            let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
+            sources.note_loss([format!("the changes from {from} to {until}, which need the newer paper passphrase")]);
+        }
+        Ok(sources)
     }
 }
 

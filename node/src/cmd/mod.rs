@@ -5,6 +5,7 @@ pub mod check_config;
 pub mod console;
 mod date;
 pub mod demo;
+mod erasures;
 pub mod examples;
 pub mod extract;
 mod help;

@@ -1,5 +1,6 @@
 //! A head with all files that it names, and the periods that those files can rebuild.
 
+use super::erasures::ErasedKey;
 use super::head::Head;
 use super::name::{FileKind, FileName};
 use super::place::Files;
@@ -101,10 +102,18 @@ impl Catalog {
         let mut index = Vec::new();
         let sorted: Vec<_> = files.iter().collect();
         let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
-        for group in sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX)) {
+        let groups = sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX));
+        let of_files = groups.map(|group| {
             let lines =
                 group.iter().map(|(name, digest)| sums::lines(digest, &name.path(digest), lengths.get(*name).copied()));
-            let list: String = lines.collect();
+            lines.collect::<String>()
+        });
+        // `sha256sum` refuses a list that has only comments, so each of these names the grant once more.
+        let [(grant_path, grant), ..] = head.grant.files();
+        let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(|keys| {
+            keys.iter().map(ErasedKey::line).chain([sums::line(&sha256(&grant), grant_path)]).collect::<String>()
+        });
+        for list in of_files.chain(of_erasures) {
             let digest = sha256(list.as_bytes());
             text.push_str(&sums::line(&digest, &sums::list_path(&digest)));
             index.push((sums::list_path(&digest), list.into()));
@@ -159,6 +168,7 @@ impl Catalog {
                 self.files.insert(name, line.digest);
                 self.lengths.extend(line.bytes.map(|bytes| (name, bytes)));
             }
+            self.head.erased.extend(String::from_utf8_lossy(&list).lines().filter_map(ErasedKey::parse));
             self.index.push((path, list));
             return Ok(());
         }

@@ -9,7 +9,7 @@
 use super::catalog::Catalog;
 use super::chunk_lists::{self, ChunkCount, ChunkListing, Lengths};
 use super::history::{Histories, History};
-use super::name::chunk_path;
+use super::name::{FileKind, FileName, chunk_path};
 use super::place::{Files, Place};
 use super::sums::{Digest, sha256};
 use super::survey::{Survey, split_head, split_series};
@@ -166,7 +166,7 @@ impl ArchiveCopy {
     }
 
     fn check_network(&self, catalog: &Catalog) -> Result<(), Error> {
-        if self.survey.catalogs.iter().any(|ours| ours.head.grant.network_key != catalog.head.grant.network_key) {
+        if self.survey.catalogs.iter().any(|ours| ours.head.first_key() != catalog.head.first_key()) {
             return Err(Error::Foreign { place: self.place.to_string() });
         }
         Ok(())
@@ -294,6 +294,16 @@ impl ArchiveCopy {
         self.survey.catalogs.retain(|ours| ours.head.series() != series);
         self.survey.catalogs.push(catalog.clone());
         Ok(self.progress)
+    }
+
+    /// The time of the oldest file with patients' keys that lies here now, whether a head names it or not.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn keys_from_ms(&self) -> Result<Option<i64>, Error> {
+        let paths = self.place.list("archive").await?.into_keys();
+        let names = paths.filter_map(|path| FileName::parse(split_series(&path)?.1.trim_end_matches(".new")));
+        Ok(names.filter(|name| name.kind == FileKind::Keys).map(|name| name.time_ms).min())
     }
 
     /// Sets aside every history that the committed `catalog` does not continue. No file is removed.

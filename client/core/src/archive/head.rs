@@ -5,6 +5,7 @@
 //! paper ─► recovery slot ─► root key ─► network key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
 //! ```
 
+use super::erasures::ErasedKey;
 use super::lineage::{Fork, HistoryId};
 use super::name::compact_time;
 use super::signature::{PublicKey, Signer};
@@ -117,9 +118,18 @@ pub struct Head {
     pub sequence: u64,
     /// The series holds every change up to this time, apart from its gaps.
     pub until_ms: i64,
+    /// The keys with which the network signed before each of its rotations, from old to new.
+    pub former_keys: Vec<PublicKey>,
+    /// The erasure list. Its lines are in lists that the head names, so a head stays short.
+    pub erased: Vec<ErasedKey>,
 }
 
 impl Head {
+    /// The key with which the network began. All heads of one network state the same.
+    pub fn first_key(&self) -> PublicKey {
+        self.former_keys.first().copied().unwrap_or(self.grant.network_key)
+    }
+
     /// The folder of its series.
     pub fn series(&self) -> String {
         Grant::series_of(self.grant.node, &self.grant.node_key)
@@ -161,11 +171,12 @@ impl Head {
 
     pub(super) fn text(&self) -> String {
         format!(
-            "{}# recovery-slot {}\n# incarnation {}\n{}# images {}\n# sequence {}\n# until {}\n",
+            "{}# recovery-slot {}\n# incarnation {}\n{}{}# images {}\n# sequence {}\n# until {}\n",
             self.grant.text(),
             HEXLOWER.encode(&self.recovery_slot),
             self.incarnation,
             self.lineage.iter().map(Fork::line).collect::<String>(),
+            self.former_keys.iter().map(|key| format!("# former-key {key}\n")).collect::<String>(),
             self.images,
             self.sequence,
             format_rfc3339(self.until_ms).unwrap_or_default()
@@ -183,10 +194,12 @@ impl Head {
             images: field(text, "images").map_or(Some(0), |count| count.parse().ok())?,
             sequence: field(text, "sequence")?.parse().ok()?,
             until_ms: parse_rfc3339(field(text, "until")?).ok()?,
+            former_keys: text.lines().filter_map(|line| from_hex(field(line, "former-key")?).map(PublicKey)).collect(),
+            erased: Vec::new(),
         })
     }
 }
 
-fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(' '))
 }

@@ -26,7 +26,17 @@ fn series(
     };
     let files: Vec<FileName> = at.clone().zip(from_ms..).map(file).collect();
     let (grant, lineage, until_ms) = (grant.sign(&signer), lineage.to_vec(), files.last().unwrap().time_ms);
-    let head = Head { grant, recovery_slot: Vec::new(), incarnation, lineage, images: 0, sequence: 1, until_ms };
+    let head = Head {
+        grant,
+        recovery_slot: Vec::new(),
+        incarnation,
+        lineage,
+        images: 0,
+        sequence: 1,
+        until_ms,
+        former_keys: Vec::new(),
+        erased: Vec::new(),
+    };
     Catalog::sign(head, files.into_iter().map(|name| (name, [0; 32])).collect(), &signer)
 }
 

@@ -18,6 +18,7 @@ mod chunk_lists;
 mod copy;
 mod copy_id;
 mod disk;
+mod erasures;
 mod head;
 mod history;
 #[cfg(test)]
@@ -38,6 +39,7 @@ pub use bucket_warning::BucketWarning;
 pub use catalog::{Catalog, Period, periods};
 pub use copy::{ArchiveCopy, OtherHistories, Progress, Recheck};
 pub use copy_id::COPY_ID_FILE;
+pub use erasures::{ErasedKey, ErasureList};
 pub use head::{Grant, Head, SignedGrant};
 pub use history::{Gap, Histories, History, Undecided};
 pub use lineage::{Fork, HistoryId};

@@ -21,6 +21,15 @@ impl Signer {
         PublicKey(self.0.public_key().as_ref().try_into().expect("an Ed25519 key has 32 bytes"))
     }
 
+    /// Another key, which only the holder of this one can make. Its seed is the digest of a signature that is never shown.
+    #[must_use]
+    pub fn derive(&self, label: &[u8]) -> Self {
+        Self::from_seed(&blake3::derive_key(
+            "plantao 2026-12 derived signer",
+            &self.sign(&[b"derive ", label].concat()),
+        ))
+    }
+
     /// A detached signature of 64 bytes.
     pub fn sign(&self, message: &[u8]) -> Vec<u8> {
         self.0.sign(message).as_ref().to_vec()

@@ -37,6 +37,8 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
     let head = Head {
         grant: grant.sign(&network),
         recovery_slot: vec![1],
+        former_keys: Vec::new(),
+        erased: Vec::new(),
         incarnation: 1,
         lineage: Vec::new(),
         images: to - from + 1,

@@ -43,7 +43,7 @@ pub async fn verify(
     let ChunkListing { chunks, damaged_lists } = ChunkListing::of(place).await?;
     let (mut listed, mut missing_chunks, mut chunks_min) = (Vec::new(), BTreeMap::new(), 0);
     for catalog in &catalogs {
-        if catalog.head.grant.network_key != newest.head.grant.network_key {
+        if catalog.head.first_key() != newest.head.first_key() {
             return Err(Error::Foreign { place: place.to_string() });
         }
         damaged.extend(catalog.lost_lists.iter().cloned());

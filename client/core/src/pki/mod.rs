@@ -26,6 +26,7 @@ mod request;
 mod revocation;
 mod root;
 mod signing;
+mod succession;
 mod unwritten;
 mod vault;
 
@@ -41,6 +42,7 @@ pub use revocation::{
 };
 pub use root::roots_in;
 pub use signing::ReportKey;
+pub use succession::Predecessor;
 pub use unwritten::Unwritten;
 pub use vault::Passphrase;
 

@@ -27,6 +27,12 @@ impl Passphrase {
         Self(Zeroizing::new(symbols.collect()))
     }
 
+    /// Whether both are the same passphrase, however they were typed.
+    #[must_use]
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.0 == other.0
+    }
+
     pub(super) fn seal(&self, plain: &[u8]) -> Result<Vec<u8>, Error> {
         let mut salt = [0; 32];
         getrandom::fill(&mut salt).map_err(|_| Error::Entropy)?;

@@ -68,6 +68,12 @@ pages! {
     pending: list_pending(ListPendingRequest) -> Pending in items;
     /// All images or documents of a patient, or all documents of a unit.
     files: list_files(ListFilesRequest) -> File in files;
+    /// All erasures, the newest first.
+    erasures: list_erasures(ListErasuresRequest) -> Erasure in erasures;
+    /// All people whose term is over.
+    expired: list_expired(ListExpiredRequest) -> Retention in expired;
+    /// All legal holds; audited.
+    holds: list_holds(ListHoldsRequest) -> Hold in holds;
 }
 
 impl Cluster {

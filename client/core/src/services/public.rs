@@ -75,6 +75,8 @@ macro_rules! reads {
     };
 }
 
+pub(super) use {reads, writes};
+
 writes! {
     /// Announces an import, or reports its end.
     note_import(ImportServiceClient, NoteImportRequest);
@@ -84,6 +86,8 @@ writes! {
     retract_item(ImportServiceClient, RetractItemRequest);
     /// Notes that a patient's photographs need a consent.
     note_objection(ImportServiceClient, NoteObjectionRequest);
+    /// Notes that a label of a source leads to another registration than its own.
+    note_label(ImportServiceClient, NoteLabelRequest);
     /// Registers a unit.
     register_unit(DirectoryServiceClient, RegisterUnitRequest);
     /// Registers a professional.

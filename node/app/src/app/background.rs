@@ -10,8 +10,10 @@ use plantao_node_data::requests::submit_reads;
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
 use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_links};
 use plantao_node_raft::disk_space::watch_disk_space;
-use plantao_node_services::join::{Unseal, fetch_root_key, seeds};
+use plantao_node_services::join::{RootKeyPeers, Unseal, fetch_root_key, seeds};
+use plantao_node_services::keys::KeyKeeper;
 use plantao_node_services::lead::{LeadPolicyDriver, note_tenures};
+use plantao_node_services::privacy::{Purger, Steward};
 use plantao_node_services::tasks::{Supervisor, Task};
 use plantao_node_services::telemetry::metrics;
 use plantao_node_store::crypto::SlotFile;
@@ -54,6 +56,7 @@ impl App {
         self.keep_images(&identity, config);
         self.deliver_outbox(&identity);
         self.watch_itself(config, started);
+        self.keep_keys(&identity, config);
         let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
         if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
             let keep = Unseal {
@@ -68,6 +71,43 @@ impl App {
             self.tasks.once(Task::Unseal, fetch);
         }
         Ok(())
+    }
+
+    /// Root keys, rotations and erasures.
+    fn keep_keys(&mut self, identity: &Identity, config: &Config) {
+        let (requests, identity) = (self.requests.clone(), identity.clone());
+        if let Some(slots) = self.core.root_slots.clone() {
+            let peers = RootKeyPeers {
+                requests: requests.clone(),
+                us: self.core.affiliation(),
+                channels: self.core.channels.clone(),
+            };
+            let keeper = KeyKeeper {
+                requests: requests.clone(),
+                identity: identity.clone(),
+                slots,
+                fetch: peers.for_rotations(),
+            };
+            self.tasks.supervise(Task::Keys, move || keeper.clone().run());
+        }
+        let steward = Steward {
+            requests: requests.clone(),
+            identity: identity.clone(),
+            is_unit: self.core.identity.keyed,
+            minute: config.privacy.minute,
+            is_trial: self.core.is_trial,
+        };
+        self.tasks.supervise(Task::Erasures, move || steward.clone().run());
+        let purger = Purger {
+            requests,
+            identity,
+            archiver: self.giver.archiver().clone(),
+            log: self.core.log.clone(),
+            snapshots: Arc::clone(&self.core.snapshots),
+            data: self.core.data.clone(),
+            stopping: self.stopping.clone(),
+        };
+        self.tasks.supervise(Task::Purge, move || purger.clone().run());
     }
 
     /// Who leads, and who belongs to the network.

@@ -18,6 +18,7 @@ use plantao_node_raft::consensus::{
     Recognition, Succession, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
+use plantao_node_services::keys::RootSlots;
 use plantao_node_store::crypto::{
     Keyring, PassphraseCost, SlotFile, SlotSecret, SlotSource, SourceRules, StorageKey, StorageSeal,
 };
@@ -56,6 +57,10 @@ pub struct Core {
     pub(super) succession: Succession,
     /// Keys.
     pub keyring: Arc<Keyring>,
+    /// `None` on a node that never holds the root key.
+    pub(super) root_slots: Option<Arc<RootSlots>>,
+    /// See [`Platform::is_trial`].
+    pub(super) is_trial: bool,
     pub(super) channels: PeerChannels,
     pub(super) storage_seal: Arc<StorageSeal>,
     pub(super) log: Log,
@@ -230,9 +235,7 @@ impl Core {
         let forwarder = Forwarder::new(consensus.clone(), us, channels.clone(), entropy.clone());
         let succession = Succession::new(consensus.clone(), us, channels.clone());
         let keyring = Arc::new(Keyring::sealed(identity.cluster, entropy.clone()));
-        if identity.keyed {
-            unseal(config, &data, &identity, &keyring)?;
-        }
+        let root_slots = if identity.keyed { unseal(config, &data, &identity, &keyring, &entropy)? } else { None };
         Ok(Self {
             lock,
             data,
@@ -243,6 +246,8 @@ impl Core {
             forwarder,
             succession,
             keyring,
+            root_slots,
+            is_trial: platform.is_trial,
             channels,
             storage_seal: seal,
             log,
@@ -295,19 +300,29 @@ impl Core {
 }
 
 /// The root slot, if there is one: without it a keyed node starts sealed and says so.
-fn unseal(config: &Config, data: &DataDir, identity: &NodeIdentity, keyring: &Keyring) -> anyhow::Result<()> {
+fn unseal(
+    config: &Config,
+    data: &DataDir,
+    identity: &NodeIdentity,
+    keyring: &Arc<Keyring>,
+    entropy: &SharedEntropy,
+) -> anyhow::Result<Option<Arc<RootSlots>>> {
     let file = SlotFile::new(&data.slots(), "root");
-    let Some(source) = config.slots.root.as_ref().filter(|_| file.exists()) else {
+    if config.slots.root.is_none() || !file.exists() {
         warn!("no root slot: this node is sealed; it votes and replicates, and serves no content");
-        return Ok(());
-    };
-    let loaded = file.load().context("the root slot cannot be read; restore it with the paper passphrase")?;
+    }
+    let Some(source) = &config.slots.root else { return Ok(None) };
     let secret = slot_secret(config, source)?;
-    let root = loaded.slot.open_root(identity.cluster, identity.node, &secret).map_err(|error| {
-        let help = error.help();
-        anyhow::Error::new(error).context(format!("the root slot does not open; {help}"))
-    })?;
-    keyring.unseal(root).context("the root key is not this network's")
+    if file.exists() {
+        let loaded = file.load().context("the root slot cannot be read; restore it with the paper passphrase")?;
+        let root = loaded.slot.open_root(identity.cluster, identity.node, &secret).map_err(|error| {
+            let help = error.help();
+            anyhow::Error::new(error).context(format!("the root slot does not open; {help}"))
+        })?;
+        keyring.unseal(root).context("the root key is not this network's")?;
+    }
+    let wrapping = (secret, passphrase_cost(config)?);
+    Ok(Some(Arc::new(RootSlots::open(&data.slots(), identity.node, wrapping, Arc::clone(keyring), entropy.clone()))))
 }
 
 /// A level that this program does not read, as a person meets it.

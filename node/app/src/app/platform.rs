@@ -64,6 +64,8 @@ pub struct Platform {
     pub storage: Storage,
     /// Starts the child process that decodes images.
     pub thumbnailer: Thumbnailer,
+    /// The network is simulated, so `privacy.minute` counts whatever addresses its members have.
+    pub is_trial: bool,
 }
 
 impl Default for Platform {
@@ -75,6 +77,7 @@ impl Default for Platform {
             network: Network::System,
             storage: Storage::Disk,
             thumbnailer: Thumbnailer::default(),
+            is_trial: false,
         }
     }
 }

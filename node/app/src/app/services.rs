@@ -12,8 +12,8 @@ use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
 use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
 use plantao_node_services::admin::{
-    About, AdminServices, ArchiveServices, CertificateServices, LeadServices, MembersServices, OutboxServices,
-    ProofServices, QuorumServices, UpgradeServices,
+    About, AdminServices, ArchiveServices, CertificateServices, KeyServices, LeadServices, MembersServices,
+    OutboxServices, ProofServices, QuorumServices, UpgradeServices,
 };
 use plantao_node_services::api::ConditionServices;
 use plantao_node_services::api::{self, ImageServices, PublicServices, add_reflection};
@@ -34,6 +34,7 @@ use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServ
 use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use plantao_proto::admin::v1::health_service_server::HealthServiceServer;
 use plantao_proto::admin::v1::invitation_service_server::InvitationServiceServer;
+use plantao_proto::admin::v1::key_service_server::KeyServiceServer;
 use plantao_proto::admin::v1::lead_service_server::LeadServiceServer;
 use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
 use plantao_proto::admin::v1::notice_service_server::NoticeServiceServer;
@@ -62,6 +63,7 @@ use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as Pub
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
+use plantao_proto::public::v1::privacy_service_server::PrivacyServiceServer;
 use plantao_proto::public::v1::record_service_server::RecordServiceServer;
 use plantao_proto::public::v1::session_service_server::SessionServiceServer;
 use std::sync::Arc;
@@ -132,6 +134,7 @@ impl App {
             .add_service(AuditServiceServer::new(services.clone()))
             .add_service(HistoryServiceServer::new(services.clone()))
             .add_service(ImportServiceServer::new(services.clone()))
+            .add_service(PrivacyServiceServer::new(services.clone()))
             .add_service(
                 ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
             )
@@ -215,6 +218,7 @@ impl App {
             .add_service(ArchiveServiceServer::new(archive))
             .add_service(UpgradeServiceServer::new(upgrades))
             .add_service(QuorumServiceServer::new(quorum))
+            .add_service(KeyServiceServer::new(KeyServices::new(self.requests.clone(), self.core.root_slots.clone())))
             .add_service(HealthServiceServer::new(health))
             .add_service(LeadServiceServer::new(LeadServices::new(self.requests.clone(), self.forced.clone())))
             .add_service(CertificateServiceServer::new(certificates));

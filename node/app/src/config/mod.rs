@@ -24,6 +24,7 @@ use plantao_node_raft::consensus::RaftSettings;
 use plantao_node_raft::transport::TlsSettings;
 use plantao_node_services::members::MemberSettings;
 use plantao_node_services::notices::NoticeSettings;
+use plantao_node_services::privacy::PrivacySettings;
 use plantao_node_services::telemetry::LogSettings;
 use plantao_node_store::chunks::{ChunkSettings, LinkSettings};
 use plantao_node_store::crypto::SlotSettings;
@@ -67,6 +68,7 @@ components! {
     drills: DrillSettings,
     notices: NoticeSettings,
     people: PeopleSettings,
+    privacy: PrivacySettings,
     outbox: OutboxSettings,
     raft: RaftSettings,
     members: MemberSettings,

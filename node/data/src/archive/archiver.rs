@@ -10,8 +10,9 @@ use super::settings::ArchiveSettings;
 use super::writer::{Input, Writer};
 use crate::metrics;
 use crate::requests::Requests;
-use plantao_client_core::archive::{FileName, Grant, Head, Period, Place, Signer, Survey};
-use plantao_domain::rows;
+use plantao_client_core::archive::{FileName, Grant, Head, Period, Place, PublicKey, Signer, Survey};
+use plantao_domain::purge;
+use plantao_domain::rows::{self, NetworkKeys};
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::log::Log;
@@ -59,6 +60,8 @@ pub struct Status {
     pub bytes: u64,
     /// Whether 30 days need more than the settings allow.
     pub is_over_limit: bool,
+    /// See [`Writer::key_changes`].
+    key_changes: u64,
     /// When that run began.
     began: Option<Instant>,
 }
@@ -127,7 +130,15 @@ impl Archiver {
         if settings.enabled {
             snapshots.hold().keep_after(0);
         }
-        let status = Status { state, head: None, periods: Vec::new(), bytes: 0, is_over_limit: false, began: None };
+        let status = Status {
+            state,
+            head: None,
+            periods: Vec::new(),
+            bytes: 0,
+            is_over_limit: false,
+            key_changes: 0,
+            began: None,
+        };
         Self(Arc::new(Inner {
             input: Input { log, state: Arc::clone(requests.state()), revoked_file },
             target: Target { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
@@ -162,7 +173,24 @@ impl Archiver {
 
     /// The folder of this node's series in that place.
     pub(super) fn series(&self) -> String {
-        Grant::series_of(self.0.identity.node.0, &self.0.target.signer.public())
+        let rotations = rows::network_keys(&*self.0.input.state).unwrap_or_default();
+        Grant::series_of(self.0.identity.node.0, &self.signer(&rotations).public())
+    }
+
+    /// Each rotation gives the node another key, and with it another series.
+    fn signer(&self, rotations: &[NetworkKeys]) -> Arc<Signer> {
+        let first = &self.0.target.signer;
+        rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
+    }
+
+    /// Runs the archive, and gives whether it then has no key file from before that many key changes.
+    pub async fn has_fresh_keys(&self, key_changes: u64, patience: Duration) -> bool {
+        if self.0.status.borrow().state == State::Disabled {
+            // Nothing replaces the files of an archive that was turned off, so the operator must remove them.
+            let Ok(place) = self.place() else { return false };
+            return place.list("archive").await.is_ok_and(|files| files.keys().all(|path| !path.contains("/keys/")));
+        }
+        self.run_now(patience).await && self.0.status.borrow().key_changes >= key_changes
     }
 
     /// Archives what the network has committed. Gives whether that succeeded within `patience`.
@@ -202,12 +230,28 @@ impl Archiver {
         let mut writer = None;
         loop {
             let began = Instant::now();
-            let ran = self.run_once(&mut writer).await;
+            let mut ran = self.run_once(&mut writer).await;
+            while matches!(ran, Err(WriteError::Rotated)) {
+                writer = None;
+                ran = self.run_once(&mut writer).await;
+            }
             let state = self.publish_status(began, writer.as_ref(), ran);
             tokio::select! {
                 () = sleep(if state == State::Starting { START_RETRY } else { self.0.interval }) => {}
                 () = self.0.wanted.notified() => {}
+                () = self.keys_changed(writer.as_ref()), if state == State::Running => {}
                 () = self.0.snapshots.hold().wanted() => {}
+            }
+        }
+    }
+
+    /// Ends soon after an erasure or a rotation, which must not wait for the interval.
+    fn keys_changed(&self, writer: Option<&Writer>) -> impl Future<Output = ()> + use<> {
+        let (state, known) = (Arc::clone(&self.0.input.state), writer.map(|writer| writer.key_changes));
+        async move {
+            sleep(START_RETRY).await;
+            while purge::wanted(&*state).ok().is_none_or(|wanted| Some(wanted.key_changes) == known) {
+                sleep(START_RETRY).await;
             }
         }
     }
@@ -235,30 +279,39 @@ impl Archiver {
     /// `None` until the node has the network's first rows and a grant.
     async fn open(&self) -> Result<Option<Writer>, WriteError> {
         let Inner { input, target, identity, peers, policy, .. } = &*self.0;
+        // In this order: if a rotation comes between the two reads, the first run notices it before it writes a head.
+        let rotations = rows::network_keys(&*input.state).map_err(WriteError::input)?;
         let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(WriteError::input)? else {
             return Ok(None);
         };
-        let (place, key) = (self.place()?, target.signer.public());
-        let survey = Survey::of(&place).await?;
+        let (place, target) = (self.place()?, Target { signer: self.signer(&rotations), ..target.clone() });
+        let (survey, key) = (Survey::of(&place).await?, target.signer.public());
+        // After a power cut the rows may be behind the archive until the node has applied its log again.
+        if survey.catalogs.iter().any(|catalog| catalog.head.former_keys.len() > rotations.len()) {
+            return Ok(None);
+        }
         // A head that this node signed proves that it accepted the grant in it.
         let known = survey.catalogs.iter().map(|catalog| &catalog.head.grant).find(|grant| grant.node_key == key);
         let grant = match known {
             Some(grant) => Some(grant.clone()),
-            None => peers.grant(key).await,
+            None => peers.grant(key, rotations.len()).await,
         };
-        Ok(grant.map(|grant| {
-            let incarnation = identity.incarnation;
-            let head = Head {
-                grant,
-                recovery_slot: recovery_slot.0,
-                incarnation,
-                lineage: Vec::new(),
-                images: 0,
-                sequence: 0,
-                until_ms: 0,
-            };
-            Writer::new(input.clone(), Series::open(target.clone(), place, head, &survey), *policy)
-        }))
+        let is_current = |network_key: PublicKey| rotations.last().is_none_or(|last| last.after.0 == network_key.0);
+        let Some(grant) = grant.filter(|grant| is_current(grant.network_key)) else { return Ok(None) };
+        let head = Head {
+            grant,
+            recovery_slot: recovery_slot.0,
+            incarnation: identity.incarnation,
+            lineage: Vec::new(),
+            images: 0,
+            sequence: 0,
+            until_ms: 0,
+            former_keys: rotations.iter().map(|row| PublicKey(row.before.0)).collect(),
+            erased: Vec::new(),
+        };
+        let mut series = Series::open(target, place, head, &survey);
+        series.succeed(&survey).await?;
+        Ok(Some(Writer::new(input.clone(), series, *policy)))
     }
 
     fn publish_status(&self, began: Instant, writer: Option<&Writer>, ran: Result<(), WriteError>) -> State {
@@ -277,8 +330,9 @@ impl Archiver {
         let bytes = series.map_or(0, |series| series.files().values().sum());
         metrics::archive_ran(matches!(state, State::Paused | State::Failing), bytes);
         let (head, is_over_limit) = (series.map(|series| series.head().clone()), bytes > self.0.policy.bytes_max);
+        let (key_changes, began) = (writer.map_or(0, |writer| writer.key_changes), Some(began));
         let before =
-            self.0.status.send_replace(Status { state, head, periods, bytes, is_over_limit, began: Some(began) });
+            self.0.status.send_replace(Status { state, head, periods, bytes, is_over_limit, key_changes, began });
         match ran {
             _ if before.state == state => {}
             Ok(()) => info!("the archive is up to date"),

@@ -9,6 +9,8 @@ use plantao_node_store::storage::state;
 pub(super) enum WriteError {
     #[error("the disk is nearly full")]
     NoSpace,
+    #[error("the network has rotated its keys, so this series has ended")]
+    Rotated,
     #[error(transparent)]
     Files(#[from] archive::Error),
     #[error("the log or the rows cannot be read")]
@@ -62,6 +64,15 @@ pub enum ReadError {
     /// Too much is damaged for any state.
     #[error("no snapshot is whole, so nothing can be rebuilt. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
     NoSnapshot(Vec<String>),
+    /// The rows are of a time before a rotation, and no set of keys is whole.
+    #[error("no copy has a good version of the network's keys. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
+    NoKeys(Vec<String>),
+    /// A file of `--erasures` is something else.
+    #[error("this file is no whole erasure list: save the attachment of the last erasure e-mail again")]
+    NoErasureList,
+    /// It belongs to another network.
+    #[error("this is the erasure list of another network")]
+    ForeignErasureList,
     /// The rules of this program do not lead to the rows that the node had.
     #[error(
         "entry {index} gives other rows than the network had: use the program that wrote the archive, or a newer one"
@@ -81,7 +92,10 @@ pub enum ReadError {
 impl ReadError {
     /// Whether files are not what they should be.
     pub const fn is_damage(&self) -> bool {
-        matches!(self, Self::Foreign { .. } | Self::Loss(_) | Self::NoSnapshot(_) | Self::Diverged { .. })
+        matches!(
+            self,
+            Self::Foreign { .. } | Self::Loss(_) | Self::NoSnapshot(_) | Self::NoKeys(_) | Self::Diverged { .. }
+        )
     }
 }
 

@@ -4,12 +4,14 @@
 //!
 //! ```text
 //! write   log, rows ─► patient_keys: taken out ─► content ─► series: sealed, listed, signed     archiver: when; retention: how long
-//! read    places ─► sources: verified, opened ─► replay: snapshot + domain::apply ─► patient_keys: put back
+//! read    places ─► sources: verified, opened ─► replay: snapshot + domain::apply ─► key_files: put back ─► erasures
 //! ```
 
 mod archiver;
 mod content;
+mod erasures;
 mod error;
+mod key_files;
 mod lineage;
 mod patient_keys;
 mod peers;
@@ -22,6 +24,7 @@ mod sources;
 mod writer;
 
 pub use archiver::{Archiver, ArchiverOptions, Parts, State, Status};
+pub use erasures::Erasures;
 pub use error::ReadError;
 pub use lineage::tag_of_restore;
 pub use peers::{ArchivePeers, PeerArchiveService};

@@ -8,6 +8,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::Id;
 use plantao_client_core::archive::{self, Catalog, Files, Grant, PublicKey, SignedGrant};
 use plantao_client_core::services::receive_file;
+use plantao_domain::rows;
 use plantao_node_raft::consensus::Affiliation;
 use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_raft::transport::{Lane, PeerChannels};
@@ -44,9 +45,12 @@ impl ArchivePeers {
         Self { requests, network, us, channels }
     }
 
-    /// The grant for this node's key: its own if it has the root key, else that of the first unit that answers.
-    pub(super) async fn grant(&self, key: PublicKey) -> Option<SignedGrant> {
-        if let Some(grant) = self.sign(self.us.node, key) {
+    /// The grant for this node's key after that many rotations: its own if it has the root key, else that of the first unit
+    /// that answers.
+    pub(super) async fn grant(&self, key: PublicKey, rotations: usize) -> Option<SignedGrant> {
+        if let Some((grant, _)) =
+            self.sign(self.us.node, key).filter(|(_, signed_after)| *signed_after as usize == rotations)
+        {
             return Some(grant);
         }
         // Only units are asked: any other node could name a recipient of its own.
@@ -54,7 +58,7 @@ impl ArchivePeers {
             let request = wire::GetGrantRequest { header: peer.header, node_key: key.0.to_vec().into() };
             if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
                 && let Some(grant) = SignedGrant::parse(&answer.get_ref().grant)
-                && (grant.node, grant.node_key) == (self.us.node, key)
+                && (grant.node, grant.node_key, answer.get_ref().rotations as usize) == (self.us.node, key, rotations)
             {
                 return Some(grant);
             }
@@ -77,8 +81,11 @@ impl ArchivePeers {
         None
     }
 
-    fn sign(&self, node: u64, node_key: PublicKey) -> Option<SignedGrant> {
-        let keys = self.requests.keyring().archive_keys().ok()?;
+    /// Also gives how many rotations led to the key that signs.
+    fn sign(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
+        let keys = self.requests.signing_keys().ok()?;
+        let rotations = rows::network_keys(&**self.requests.state()).ok()?;
+        let position = rotations.iter().position(|row| row.after.0 == keys.signer().public().0);
         let grant = Grant {
             network: self.network.clone(),
             network_id: Id::from_bytes(*self.us.cluster.as_bytes()),
@@ -87,7 +94,7 @@ impl ArchivePeers {
             node,
             node_key,
         };
-        Some(grant.sign(keys.signer()))
+        Some((grant.sign(keys.signer()), position.map_or(0, |at| at as u32 + 1)))
     }
 
     /// Each with whether it may have the root key.
@@ -142,9 +149,9 @@ impl ArchiveService for PeerArchiveService {
             .as_ref()
             .try_into()
             .map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
-        let grant =
+        let (grant, rotations) =
             self.peers.sign(node, PublicKey(key)).ok_or_else(|| Status::unavailable("this node has no root key"))?;
-        Ok(Response::new(wire::GetGrantResponse { grant: grant.text() }))
+        Ok(Response::new(wire::GetGrantResponse { grant: grant.text(), rotations }))
     }
 
     async fn get_head(

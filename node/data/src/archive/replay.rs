@@ -2,18 +2,18 @@
 //! entries with `domain::apply`.
 //!
 //! ```text
-//! choose the period ─► install a snapshot ─► apply log files, compare with the node's totals ─► put patients' keys back
+//! choose the period ─► install a snapshot ─► apply log files, compare with the node's totals ─► put the keys back ─► erase
 //! ```
 //! If a file is damaged, the replay uses another node's file or an older snapshot.
 
 use super::content::{LogFile, RowsFile, Totals};
 use super::error::ReadError;
-use super::patient_keys::{self, StandIn};
+use super::patient_keys;
 use super::sources::{File, Sources};
 use plantao_client_core::archive::{Catalog, FileKind};
 use plantao_domain::upgrade::{self, LEVEL_NEWEST};
 use plantao_domain::view::Row;
-use plantao_domain::{Changes, ClusterId, ClusterTime, LogId, NodeId, Overlay, codec};
+use plantao_domain::{ClusterId, ClusterTime, LogId, NodeId, Overlay, codec, privacy, rows};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{StorageKey, StorageSeal};
 use plantao_node_store::storage::checkpoint::Owner;
@@ -33,8 +33,10 @@ pub struct Replayed {
     pub last: LogId,
     /// The time of the last change.
     pub time: ClusterTime,
-    /// Patients whose key is in no key file.
+    /// Patients of the replayed time who have no key: they were erased later, or their key is lost.
     pub erased_patients: u64,
+    /// Those of them whose key is lost.
+    pub lost_keys: u64,
     /// The last entry that the sources have of the replayed history, whatever time was asked for.
     pub known_index: u64,
 }
@@ -67,15 +69,23 @@ pub fn replay(
 ) -> Result<Replayed, ReadError> {
     let (catalogs, last) = choose(sources, at_ms)?;
     let at_ms = at_ms.unwrap_or(i64::MAX);
-    let mut replay =
-        Replay { sources, store, at_ms, keys_digest: digest::EMPTY, unreadable: Vec::new(), files: 0, on_file };
+    let mut replay = Replay {
+        sources,
+        store,
+        at_ms,
+        gained: digest::EMPTY,
+        replaced: digest::EMPTY,
+        unreadable: Vec::new(),
+        files: 0,
+        on_file,
+    };
     replay.install_snapshot(catalogs)?;
     if !replay.apply_log(catalogs, last)? {
         let index = store.meta().applied.unwrap_or_default().index;
         let time = plantao_client_core::time::format_rfc3339(store.meta().last_time).unwrap_or_default();
         sources.note_loss(replay.unreadable.drain(..).chain([format!("the changes after {time} (entry {index})")]));
     }
-    let (meta, erased_patients) = (store.meta(), replay.put_keys_back(catalogs)?);
+    let (meta, (erased, lost_keys)) = (store.meta(), replay.put_keys_back(catalogs)?);
     let EntryId { term, index, .. } = meta.applied.unwrap_or_default();
     if upgrade::level(&store)? > LEVEL_NEWEST {
         return Err(ReadError::Diverged { index });
@@ -83,7 +93,8 @@ pub fn replay(
     Ok(Replayed {
         last: LogId { term, index },
         time: ClusterTime::saturating_from_millis(meta.last_time),
-        erased_patients,
+        erased_patients: erased + lost_keys,
+        lost_keys,
         known_index: catalogs
             .iter()
             .filter_map(|catalog| catalog.files.keys().map(|name| name.last).max())
@@ -112,8 +123,10 @@ struct Replay<'a> {
     sources: &'a Sources,
     store: &'a dyn StateStore,
     at_ms: i64,
-    /// What the content digest gains when the stand-ins become keys again.
-    keys_digest: [u8; 32],
+    /// What the content digest would gain if every stand-in so far became its key again.
+    gained: [u8; 32],
+    /// The share of those stand-ins that an erasure or a rotation has replaced since.
+    replaced: [u8; 32],
     unreadable: Vec<String>,
     files: u64,
     on_file: &'a dyn Fn(u64),
@@ -153,7 +166,10 @@ impl Replay<'_> {
                 (Err(state::Error::SnapshotMismatch), None) => continue,
                 (installed, None) => installed?,
             }
-            patient_keys::all(&store)?.iter().for_each(|(key, value)| self.count_stand_in(key, value));
+            for gain in rows::key_rows(&store)?.iter().filter_map(|(key, value)| patient_keys::digest_gain(key, value))
+            {
+                digest::merge(&mut self.gained, &gain);
+            }
             return Ok(());
         }
         Err(ReadError::NoSnapshot(std::mem::take(&mut self.unreadable)))
@@ -200,50 +216,52 @@ impl Replay<'_> {
                 overlay.write(plantao_domain::apply(&overlay, LogId { term: entry.term, index }, &envelope)?.changes);
             }
             batch.changes = overlay.into_changes();
-            for (key, value) in &batch.changes {
-                self.count_stand_in(key, value.as_deref().unwrap_or_default());
+            for (key, value) in batch.changes.iter().filter(|(key, _)| patient_keys::is_destroyable(key)) {
+                for (sum, value) in [(&mut self.replaced, &self.store.get(key)?), (&mut self.gained, value)] {
+                    let gain = value.as_ref().and_then(|value| patient_keys::digest_gain(key, value));
+                    digest::merge(sum, &gain.unwrap_or(digest::EMPTY));
+                }
             }
             self.store.apply(batch)?;
         }
         let is_whole = wanted.len() == new.count();
-        if is_whole && file.totals.is_some_and(|totals| totals != self.totals()) {
+        if is_whole && file.totals.is_some_and(|totals| !self.has(totals)) {
             return Err(ReadError::Diverged { index: self.next_index() - 1 });
         }
         Ok(is_whole)
     }
 
-    fn count_stand_in(&mut self, key: &[u8], value: &[u8]) {
-        if let Some(stand_in) = StandIn::of(key, value) {
-            digest::remove(&mut self.keys_digest, key, value);
-            digest::merge(&mut self.keys_digest, &stand_in.digest);
-        }
+    /// Whether the node had these totals at this index.
+    fn has(&self, Totals { rows, content: mut theirs }: Totals) -> bool {
+        let meta = self.store.meta();
+        let mut ours = meta.content;
+        digest::merge(&mut ours, &self.gained);
+        digest::merge(&mut theirs, &self.replaced);
+        (meta.rows, ours) == (rows, theirs)
     }
 
-    /// What the node had at this index.
-    fn totals(&self) -> Totals {
-        let meta = self.store.meta();
-        let mut content = meta.content;
-        digest::merge(&mut content, &self.keys_digest);
-        Totals { rows: meta.rows, content }
-    }
-
-    /// Gives the number of keys that are in no file.
-    fn put_keys_back(&self, catalogs: &[Catalog]) -> Result<u64, ReadError> {
-        let mut keys = self.sources.patient_keys(catalogs)?;
-        let (mut changes, mut erased) = (Changes::new(), 0);
-        for (key, value) in patient_keys::all(&self.store)? {
-            let Some(stand_in) = StandIn::of(&key, &value) else { continue };
-            let found = keys.rows.remove(&stand_in.digest);
-            erased += u64::from(found.is_none());
-            changes.insert(key, Some(found.unwrap_or_else(|| stand_in.erased())));
+    /// Also erases the patients of the verified lists. Gives their number, and that of the keys that are lost.
+    fn put_keys_back(&self, catalogs: &[Catalog]) -> Result<(u64, u64), ReadError> {
+        let (sources, meta) = (self.sources, self.store.meta());
+        let is_ancestor = catalogs.first().is_some_and(|one| one.head.incarnation != sources.history().incarnation());
+        let keys = sources.archived_keys(if is_ancestor { catalogs } else { &[] })?;
+        let (erased, at) = (&sources.erasures().verified, ClusterTime::saturating_from_millis(meta.last_time));
+        let found = keys.put_back(&self.store, (sources.cluster(), sources.root()), erased, at)?;
+        if found.lost > 0 {
+            sources.note_loss(keys.unreadable.into_iter().chain([format!("the keys of {} patients", found.lost)]));
         }
-        if erased > 0 && !keys.unreadable.is_empty() {
-            self.sources.note_loss(keys.unreadable.into_iter().chain([format!("the keys of {erased} patients")]));
-        }
-        let meta = self.store.meta();
+        let mut rows = Overlay::new(self.store);
+        rows.write(found.changes);
+        let (changes, erased) = privacy::erase_listed(&rows, erased)?;
+        rows.write(changes);
         let applied = EntryId { index: self.next_index(), ..meta.applied.unwrap_or_default() };
-        self.store.apply(Batch { changes, applied, last_time: meta.last_time, ..Batch::default() })?;
-        Ok(erased)
+        self.store.apply(Batch {
+            changes: rows.into_changes(),
+            applied,
+            last_time: meta.last_time,
+            ..Batch::default()
+        })?;
+        Ok((erased, found.lost))
     }
 }
 

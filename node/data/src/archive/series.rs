@@ -10,13 +10,15 @@ use super::error::WriteError;
 use super::retention::{self, Policy, Sizes};
 use minicbor::Encode;
 use plantao_client_core::archive::{
-    Catalog, Digest, FileKind, FileName, Files as _, Fork, Head, KEPT_DAYS_MIN, Period, Place, Signer, Survey, sha256,
+    Catalog, Digest, ErasedKey, FileKind, FileName, Files as _, Fork, Head, KEPT_DAYS_MIN, Period, Place, Signer,
+    Survey, sha256,
 };
 use plantao_domain::ClusterId;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
 use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::crypto::archive_seal::seal_file;
+use plantao_node_store::storage::fs::{create_dir_durably, sync_dir};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -78,7 +80,11 @@ impl Series {
                 BTreeSet::new(),
             ]
             .into(),
-            head: Head { until_ms: found.map_or(0, |catalog| catalog.head.until_ms), ..head },
+            head: Head {
+                until_ms: found.map_or(0, |catalog| catalog.head.until_ms),
+                erased: found.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
+                ..head
+            },
             // Each start writes all lists anew, which heals damaged ones.
             is_changed: true,
             periods: Vec::new(),
@@ -100,6 +106,30 @@ impl Series {
         series
     }
 
+    /// Takes over the snapshots and entries that this node archived before a key rotation. The former series goes once this one
+    /// has a head, and with it the former recovery slot and keys.
+    pub(super) async fn succeed(&mut self, survey: &Survey) -> Result<(), WriteError> {
+        let (folder, rotations) = (format!("{}/", self.head.series()), self.head.former_keys.len());
+        if rotations == 0 {
+            return Ok(());
+        }
+        self.dropped.extend(survey.entries.keys().filter(|path| !path.starts_with(&folder)).cloned());
+        let former = survey.catalogs.iter().rfind(|catalog| catalog.head.former_keys.len() < rotations);
+        let Some(former) = former.filter(|_| self.digests.is_empty()) else { return Ok(()) };
+        let (mut links, mut files) = (Vec::new(), Vec::new());
+        for (name, digest) in
+            former.files.iter().filter(|(name, _)| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
+        {
+            let path = format!("{}/{}", former.head.series(), name.path(digest));
+            let Some(entry) = survey.entries.get(&path) else { continue };
+            links.push([path, self.path(name, digest)].map(|path| self.target.directory.join(path)));
+            files.push(Written { name: *name, digest: *digest, bytes: entry.bytes });
+        }
+        blocking(move || link_all(&links)).await.map_err(WriteError::input)?.map_err(WriteError::Input)?;
+        self.add(files);
+        Ok(())
+    }
+
     /// The last head that was published.
     pub(super) fn head(&self) -> &Head {
         &self.head
@@ -115,6 +145,11 @@ impl Series {
     pub(super) fn set_images(&mut self, images: u64) {
         self.is_changed |= self.head.images != images;
         self.head.images = images;
+    }
+
+    /// For the next head.
+    pub(super) fn set_erased(&mut self, erased: Vec<ErasedKey>) {
+        (self.head.erased, self.is_changed) = (erased, true);
     }
 
     pub(super) fn periods(&self) -> &[Period] {
@@ -226,6 +261,20 @@ impl Series {
         Ok(())
     }
 
+    /// Removes the key files up to a time that the last head does not name.
+    pub(super) async fn remove_unlisted_keys(&self, until_ms: i64) -> Result<(), WriteError> {
+        let folder = self.head.series();
+        let keys = self.digests.iter().filter(|(name, _)| name.kind == FileKind::Keys);
+        let listed: BTreeSet<String> = keys.map(|(name, digest)| self.path(name, digest)).collect();
+        for path in self.place.list(&format!("{folder}/{}", FileKind::Keys.folder())).await?.into_keys() {
+            let name = path.get(folder.len() + 1..).and_then(FileName::parse);
+            if name.is_none_or(|name| name.time_ms <= until_ms) && !listed.contains(&path) {
+                self.place.remove(&path).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Writes a head if files changed, or if `until_ms` says that the series is complete up to a later time.
     pub(super) async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
         if self.digests.is_empty() || !self.is_changed && until_ms <= Some(self.head.until_ms) {
@@ -260,4 +309,19 @@ impl Series {
     fn path(&self, name: &FileName, digest: &Digest) -> String {
         format!("{}/{}", self.head.series(), name.path(digest))
     }
+}
+
+/// Gives each file a second, durable name. A file system without hard links gets copies.
+fn link_all(links: &[[PathBuf; 2]]) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    let folders: BTreeSet<_> = links.iter().filter_map(|[_, new]| new.parent()).collect();
+    folders.iter().try_for_each(|folder| create_dir_durably(folder))?;
+    for [old, new] in links {
+        // What a crash has left may be a short copy.
+        drop(std::fs::remove_file(new));
+        if std::fs::hard_link(old, new).is_err() {
+            std::fs::copy(old, new)?;
+            std::fs::File::open(new)?.sync_all()?;
+        }
+    }
+    Ok(folders.iter().try_for_each(|folder| sync_dir(folder))?)
 }

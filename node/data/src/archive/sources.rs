@@ -2,8 +2,9 @@
 //! to the root key. If a file is damaged in one copy, the next copy supplies it. Every call blocks, and needs a runtime
 //! on other threads.
 
-use super::content::RowsFile;
+use super::erasures::Erasures;
 use super::error::ReadError;
+use super::key_files::ArchivedKeys;
 use bytes::Bytes;
 use minicbor::Decode;
 use minicbor::bytes::ByteVec;
@@ -11,11 +12,10 @@ use plantao_client_core::archive::{
     self, Catalog, FileKind, FileName, Files as _, Head, Histories, History, Period, Place, Survey, Undecided,
     chunk_path, parse_chunk_path, sha256,
 };
-use plantao_domain::{ChunkId, ClusterId};
+use plantao_domain::{Changes, ChunkId, ClusterId};
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
 use plantao_node_store::crypto::{RecoveryPhrase, RootKey, Slot, chunk_id};
-use plantao_node_store::storage::state::digest;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::runtime::Handle;
 
@@ -36,14 +36,6 @@ pub enum Loss {
     Accept,
 }
 
-/// The values of patients' key rows, by the digest in their stand-ins.
-#[derive(Default)]
-pub(super) struct PatientKeys {
-    pub(super) rows: HashMap<[u8; 32], Vec<u8>>,
-    /// Key files without a good copy. If there is none, a missing key was erased.
-    pub(super) unreadable: Vec<String>,
-}
-
 /// Archives of one network.
 pub struct Sources {
     runtime: Handle,
@@ -53,6 +45,9 @@ pub struct Sources {
     chosen: History,
     root: RootKey,
     keys: ArchiveKeys,
+    erasures: Erasures,
+    /// The end of the series that need the paper of a later rotation.
+    rotated_until_ms: Option<i64>,
     loss: Loss,
     findings: Mutex<Findings>,
 }
@@ -104,18 +99,38 @@ impl Sources {
                 .ok_or_else(|| ReadError::OtherSecret { network: newest.grant.network.clone() })?,
         };
         let keys = ArchiveKeys::of(&root, cluster_of(newest));
-        if let Some((place, catalog)) =
-            found.iter().find(|(_, one)| one.head.grant.network_key != keys.signer().public())
-        {
-            return Err(ReadError::Foreign { series: format!("{place}/{}", catalog.head.series()) });
-        }
-        let histories = Histories::of(found.into_iter().map(|(_, catalog)| catalog));
+        let Sorted { trusted, erasures, rotated_until_ms } = Sorted::of(found, keys.signer().public())?;
+        let histories = Histories::of(trusted);
         let chosen = histories.choose(wanted).cloned().map_err(|why| match why {
             Undecided::Forked => ReadError::Forked(histories.branches().into_iter().cloned().collect()),
             Undecided::NoSuchId => ReadError::NoSuchHistory(histories.all().to_vec()),
         })?;
         let findings = Mutex::new(Findings::of(&chosen.catalogs, damaged_heads));
-        Ok(Self { runtime, places, histories, chosen, root, keys, loss, findings })
+        let mut sources =
+            Self { runtime, places, histories, chosen, root, keys, erasures, rotated_until_ms, loss, findings };
+        if !sources.newest().former_keys.is_empty() {
+            // Files from before a rotation need secrets that only the key files have.
+            let archived = sources.archived_keys(&[])?;
+            let keys =
+                archived.keyring(sources.cluster(), &sources.root)?.and_then(|ring| ring.all_archive_keys().ok());
+            sources.keys = keys.ok_or(ReadError::NoKeys(archived.unreadable))?;
+        }
+        Ok(sources)
+    }
+
+    /// The erasure lists of all heads, and those that were added.
+    pub fn erasures(&self) -> &Erasures {
+        &self.erasures
+    }
+
+    /// For lists from elsewhere.
+    pub fn erasures_mut(&mut self) -> &mut Erasures {
+        &mut self.erasures
+    }
+
+    /// If the secret is that of a time before a rotation: up to when these places hold series that it does not open.
+    pub fn rotated_until_ms(&self) -> Option<i64> {
+        self.rotated_until_ms
     }
 
     /// The most recent head of the history that is restored.
@@ -220,24 +235,13 @@ impl Sources {
         Ok(None)
     }
 
-    /// The keys of the most recent of these catalogs: a patient who was erased by then stays erased. Others fill in for damage only.
-    pub(super) fn patient_keys(&self, catalogs: &[Catalog]) -> Result<PatientKeys, ReadError> {
-        let mut keys = PatientKeys::default();
-        for catalog in catalogs {
-            let before = keys.unreadable.len();
-            keys.unreadable.extend(catalog.lost_lists.iter().cloned());
-            for file in File::all_of(catalog, FileKind::Keys) {
-                match self.read(&file)? {
-                    Some(found) => keys.add(found),
-                    None => keys.unreadable.push(file.path()),
-                }
-            }
-            if keys.unreadable.len() == before {
-                return Ok(keys);
-            }
-        }
-        // Replaced key files need no signature: a key counts only if a verified stand-in has its digest.
-        for place in self.places.iter().filter(|_| self.loss == Loss::Accept) {
+    /// The keys of the restored history, and those of an `ancestor` whose rows are replayed. The most recent whole catalog of
+    /// each gives them. Others fill in for damage only.
+    pub(super) fn archived_keys(&self, ancestor: &[Catalog]) -> Result<ArchivedKeys, ReadError> {
+        let mut keys = ArchivedKeys::default();
+        let is_whole = self.read_keys(&self.chosen.catalogs, &mut keys)? & self.read_keys(ancestor, &mut keys)?;
+        // Replaced key files need no signature: a key counts only if it opens, and is the one that a verified row names.
+        for place in self.places.iter().filter(|_| !is_whole && self.loss == Loss::Accept) {
             for path in self.runtime.block_on(place.list("archive"))?.keys().filter(|path| path.contains("/keys/")) {
                 if let Some(found) = self.runtime.block_on(place.read(path))?.and_then(|file| self.decode(&file)) {
                     keys.add(found);
@@ -245,6 +249,27 @@ impl Sources {
             }
         }
         Ok(keys)
+    }
+
+    /// Gives whether one of the catalogs was whole, or there is none.
+    fn read_keys(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool, ReadError> {
+        for catalog in catalogs {
+            let (before, mut network) = (keys.unreadable.len(), Changes::new());
+            keys.unreadable.extend(catalog.lost_lists.iter().cloned());
+            for file in File::all_of(catalog, FileKind::Keys) {
+                match self.read(&file)? {
+                    Some(found) => network.extend(keys.add(found).into_iter().filter(|_| file.name.first == 0)),
+                    None => keys.unreadable.push(file.path()),
+                }
+            }
+            if catalog.head.grant.network_key == self.keys.signer().public() {
+                keys.add_network(&network);
+            }
+            if keys.unreadable.len() == before {
+                return Ok(true);
+            }
+        }
+        Ok(catalogs.is_empty())
     }
 
     /// The content of a file; `None` if no place has it as it was written.
@@ -272,6 +297,41 @@ impl Sources {
     }
 }
 
+/// The series of some places, by what one network key makes of them.
+struct Sorted {
+    trusted: Vec<Catalog>,
+    erasures: Erasures,
+    rotated_until_ms: Option<i64>,
+}
+
+impl Sorted {
+    /// A thief may have a former key. So its series count only for a history that had ended before the rotation, which only
+    /// a restore to such a time reads. `found` is not empty, and its most recent catalog is the first.
+    fn of(found: Vec<(&Place, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
+        let own = || found.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.network_key == key);
+        let (newest, since) = (own().next().cloned(), own().map(|head| head.incarnation).min());
+        let mut sorted = Self { trusted: Vec::new(), erasures: Erasures::default(), rotated_until_ms: None };
+        for (place, catalog) in found {
+            let head = &catalog.head;
+            let Some(newest) = newest.as_ref().filter(|newest| newest.first_key() == head.first_key()) else {
+                return Err(ReadError::Foreign { series: format!("{place}/{}", head.series()) });
+            };
+            if head.grant.network_key == key {
+                sorted.erasures.add_verified(&head.erased, head.until_ms);
+                sorted.trusted.push(catalog);
+                continue;
+            }
+            sorted.erasures.add_doubted(&head.erased);
+            if head.former_keys.contains(&key) && head.until_ms > newest.until_ms {
+                sorted.rotated_until_ms = sorted.rotated_until_ms.max(Some(head.until_ms));
+            } else if newest.former_keys.contains(&head.grant.network_key) && Some(head.incarnation) < since {
+                sorted.trusted.push(catalog);
+            }
+        }
+        Ok(sorted)
+    }
+}
+
 impl Findings {
     /// A damaged head or list is a loss unless a whole catalog reaches as far. Otherwise damage would silently restore an
     /// older state.
@@ -285,12 +345,6 @@ impl Findings {
             findings.damaged.insert(path);
         }
         findings
-    }
-}
-
-impl PatientKeys {
-    fn add(&mut self, file: RowsFile) {
-        self.rows.extend(file.into_rows().into_iter().map(|(key, value)| (digest::row(&key, &value), value)));
     }
 }
 

@@ -1,7 +1,7 @@
 //! One run of the archive. It writes the entries that the node has applied since the last run into files.
 //!
 //! ```text
-//! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, daily ─► revoked certificates ─► head
+//! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, daily or once some are destroyed ─► revoked certificates ─► head
 //! ```
 
 use super::content::{CONTENT_BYTES, Entry, LogFile, RowsFile, SnapshotEnd, Totals};
@@ -9,11 +9,12 @@ use super::error::WriteError;
 use super::patient_keys;
 use super::retention::Policy;
 use super::series::{Series, Written};
+use crate::requests::privacy::erased_keys;
 use minicbor::bytes::ByteVec;
 use plantao_client_core::archive::{DAY_MS, FileKind, FileName, Period, periods};
 use plantao_client_core::transport::REVOCATION_BYTES_MAX;
-use plantao_domain::codec;
 use plantao_domain::view::Row;
+use plantao_domain::{codec, purge, rows};
 use plantao_node_base::work::blocking;
 use plantao_node_raft::consensus::log_store::proposal_of;
 use plantao_node_store::storage::fs::read_bounded;
@@ -48,30 +49,49 @@ pub(super) struct Writer {
     revoked: Vec<u8>,
     /// When a snapshot may be tried again, and whether the last one lacked space.
     backoff: Option<(Instant, bool)>,
+    /// The count of [`purge::PurgeRow::key_changes`] that no key file on the disk is older than.
+    pub(super) key_changes: u64,
+    /// This run has written a set of keys.
+    has_replaced_keys: bool,
 }
 
 impl Writer {
     pub(super) fn new(input: Input, series: Series, policy: Policy) -> Self {
-        Self { input, series, policy, revoked: Vec::new(), backoff: None }
+        Self { input, series, policy, revoked: Vec::new(), backoff: None, key_changes: 0, has_replaced_keys: false }
     }
 
     /// Archives what is applied. `complete_ms` is a time up to which the caller knows that nothing else was committed.
     pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), WriteError> {
-        let written = self.write_all(now_ms).await;
+        // Before the rows are read, so that they include these changes.
+        let wanted = purge::wanted(&*self.input.state).map_err(WriteError::input)?;
+        let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
+        let written = self.write_all(now_ms, stale_ms).await;
+        if matches!(written, Err(WriteError::Rotated)) {
+            return written;
+        }
         let is_short_of_space = matches!(written, Err(WriteError::NoSpace));
         self.series.prune(if is_short_of_space { Policy { bytes_max: 0, ..self.policy } } else { self.policy }, now_ms);
         // Without keys, a head would look as if all patients were erased.
         if self.all_keys().is_some() {
-            self.series.publish(complete_ms.filter(|_| written.is_ok())).await?;
+            self.publish(complete_ms.filter(|_| written.is_ok())).await?;
         }
-        written
+        written?;
+        let is_fresh = |set: &FileName| self.has_replaced_keys || Some(set.time_ms) > stale_ms;
+        if let Some(stale_ms) = stale_ms.filter(|_| self.all_keys().is_some_and(is_fresh)) {
+            self.series.remove_unlisted_keys(if self.has_replaced_keys { i64::MAX } else { stale_ms }).await?;
+            self.key_changes = wanted.key_changes;
+        }
+        Ok(())
     }
 
-    async fn write_all(&mut self, now_ms: i64) -> Result<(), WriteError> {
+    /// A set of keys up to the time `stale_ms` may hold a key that was destroyed.
+    async fn write_all(&mut self, now_ms: i64, stale_ms: Option<i64>) -> Result<(), WriteError> {
+        self.has_replaced_keys = false;
         if !self.series.has_space(0).await {
             return Err(WriteError::NoSpace);
         }
         let meta = self.input.state.meta();
+        self.check_not_rotated()?;
         self.write_entries(&meta).await?;
         let is_older =
             |file: Option<&FileName>, age_ms| file.is_none_or(|file| meta.last_time - file.time_ms >= age_ms);
@@ -79,15 +99,31 @@ impl Writer {
         let snapshot = self.series.files().keys().rfind(|name| name.kind == FileKind::Snapshot);
         if has_gap || is_older(snapshot, SNAPSHOT_EVERY_MS) {
             if self.all_keys().is_some() {
-                self.series.publish(None).await?;
+                self.publish(None).await?;
             }
             self.write_snapshot().await?;
             self.series.sweep(now_ms).await?;
-        } else if is_older(self.all_keys(), DAY_MS) {
+        } else if is_older(self.all_keys(), DAY_MS) || self.all_keys().is_some_and(|set| Some(set.time_ms) <= stale_ms)
+        {
             self.replace_keys().await?;
             self.series.sweep(now_ms).await?;
         }
         self.write_revoked(&meta).await
+    }
+
+    /// Call it after reading rows: nothing from after a rotation may be encrypted to the former key.
+    fn check_not_rotated(&self) -> Result<(), WriteError> {
+        let rotations = rows::network_keys(&*self.input.state).map_err(WriteError::input)?.len();
+        if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(WriteError::Rotated) }
+    }
+
+    /// The erasure list is read after the keys, so it names each one that they lack.
+    async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
+        let state = &*self.input.state;
+        if rows::privacy_head(state).map_err(WriteError::input)?.listed > self.series.head().erased.len() as u64 {
+            self.series.set_erased(erased_keys(state).map_err(WriteError::input)?);
+        }
+        self.series.publish(until_ms).await
     }
 
     fn end(&self) -> Option<Period> {
@@ -153,6 +189,7 @@ impl Writer {
     async fn write_rows(&self, parts: &mut Vec<Written>) -> Result<(), WriteError> {
         let state = Arc::clone(&self.input.state);
         let frozen = blocking(move || state.freeze()).await.map_err(WriteError::input)?.map_err(WriteError::input)?;
+        self.check_not_rotated()?;
         let (meta, mut view) = (Arc::clone(frozen.meta()), ThrottledScan::new(frozen, plantao_node_base::work::rest));
         let (mut totals, mut rows_left) = (Totals { rows: meta.rows, content: meta.content }, meta.rows);
         for part in 0.. {
@@ -184,10 +221,14 @@ impl Writer {
         if self.end().is_some_and(|end| end.last > name.last) {
             return Ok(());
         }
-        let keys = blocking(move || patient_keys::all(&*state)).await.map_err(WriteError::input)?;
-        let files = self.write_keys(name, keys.map_err(WriteError::input)?).await?;
+        let is_rotated = !self.series.head().former_keys.is_empty();
+        let reading = blocking(move || key_set(&*state, is_rotated)).await.map_err(WriteError::input)?;
+        let keys = reading.map_err(WriteError::input)?;
+        self.check_not_rotated()?;
+        let files = self.write_keys(name, keys).await?;
         self.series.unlist(|name| name.kind == FileKind::Keys);
         self.series.add(files);
+        self.has_replaced_keys = true;
         Ok(())
     }
 
@@ -223,6 +264,21 @@ impl Writer {
     }
 }
 
+/// The patients' keys, and in a rotated network every key row. The rows are read in pages, so a set is read again if a
+/// rotation ended meanwhile: it would lack the former epoch of its first keys.
+fn key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao_domain::ViewFault> {
+    loop {
+        let before = purge::wanted(state)?;
+        let mut keys = rows::key_rows(state)?;
+        if !is_rotated {
+            keys.retain(|(row, _)| row.starts_with(&rows::PATIENT_KEYS));
+        }
+        if !is_rotated || purge::wanted(state)?.key_changes == before.key_changes {
+            return Ok(keys);
+        }
+    }
+}
+
 fn index_of(meta: &StateMeta) -> u64 {
     meta.applied.map_or(0, |entry| entry.index)
 }
@@ -239,9 +295,9 @@ fn split(log: &[LogEntry]) -> Result<(Vec<Entry>, Vec<Row>, i64), WriteError> {
         let mut envelope = Vec::new();
         if let Some(proposal) = proposal_of(&entry.payload).map_err(WriteError::input)? {
             time_ms = time_ms.max(codec::stamped_at(&proposal).map_err(WriteError::input)?.millis());
-            let key;
-            (envelope, key) = patient_keys::take_from_envelope(&proposal).map_err(WriteError::input)?;
-            keys.extend(key);
+            let taken;
+            (envelope, taken) = patient_keys::take_from_envelope(&proposal).map_err(WriteError::input)?;
+            keys.extend(taken);
         }
         entries.push(Entry { term: entry.id.term, envelope });
     }

@@ -25,6 +25,10 @@ pub struct Order {
     pub has_all_images: bool,
     /// Whether it cancels a day of the restored agenda and undoes that.
     pub undoes_a_day: bool,
+    /// The network's erasure list, as key ids and times. An older copy still has those patients.
+    pub erased: Vec<([u8; 16], i64)>,
+    /// Whether the network has rotated its keys, which an older copy may not know.
+    pub is_rotated: bool,
 }
 
 /// Samples of one kind that came back unchanged.

@@ -4,6 +4,7 @@ use super::DrillError;
 use super::child::Findings;
 use plantao_domain::archive::Measure;
 use plantao_domain::audit::{Action, Module};
+use plantao_domain::privacy::Stage;
 use plantao_domain::rows::{self, AuditFrom};
 use plantao_domain::{ClusterTime, View, ViewFault, codec, digest};
 use plantao_node_store::storage::scan::Counts;
@@ -28,6 +29,11 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     }
     // In this order: whatever the counts include is in the trail.
     let (counts, missed) = (Counts::of(live)?, first_changes(live, found.last_index)?);
+    // An erasure that came during the drill, or whose rows are still being deleted, changes the counts by itself.
+    let is_erasing = rows::erasures(live, None, rows::PAGE_ROWS_MAX)?.iter().any(|row| match row.stage {
+        Stage::Erased { at, purge } => purge.is_none() || at >= watch.started_at,
+        _ => false,
+    });
     let is_sample = found.sample_bytes < found.image_bytes;
     let chunks_ms = u128::from(watch.chunks_ms + found.chunks_ms) * u128::from(found.image_bytes);
     let chunks_ms =
@@ -40,7 +46,7 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     let mut measures = Vec::new();
     for (module, restored, live, served) in modules {
         let missed = missed.get(&module);
-        if restored > live || restored < live && missed.is_none() {
+        if !is_erasing && (restored > live || restored < live && missed.is_none()) {
             return Err(DrillError::Failed(format!("{restored} items came back where the network has {live}")));
         }
         measures.push(Measure {

@@ -14,7 +14,7 @@ use serde_json::json;
 /// # Errors
 /// No such drill has ended, or this node has no root key.
 pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8>, PublicKey), Error> {
-    let (view, keys) = (requests.state(), requests.keyring().archive_keys().map_err(|_| Error::Sealed)?);
+    let (view, keys) = (requests.state(), requests.signing_keys()?);
     let found = rows::drill(view, number)?.and_then(|drill| Some((drill.end.clone()?, drill)));
     let ((ended_at, result), drill) =
         found.ok_or(Error::Invalid { field: "number", why: "no drill with this number has ended" })?;

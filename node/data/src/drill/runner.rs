@@ -213,7 +213,10 @@ impl Drills {
         scene.images(scenario, &chunks).await?;
         let watch = Stopwatch { started_at, rows_ms, chunks_ms: millis(began.elapsed()) - rows_ms };
         let (has_all_images, undoes_a_day) = (scenario == Scenario::Ransomware, scenario == Scenario::Deletion);
-        let order = Order { directory, places, samples, has_all_images, undoes_a_day };
+        let erased =
+            rows::erased_keys(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
+        let is_rotated = !rows::network_keys(requests.state())?.is_empty();
+        let order = Order { directory, places, samples, has_all_images, undoes_a_day, erased, is_rotated };
         let found = child::run(&order, requests.keyring(), child).await?;
         if scenario == Scenario::Corruption && found.damaged_files == 0 {
             return Err(DrillError::Failed("the restore did not notice the damaged file".to_owned()));

@@ -62,6 +62,8 @@ impl Images {
     ) -> Result<Arc<Session>, Error> {
         let requests = self.requests();
         let key = requests.key_of_owner(row.owner()).await?;
+        // The same bytes must give the same chunks, also when a key rotation comes between two tries.
+        let key = key.version_of(&row.content.0).map_or(key, Arc::new);
         let content = requests.open_image(&key, row.owner(), row.image, &row.content)?;
         let declared = <[u8; 32]>::try_from(content.sha256.as_slice()).ok();
         let sites = self.sites_of(&row.placement)?;

@@ -3,6 +3,7 @@
 //! It is one call, so the node checks the reader's right once and syncs the notes of all reads together.
 
 use super::outbox::Undecided;
+use super::read::readable_registrations;
 use super::{Error, OpenRecord, Requests};
 use futures_util::future::try_join_all;
 use plantao_domain::audit::{Module, Object};
@@ -88,7 +89,7 @@ impl Requests {
             return Ok(found);
         }
         let rank = |row: &RecordRow| kinds.iter().position(|kind| *kind == row.kind);
-        for registration in rows::same_person(view, patient)? {
+        for registration in readable_registrations(view, patient)? {
             let mut after = None;
             loop {
                 let page = rows::records_of_patient(view, registration, None, Order::Ascending, after, PAGE_ROWS_MAX)?;

@@ -44,6 +44,10 @@ impl Requests {
         let blocks = self.blocks(actor, unit, days)?;
         let mut open = Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks, ..Days::default() };
         for (id, row) in bookings {
+            // Its rows go a moment after the key, and no page hears of that. A hidden patient keeps the slot, without a name.
+            if rows::is_erased(self.view(), row.patient)? {
+                continue;
+            }
             let mut service = String::new();
             if shows_names {
                 service = self.service_of(id, &row, row.service.as_ref())?;
@@ -113,6 +117,8 @@ impl Requests {
                 | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm) => {
                     Some(None)
                 }
+                // An erasure, a list that erases or hides patients, and the end of their hiding.
+                (Module::Privacy, Action::Erase | Action::Restore | Action::Discard) => entry.patient.map(|_| None),
                 _ => None,
             }
         });

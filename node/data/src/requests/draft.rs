@@ -232,6 +232,9 @@ pub enum Draft {
     /// Emergency access, and its reason.
     #[n(19)]
     BreakGlass(#[n(0)] PatientId, #[n(1)] String),
+    /// A legal hold, and its reason.
+    #[n(30)]
+    Hold(#[n(0)] PatientId, #[n(1)] String),
     /// A block, and its reason.
     #[n(20)]
     Block(#[n(0)] agenda::BlockTime, #[n(1)] String),

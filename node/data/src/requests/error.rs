@@ -66,9 +66,12 @@ pub enum Error {
     /// A drill needs a disk or a bucket.
     #[error("this node finds no copy of the archive to restore from")]
     NoCopy,
-    /// The network was restored from an archive that does not have the patient's key.
-    #[error("the key of this patient is gone, so the content cannot be opened")]
+    /// The patient is erased or hidden, or a restore has lost their key.
+    #[error("this patient was erased, or their key is gone, so the content cannot be opened")]
     Erased,
+    /// A typing error, or another paper.
+    #[error("this is not the paper passphrase that was asked for")]
+    WrongPaper,
     /// It may take effect, now or later.
     #[error("it is not known whether the request takes effect")]
     Unknown,
@@ -117,6 +120,7 @@ impl Error {
             Self::OtherPlan => 2654,
             Self::NoCopy => 2655,
             Self::Erased => 1212,
+            Self::WrongPaper => 1764,
             Self::Journal(NoteError::Full) => 2201,
             Self::Journal(NoteError::Broken) => 2202,
             Self::State(_) => 3001,
@@ -151,8 +155,9 @@ impl Error {
                 "plug the disk into this node's computer and name it with --from; the node's user must be able to read it"
             }
             Self::Erased => {
-                "if the patient was not erased on purpose, read the chart from another copy: `plantaod extract --from DIR`"
+                "ask the data protection officer; if nobody erased the patient, read another copy: `plantaod extract --from DIR`"
             }
+            Self::WrongPaper => "check each group of the paper, and that it is the right sheet",
             Self::Unknown => "send it again with the same request id: it is done at most once",
             Self::Journal(NoteError::Full) => "restore the connection to the other nodes; the agenda is still readable",
             Self::Journal(NoteError::Broken) | Self::State(_) => {

@@ -121,6 +121,7 @@ impl Requests {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, module, unit, Object::Many, Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(patient)?;
         let object = if sees_terms_only { Object::Patient(patient) } else { Object::Many };
         self.note(actor, object, Some(patient), Some(0)).await
     }

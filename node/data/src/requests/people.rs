@@ -165,7 +165,7 @@ impl Requests {
 /// The key that seals profiles and secrets.
 pub(super) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
     let material = keyring.people_digest("key", &[])?;
-    Ok(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+    keyring.newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
 }
 
 pub(super) fn binding(id: &ActorId, version: u32) -> Binding<'_> {

@@ -117,10 +117,7 @@ impl<'a> Plaintext<'a> {
     }
 
     fn key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
-        let wrapped = rows::data_key(self.view, owner)?.ok_or(Error::Damaged)?;
-        if wrapped.is_erased() {
-            return Err(Error::Erased);
-        }
+        let wrapped = keys::usable(self.view, owner)?.ok_or(Error::Damaged)?;
         self.keyring.data_key(owner, &wrapped).map_err(|_| Error::Damaged)
     }
 }

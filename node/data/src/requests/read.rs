@@ -9,6 +9,7 @@ use crate::requests::Caller;
 use futures_util::future::BoxFuture;
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::What;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, RecordCursor};
@@ -158,7 +159,8 @@ impl Requests {
             && actor.role == Role::Clinician
             && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
         let is_allowed = match patient.filter(|_| is_chart) {
-            Some(patient) => self.treats(actor, patient)?,
+            // Nobody treats an erased patient, and a refusal would offer an emergency access.
+            Some(patient) => self.check_not_erased(patient).and_then(|()| self.treats(actor, patient))?,
             None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
         };
         // A clinician's right depends on the patient, so it is never a fallback.
@@ -174,6 +176,11 @@ impl Requests {
             self.note(actor, Object::Many, patient, Some(0)).await?;
         }
         Ok(())
+    }
+
+    /// Refuses a patient who is erased, or whom a doubted erasure hides.
+    pub(super) fn check_not_erased(&self, patient: PatientId) -> Result<(), Error> {
+        if is_erased_or_hidden(self.view(), patient)? { Err(Error::Erased) } else { Ok(()) }
     }
 
     /// Whether the chart is open to this professional today.
@@ -216,6 +223,7 @@ impl Requests {
         let unit = row.as_ref().map(|row| row.unit);
         self.may_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
         let row = row.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(id)?;
         let version = shown(What::Patient, version, row.version)?;
         self.note(actor, Object::Patient(id), Some(id), Some(version)).await?;
         if version == row.version { self.open_with_duplicates(id, &row) } else { self.open_patient(id, &row, version) }
@@ -243,7 +251,9 @@ impl Requests {
         row: &rows::PatientRow,
         version: u32,
     ) -> Result<OpenPatient, Error> {
-        let kept = rows::patient_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Patient))?;
+        let Some(kept) = rows::patient_version(self.view(), id, version)? else {
+            return self.check_not_erased(id).and(Err(Error::NotFound(What::Patient)));
+        };
         let content = self.open_demographics(id, version, &kept.content)?;
         let merged_into = rows::same_person(self.view(), id)?.first().copied().filter(|main| *main != id);
         Ok(OpenPatient { id, unit: row.unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
@@ -256,11 +266,21 @@ impl Requests {
     pub async fn list_patients(
         &self,
         actor: &Actor,
-        after: Option<PatientId>,
+        mut after: Option<PatientId>,
         limit: usize,
     ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
-        Ok(rows::patients(self.view(), after, limit)?)
+        let (view, mut visible) = (self.view(), Vec::new());
+        // A short page ends the list, so others take the places of hidden patients.
+        while visible.len() < limit.min(rows::PAGE_ROWS_MAX) {
+            let page = rows::patients(view, after, limit - visible.len())?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(*last);
+            for (id, row) in page {
+                visible.extend((!rows::is_hidden(view, id)?).then_some((id, row)));
+            }
+        }
+        Ok(visible)
     }
 
     /// A booking, with its document and service when `content`. These need the right to read patients.
@@ -444,6 +464,7 @@ impl Requests {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(patient)?;
         let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
         Ok(of_person(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
     }
@@ -485,6 +506,7 @@ impl Requests {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(patient)?;
         let list = |id| rows::consents_of_patient(self.view(), id, after, limit);
         Ok(of_person(self.view(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
     }
@@ -505,6 +527,15 @@ fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
     }
 }
 
+/// The registrations of a person. An erasure list may have erased or hidden only some of them.
+pub(super) fn readable_registrations(view: &dyn View, patient: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+    let mut readable = Vec::new();
+    for id in rows::same_person(view, patient)? {
+        readable.extend((!is_erased_or_hidden(view, id)?).then_some(id));
+    }
+    Ok(readable)
+}
+
 /// One page of a list over all registrations of a person. `place` is what the list's cursor holds.
 pub(super) fn of_person<T, P: Ord>(
     view: &dyn View,
@@ -514,7 +545,7 @@ pub(super) fn of_person<T, P: Ord>(
     place: impl Fn(&T) -> P,
 ) -> Result<Vec<T>, ViewFault> {
     let mut all = Vec::new();
-    for id in rows::same_person(view, patient)? {
+    for id in readable_registrations(view, patient)? {
         all.extend(list(id)?);
     }
     all.sort_by_key(place);

@@ -197,6 +197,7 @@ impl Requests {
                 let binding = of_patient(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
                 Command::BreakGlass(BreakGlass(patient, self.seal_text(&key, binding, &reason)))
             }
+            Draft::Hold(patient, reason) => self.hold_command(patient, &reason).await?,
             Draft::Block(mut blocking, name) => {
                 let unit = self.patient_of(What::Practitioner, |view| blocking.unit(view)).await?;
                 let (key, content) = (
@@ -209,11 +210,7 @@ impl Requests {
 
             Draft::Unit { id, slug, content } => {
                 // A unit that is registered again keeps its key: the frame must open with what the state holds.
-                let owner = KeyOwner::Unit(id);
-                let (key, wrapped) = match rows::data_key(self.view(), owner)? {
-                    Some(wrapped) => (self.open_key(owner, &wrapped)?, wrapped),
-                    None => self.with_keys(|| self.keyring().new_data_key(owner))?,
-                };
+                let (key, wrapped) = self.key_to_register(KeyOwner::Unit(id), None)?;
                 let content = self.seal_directory(&key, id, id.as_bytes(), &content);
                 Command::RegisterUnit { unit: id, slug, key: wrapped, content }
             }
@@ -323,11 +320,7 @@ impl Requests {
         made: Option<WrappedKey>,
     ) -> Result<Command, Error> {
         self.settle_social_name(&mut content)?;
-        let owner = KeyOwner::Patient(id);
-        let (key, wrapped) = match rows::data_key(self.view(), owner)?.or(made) {
-            Some(wrapped) => (self.open_key(owner, &wrapped)?, wrapped),
-            None => self.with_keys(|| self.keyring().new_data_key(owner))?,
-        };
+        let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
         let tokens = self.tokens(&content)?;
         let content = self.seal_demographics(&key, id, 1, &content);
         Ok(Command::RegisterPatient { patient: id, unit, key: wrapped, tokens, content })

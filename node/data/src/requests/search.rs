@@ -1,10 +1,12 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only and fills on use.
 
 use super::names::Name;
+use super::people::or_erased;
 use super::phones::{self, LINE_DIGITS};
 use super::{DemographicsContent, Error, OpenPatient, Requests};
 use plantao_client_core::words::fold;
 use plantao_domain::audit::{Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::{Actor, PatientId, rows};
 use plantao_node_store::crypto::SearchTerm;
 use std::collections::BTreeMap;
@@ -46,6 +48,13 @@ pub struct Matches {
 
 #[derive(Default)]
 pub(super) struct Index(Mutex<BTreeMap<PatientId, (u32, Zeroizing<Traits>)>>);
+
+impl Index {
+    /// Wipes the names and numbers of all patients. The next search fills it again.
+    pub(super) fn clear(&self) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clear();
+    }
+}
 
 #[derive(Default, Zeroize)]
 struct Traits {
@@ -128,9 +137,11 @@ impl Requests {
         let (view, mut patients) = (self.view(), Vec::<OpenPatient>::new());
         for id in found.iter().take(FOUND_MAX) {
             let main = rows::same_person(view, *id)?.first().copied().unwrap_or(*id);
-            if let Some(row) = rows::patient(view, main)?.filter(|_| patients.iter().all(|one| one.id != main)) {
+            // A hidden patient still has tokens, and may be in the index.
+            let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
+            if let Some(row) = rows::patient(view, main)?.filter(|_| is_wanted) {
                 self.note(actor, Object::Patient(main), Some(main), Some(row.version)).await?;
-                patients.push(self.open_with_duplicates(main, &row)?);
+                patients.extend(or_erased(self.open_with_duplicates(main, &row).map(Some))?);
             }
         }
         patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).called()));

@@ -176,7 +176,31 @@ impl Following {
         let page = rows::audit(&**self.requests.state(), self.from, applied.saturating_add(1), FOLLOW_PAGE)?;
         let Some((place, _)) = page.last() else { return Ok(None) };
         self.from = AuditFrom::After(*place);
-        Ok(Some(page.into_iter().map(|(_, entry)| entry).filter(|entry| self.keeps(entry)).collect()))
+        let mut changes = Vec::new();
+        for (_, entry) in page {
+            if self.keeps(&entry) {
+                changes.push(entry);
+            } else {
+                changes.extend(self.erasure(entry)?);
+            }
+        }
+        Ok(Some(changes))
+    }
+
+    /// An erasure as a change of its patient, in every unit: a program that copies patients must erase them too.
+    fn erasure(&self, entry: AuditEntry) -> Result<Option<AuditEntry>, Error> {
+        let (Module::Privacy, Some(patient), 0) = (entry.module, entry.patient, entry.refusal) else { return Ok(None) };
+        let is_erasure = match entry.action {
+            Action::Erase => true,
+            // A signed list erases its patients when the officer loads it.
+            Action::Restore => {
+                rows::patient(&**self.requests.state(), patient)?.is_some_and(|row| row.erased_at == Some(entry.at))
+            }
+            _ => false,
+        };
+        let unit = self.unit.or(self.actor.unit);
+        let change = AuditEntry { module: Module::Patients, action: Action::Erase, unit, ..entry };
+        Ok((is_erasure && self.keeps(&change)).then_some(change))
     }
 
     fn keeps(&self, entry: &AuditEntry) -> bool {

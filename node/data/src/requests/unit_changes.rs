@@ -6,6 +6,7 @@ use super::read::sees_agenda_texts;
 use super::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, PatientId, Role, UnitId, View};
 use std::collections::{BTreeMap, BTreeSet};
@@ -94,7 +95,12 @@ fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(Aud
             break;
         }
         if is_last_page {
-            let mut found: Vec<_> = objects.into_values().collect();
+            let mut found = Vec::new();
+            for (entry, version_before) in objects.into_values() {
+                if !entry.patient.map_or(Ok(false), |patient| is_erased_or_hidden(view, patient))? {
+                    found.push((entry, version_before));
+                }
+            }
             found.sort_by_key(|(entry, _)| entry.sequence);
             return Ok(found);
         }
@@ -116,7 +122,7 @@ fn is_by_person_in(entry: &AuditEntry, unit: UnitId) -> bool {
 fn is_worth_copying(entry: &AuditEntry) -> bool {
     entry.refusal == 0
         && match (entry.module, entry.action) {
-            (_, Action::Read | Action::Emergency | Action::Discard) => false,
+            (Module::Privacy, _) | (_, Action::Read | Action::Emergency | Action::Discard) => false,
             (Module::Agenda, _) => entry.object != Object::Many,
             (Module::Patients | Module::Records | Module::Consents, _) => true,
             // An upload has only begun until it is committed.

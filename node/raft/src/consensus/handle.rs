@@ -303,6 +303,24 @@ impl Consensus {
         self.0.raft.trigger().snapshot().await.map_err(|fatal| Stopped { reason: fatal.to_string() })
     }
 
+    /// Takes the next step towards a log without the entries up to `index`, which this node has applied: a snapshot, and then
+    /// the purge. Gives whether they are gone. A leader keeps entries for as long as it is sending them.
+    ///
+    /// # Errors
+    /// Raft has stopped.
+    pub async fn shorten_log(&self, index: u64) -> Result<bool, Stopped> {
+        let status = self.status();
+        if status.purged_index >= index {
+            return Ok(true);
+        }
+        if status.snapshot_index < index {
+            self.make_snapshot().await?;
+        } else {
+            self.0.raft.trigger().purge_log(index).await.map_err(|fatal| Stopped { reason: fatal.to_string() })?;
+        }
+        Ok(false)
+    }
+
     /// How long ago this node heard from a leader or, leading, from a majority; `None`: never since it started.
     pub fn leader_contact(&self) -> Option<Duration> {
         if self.leads() {

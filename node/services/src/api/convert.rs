@@ -51,7 +51,7 @@ pub(super) fn invalid<T>(field: &'static str, why: &'static str) -> Checked<T> {
 /// A status with its number, what to do, and whether anything was done.
 pub(crate) fn status(error: &Error) -> Status {
     let grpc = match error {
-        Error::Invalid { .. } | Error::StillToCome { .. } => Code::InvalidArgument,
+        Error::Invalid { .. } | Error::StillToCome { .. } | Error::WrongPaper => Code::InvalidArgument,
         Error::OtherPlan => Code::Aborted,
         Error::NoSession | Error::Denied | Error::UnknownUnit => Code::PermissionDenied,
         Error::NotFound(_) | Error::Rejected(..) | Error::NoCopy | Error::Erased => Code::NotFound,
@@ -85,6 +85,7 @@ ids!(
     unit_id -> UnitId, patient_id -> PatientId, practitioner_id -> PractitionerId, room_id -> RoomId,
     appointment_id -> AppointmentId, record_id -> RecordId, consent_id -> ConsentId, actor_id -> ActorId,
     request_id -> RequestId, image_id -> ImageId, upload_id -> UploadId, import_id -> ImportId,
+    key_id -> KeyId, copy_id -> CopyId,
 );
 
 /// `None` when the field is empty.
@@ -257,7 +258,11 @@ pub(super) fn rejection(rejection: &Rejection) -> v1::Rejection {
         }
         Rejection::StillBooked { first } => wired.holder_appointment_id = wire(first.as_bytes()),
         Rejection::StaleVersion { current } => wired.current_version = *current,
-        Rejection::Duplicate { patient, .. } => wired.existing_patient_id = wire(patient.as_bytes()),
+        Rejection::Duplicate { patient, .. }
+        | Rejection::StillKept { patient, .. }
+        | Rejection::OnHold { patient }
+        | Rejection::AlreadyRequested { patient }
+        | Rejection::HasPendingItem { patient } => wired.existing_patient_id = wire(patient.as_bytes()),
         _ => {}
     }
     wired

@@ -16,6 +16,7 @@ mod imports;
 mod outbox;
 mod patients;
 mod people;
+mod privacy;
 mod records;
 
 pub use about::{Serving, add_reflection};

@@ -1,4 +1,4 @@
-//! The events about managers and mail settings. They are no warnings of `status`, because the network is in order.
+//! The events about managers, mail settings, key rotations and erasures. They are no warnings of `status`, because the network is in order.
 
 use crate::outages::earlier;
 use plantao_domain::notices::Sensitive;
@@ -11,6 +11,8 @@ const MANAGER_ENDED: u32 = 2343;
 const MANAGER_RESET: u32 = 2344;
 const MAIL_CHANGED: u32 = 2345;
 const DUTIES_CHANGED: u32 = 2349;
+const ROTATION: u32 = 2355;
+const ERASURE: u32 = 2356;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
@@ -26,6 +28,14 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::ManagerDutiesChanged => (DUTIES_CHANGED, "the roles or units of a manager were changed"),
         Sensitive::MailChanged => (MAIL_CHANGED, "the mail settings were changed"),
         Sensitive::MailEnded => (MAIL_CHANGED, "e-mail was turned off"),
+        Sensitive::RotationProposed => (ROTATION, "an operator proposed a key rotation"),
+        Sensitive::RotationWaits => (ROTATION, "a confirmed key rotation waits"),
+        Sensitive::RotationCancelled => (ROTATION, "a key rotation was cancelled"),
+        Sensitive::KeysRotated => (ROTATION, "the keys were rotated"),
+        Sensitive::ErasureRequested => (ERASURE, "an erasure was requested"),
+        Sensitive::ErasureWaits => (ERASURE, "a confirmed erasure waits"),
+        Sensitive::ErasureCancelled => (ERASURE, "an erasure was cancelled"),
+        Sensitive::ErasuresListed => (ERASURE, "the erasure list has changed"),
     };
     changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
 }

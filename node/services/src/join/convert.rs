@@ -1,12 +1,14 @@
 //! Converts join messages to and from domain types, for the new node and for the member that admits it.
 
 use crate::api::convert::error_status;
+use crate::api::convert::{key_id, status};
 use crate::members::peer_address;
 use plantao_domain::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_domain::command::{Sealed, Tag};
 use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST};
 use plantao_domain::{ClusterId, Command, NodeId, Outcome, Rejection, View, ViewFault, rows};
 use plantao_node_base::config::{NodeSettings, address};
+use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::Written;
 use plantao_node_raft::consensus::Status as Seen;
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -187,6 +189,19 @@ pub fn identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
         keyed: answer.keyed,
         raised: None,
     })
+}
+
+/// The root key of a rotation, for a unit that may fetch it.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(crate) fn rotated_root(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
+    let root = key_id("root_id", root_id).map_err(|error| status(&error))?;
+    if !crate::keys::may_fetch(&**requests.state(), NodeId(node), root).map_err(|fault| status(&fault.into()))? {
+        return Err(Status::permission_denied(
+            "this unit does not need that root key, or has reported that it holds it",
+        ));
+    }
+    let key = requests.keyring().root_bytes(root).map_err(|_| Status::unavailable("this node lacks that root key"))?;
+    Ok(key.to_vec().into())
 }
 
 /// The note that the root key goes to this node.

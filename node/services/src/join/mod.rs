@@ -16,4 +16,4 @@ mod unseal;
 
 pub use invitations::Invitations;
 pub use service::JoinServer;
-pub use unseal::{Unseal, fetch_root_key};
+pub use unseal::{RootKeyPeers, Unseal, fetch_root_key};

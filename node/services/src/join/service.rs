@@ -166,6 +166,11 @@ impl v1::join_service_server::JoinService for JoinServer {
         if !row.description.keyed {
             return refused("an off-site node never gets the root key");
         }
+        if !request.get_ref().root_id.is_empty() {
+            let key = convert::rotated_root(&self.requests, caller, &request.get_ref().root_id)?;
+            tracing::info!(node = caller, "the root key of a rotation was handed over");
+            return Ok(Response::new(v1::FetchRootKeyResponse { root_key: key }));
+        }
         if row.root_handed {
             return refused(
                 "the root key was handed to this node before, and is handed once: restore its root slot with the paper \
@@ -178,6 +183,7 @@ impl v1::join_service_server::JoinService for JoinServer {
         if !convert::changed(&written) {
             return refused("the root key was handed to this node before, and is handed once");
         }
+        self.requests.follow_rotations().map_err(|fault| status(&fault.into()))?;
         let key =
             self.requests.keyring().root_for_handover().map_err(|_| Status::unavailable("this node is sealed"))?;
         tracing::info!(node = caller, "the root key was handed over");

@@ -1,5 +1,6 @@
-//! How a keyed node gets its root key: from its slot, or once from an unsealed member.
+//! How a unit gets a root key from the other units: its first one once, and that of each rotation.
 
+use crate::keys::Fetch;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::Affiliation;
@@ -11,11 +12,19 @@ use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
-use tonic::Code;
+use tonic::{Code, Status};
 use tracing::{error, info, warn};
 
 const PAUSE: Duration = Duration::from_millis(500);
 const CALL_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// The units that may have a root key for this one. Cheap to clone.
+#[derive(Clone)]
+pub struct RootKeyPeers {
+    pub requests: Requests,
+    pub us: Affiliation,
+    pub channels: PeerChannels,
+}
 
 /// What the node needs to store the root key once it arrives.
 pub struct Unseal {
@@ -30,52 +39,75 @@ pub struct Unseal {
     pub entropy: SharedEntropy,
 }
 
-/// Asks the members for the root key until one gives it, wraps it into the slot, and unseals. Ends when done, or when
-/// it is refused for good.
-pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerChannels, keep: Unseal) {
-    let mut told = false;
-    loop {
-        sleep(PAUSE).await;
-        let members = requests.consensus().status().members;
-        // A new node hears the leader before it has received the list of members.
-        let is_member = members.iter().any(|member| member.id == us.node);
-        let mut holders = members.into_iter().filter(|member| member.id != us.node && member.member.keyed).peekable();
-        if holders.peek().is_none() && is_member && !told && requests.consensus().leader().is_some() {
-            warn!("no other unit can hand over the root key: stop this node and run `plantaod unseal`");
-            told = true;
-        }
-        for member in holders {
-            let Ok(channel) = channels.channel(member.id, &member.member.peer_address, Lane::Forward) else { continue };
-            let request = FetchRootKeyRequest { header: Some(us.header(member.id)) };
-            let answer = timeout(CALL_TIME_MAX, JoinServiceClient::new(channel).fetch_root_key(request)).await;
-            match answer {
-                Ok(Ok(response)) => {
-                    match keep.store_root_key(requests.keyring(), &response.into_inner().root_key) {
-                        Ok(()) => info!("this node is unsealed; its root slot is written"),
-                        Err(error) => error!(%error, "the root key cannot be kept; use the paper passphrase"),
-                    }
-                    return;
-                }
-                Ok(Err(status)) if status.code() == Code::PermissionDenied => {
-                    error!(reason = status.message(), "this node gets no root key and stays sealed");
-                    return;
-                }
-                Ok(Err(_)) | Err(_) => {}
-            }
-        }
+impl Unseal {
+    fn store_root_key(&self, keyring: &Keyring, root: RootKey) -> anyhow::Result<()> {
+        self.slot.store(&Slot::seal_root(&root, self.place, &self.secret, self.cost, &*self.entropy)?)?;
+        Ok(keyring.unseal(root)?)
     }
 }
 
-impl Unseal {
-    fn store_root_key(
-        &self,
-        keyring: &Arc<Keyring>,
-        bytes: &[u8],
-    ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
-        let root = RootKey::from_bytes(bytes.try_into()?);
-        let slot = Slot::seal_root(&root, self.place, &self.secret, self.cost, &*self.entropy)?;
-        self.slot.store(&slot)?;
-        keyring.unseal(root)?;
-        Ok(())
+/// Asks the members for the root key until one gives it, wraps it into the slot, and unseals. Ends when done, or when
+/// it is refused for good.
+pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerChannels, keep: Unseal) {
+    RootKeyPeers { requests, us, channels }.unseal(keep).await;
+}
+
+impl RootKeyPeers {
+    async fn unseal(self, keep: Unseal) {
+        let (consensus, mut told) = (self.requests.consensus(), false);
+        loop {
+            sleep(PAUSE).await;
+            let members = consensus.status().members;
+            // A new node hears the leader before it has received the list of members.
+            let is_member = members.iter().any(|member| member.id == self.us.node);
+            let is_alone = members.iter().all(|member| member.id == self.us.node || !member.member.keyed);
+            if is_alone && is_member && !told && consensus.leader().is_some() {
+                warn!("no other unit can hand over the root key: stop this node and run `plantaod unseal`");
+                told = true;
+            }
+            match self.fetch(&[]).await {
+                Ok(None) => {}
+                Ok(Some(root)) => {
+                    return match keep.store_root_key(self.requests.keyring(), root) {
+                        Ok(()) => info!("this node is unsealed; its root slot is written"),
+                        Err(error) => error!(%error, "the root key cannot be kept; use the paper passphrase"),
+                    };
+                }
+                Err(refusal) => {
+                    return error!(reason = refusal.message(), "this node gets no root key and stays sealed");
+                }
+            }
+        }
+    }
+
+    /// For the task that follows rotations, which asks again after a refusal too.
+    pub fn for_rotations(self) -> Fetch {
+        Arc::new(move |id| {
+            let peers = self.clone();
+            Box::pin(async move { peers.fetch(id.as_bytes()).await.ok().flatten() })
+        })
+    }
+
+    /// Asks each unit once, for the root key with this id, or for the current one. An error is a refusal for good.
+    async fn fetch(&self, root_id: &[u8]) -> Result<Option<RootKey>, Status> {
+        let consensus = self.requests.consensus();
+        let mut units = consensus.status().members;
+        units.retain(|member| member.id != self.us.node && member.member.keyed);
+        units.sort_by_key(|member| !crate::links::answers(consensus, member.id));
+        for member in units {
+            let Ok(channel) = self.channels.channel(member.id, &member.member.peer_address, Lane::Forward) else {
+                continue;
+            };
+            let request =
+                FetchRootKeyRequest { header: Some(self.us.header(member.id)), root_id: root_id.to_vec().into() };
+            match timeout(CALL_TIME_MAX, JoinServiceClient::new(channel).fetch_root_key(request)).await {
+                Ok(Ok(answer)) => {
+                    return Ok(answer.get_ref().root_key.as_ref().try_into().ok().map(RootKey::from_bytes));
+                }
+                Ok(Err(status)) if status.code() == Code::PermissionDenied => return Err(status),
+                Ok(Err(_)) | Err(_) => {}
+            }
+        }
+        Ok(None)
     }
 }

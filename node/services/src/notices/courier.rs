@@ -24,8 +24,9 @@ impl Courier {
             self.attempts.begin(delivery.clone(), Instant::now());
             let (mail, network) = (notice.mail(current).clone(), notices.identity.cluster().as_str().to_owned());
             let notice = wording::written(notice.clone(), &notices.zone);
+            let list = wording::attachment(&notice, &notices.requests);
             self.running.spawn(async move {
-                let sending = Box::pin(smtp::send(&mail, &network, &notice, &delivery.to));
+                let sending = Box::pin(smtp::send(&mail, &network, (&notice, list), &delivery.to));
                 // Without an answer the attempt would count as running for ever.
                 let result = match AssertUnwindSafe(sending).catch_unwind().await {
                     Ok(sent) => sent.map_err(|unsent| unsent.refusal),

@@ -91,7 +91,7 @@ impl Notices {
         let (notice, network) = (Notice { id, at: now, subject, body, ..Notice::default() }, self.identity.cluster());
         let mut attempts = Vec::new();
         for to in &mail.to {
-            attempts.push(smtp::send(&mail, network.as_str(), &notice, to).boxed());
+            attempts.push(smtp::send(&mail, network.as_str(), (&notice, None), to).boxed());
         }
         let sending = stream::iter(attempts).buffered(TESTS_AT_ONCE).collect::<Vec<_>>().boxed();
         let results = timeout(TEST_TIME_MAX, sending).await.map_err(|_| anyhow!("no answer in time"))?;

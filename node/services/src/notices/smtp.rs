@@ -6,13 +6,13 @@
 use anyhow::{Context as _, anyhow, ensure};
 use lettre::Message;
 use lettre::address::Envelope;
-use lettre::message::Mailbox;
 use lettre::message::header::{ContentType, MIME_VERSION_1_0};
+use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
 use plantao_domain::notices::{Mail, Notice, Security};
-use plantao_text::notices::whom_to_call;
+use plantao_text::notices::{ERASURE_LIST_FILE, whom_to_call};
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -56,12 +56,17 @@ fn is_permanent(error: &anyhow::Error) -> bool {
 /// Refuses settings with which no message can ever be sent.
 pub(crate) fn check(mail: &Mail) -> anyhow::Result<()> {
     ensure!(!mail.from.is_empty() && !mail.to.is_empty(), "a mail server needs --from and --to");
-    message(mail, "", &Notice::default())?;
+    message(mail, "", &Notice::default(), None)?;
     Server::of(mail).map(drop)
 }
 
-pub(super) async fn send(mail: &Mail, network: &str, notice: &Notice, to: &str) -> Result<(), Unsent> {
-    let letter = || anyhow::Ok((mailbox(&mail.from)?.email, mailbox(to)?.email, message(mail, network, notice)?));
+pub(super) async fn send(
+    mail: &Mail,
+    network: &str,
+    (notice, list): (&Notice, Option<String>),
+    to: &str,
+) -> Result<(), Unsent> {
+    let letter = || anyhow::Ok((mailbox(&mail.from)?.email, mailbox(to)?.email, message(mail, network, notice, list)?));
     let (from, to, message) = letter().map_err(Unsent::of_message)?;
     let greeting = ClientId::Domain(greeting(from.domain(), network));
     let envelope = Envelope::new(Some(from), vec![to]).map_err(|error| Unsent::of_message(error.into()))?;
@@ -101,18 +106,20 @@ fn mailbox(text: &str) -> anyhow::Result<Mailbox> {
     text.parse().ok().with_context(|| format!("this e-mail address is not valid: {text:?}"))
 }
 
-fn message(mail: &Mail, network: &str, notice: &Notice) -> anyhow::Result<Message> {
+fn message(mail: &Mail, network: &str, notice: &Notice, list: Option<String>) -> anyhow::Result<Message> {
     let mut builder = Message::builder()
         .from(mailbox(&mail.from)?)
         .message_id(Some(format!("<{}@{network}.plantao>", notice.id)))
         .date(plantao_node_raft::transport::system_time(notice.at))
         .subject(format!("[{network}] {}", notice.subject))
-        .header(MIME_VERSION_1_0)
-        .header(ContentType::TEXT_PLAIN);
+        .header(MIME_VERSION_1_0);
     for to in &mail.to {
         builder = builder.to(mailbox(to)?);
     }
-    Ok(builder.body(notice.body.clone() + &whom_to_call(&mail.contact))?)
+    let body = notice.body.clone() + &whom_to_call(&mail.contact);
+    let Some(list) = list else { return Ok(builder.header(ContentType::TEXT_PLAIN).body(body)?) };
+    let list = Attachment::new(ERASURE_LIST_FILE.to_owned()).body(list, ContentType::TEXT_PLAIN);
+    Ok(builder.multipart(MultiPart::mixed().singlepart(SinglePart::plain(body)).singlepart(list))?)
 }
 
 struct Server<'a> {
@@ -179,7 +186,7 @@ mod tests {
             heard
         };
         let notice = Notice::default();
-        let (heard, sent) = tokio::join!(server, Box::pin(send(&mail, "sul", &notice, &mail.to[1])));
+        let (heard, sent) = tokio::join!(server, Box::pin(send(&mail, "sul", (&notice, None), &mail.to[1])));
         sent.unwrap();
         assert_eq!(
             [&*heard[0], &heard[2], &heard[3]],

@@ -2,27 +2,42 @@
 
 use plantao_domain::notices::{Notice, Sensitive};
 use plantao_domain::{ClusterTime, Role};
+use plantao_node_data::requests::Requests;
 use plantao_node_store::chunks::zone::Zone;
 use plantao_text::notices as say;
 
 /// The notice with its subject and body.
 pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
     let Some(change) = notice.change else { return notice };
-    let what = match change.kind {
-        Sensitive::ManagerEnded => say::MANAGER_ENDED,
-        Sensitive::ManagerReset => say::MANAGER_RESET,
-        Sensitive::OwnDutiesChanged => say::OWN_DUTIES_CHANGED,
-        Sensitive::ManagerDutiesChanged => say::MANAGER_DUTIES_CHANGED,
-        Sensitive::MailChanged => say::MAIL_CHANGED,
-        Sensitive::MailEnded => say::MAIL_ENDED,
-    };
+    let at = moment(zone, change.at);
     let by = match change.by {
         Role::Operator => say::BY_OPERATOR,
         Role::Dpo => say::BY_OFFICER,
         _ => say::BY_MANAGER,
     };
-    let (subject, body) = say::sensitive_change(what, by, &moment(zone, change.at));
+    let (subject, body) = match change.kind {
+        Sensitive::ManagerEnded => say::sensitive_change(say::MANAGER_ENDED, by, &at),
+        Sensitive::ManagerReset => say::sensitive_change(say::MANAGER_RESET, by, &at),
+        Sensitive::OwnDutiesChanged => say::sensitive_change(say::OWN_DUTIES_CHANGED, by, &at),
+        Sensitive::ManagerDutiesChanged => say::sensitive_change(say::MANAGER_DUTIES_CHANGED, by, &at),
+        Sensitive::MailChanged => say::sensitive_change(say::MAIL_CHANGED, by, &at),
+        Sensitive::MailEnded => say::sensitive_change(say::MAIL_ENDED, by, &at),
+        Sensitive::RotationProposed => say::step(say::ROTATION_PROPOSED, &at),
+        Sensitive::RotationWaits => say::step(say::ROTATION_WAITS, &at),
+        Sensitive::RotationCancelled => say::step(say::ROTATION_CANCELLED, &at),
+        Sensitive::KeysRotated => say::step(say::KEYS_ROTATED, &at),
+        Sensitive::ErasureRequested => say::step(say::ERASURE_REQUESTED, &at),
+        Sensitive::ErasureWaits => say::step(say::ERASURE_WAITS, &at),
+        Sensitive::ErasureCancelled => say::step(say::ERASURE_CANCELLED, &at),
+        Sensitive::ErasuresListed => say::step(say::ERASURES_LISTED, &at),
+    };
     Notice { subject, body, ..notice }
+}
+
+/// The signed erasure list, for the notice that announces it.
+pub(super) fn attachment(notice: &Notice, requests: &Requests) -> Option<String> {
+    notice.change.filter(|change| change.kind == Sensitive::ErasuresListed)?;
+    Some(requests.signed_erasure_list().ok()??.text())
 }
 
 pub(super) fn moment(zone: &Zone, time: ClusterTime) -> String {

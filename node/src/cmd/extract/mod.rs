@@ -13,9 +13,10 @@ mod walk;
 
 use super::archived::{ArchiveArguments, Progress, zone};
 use super::unseal::read_phrase;
-use super::{ConfigArguments, histories};
-use crate::archive::{ReadError, replay, scratch_state};
+use super::{ConfigArguments, erasures, histories};
+use crate::archive::{Erasures, ReadError, replay, scratch_state};
 use crate::cmd::console::Translated;
+use crate::crypto::archive_seal::ArchiveKeys;
 use crate::crypto::{Keyring, RootKey, Slot, chunk_id};
 use crate::entropy::SystemEntropy;
 use crate::requests::Plaintext;
@@ -24,7 +25,7 @@ use anyhow::{Context, ensure};
 use directory::NodeDirectory;
 use output::Output;
 use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
-use plantao_domain::{ChunkId, ClusterId, View, rows};
+use plantao_domain::{ChunkId, ClusterId, Overlay, View, privacy, rows};
 use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -61,11 +62,16 @@ impl Extract {
         let scratch = tempfile::tempdir_in(&self.out)?;
         let (state, progress) =
             (scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?, Progress::new());
-        replay(&sources, self.archive.at, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
+        let on_file = |files| progress.show(format_args!("rows: {files} files read"));
+        let replayed = replay(&sources, self.archive.at, &*state, &on_file)?;
+        let mut state = Overlay::new(&state);
+        let (changes, hidden) = privacy::hide(&state, &sources.erasures().doubted, replayed.time)?;
+        state.write(changes);
         let mut lost = sources.check_loss()?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         lost.extend(self.write(&state, sources.cluster(), RootKey::from_bytes(&sources.root().to_bytes()), &chunks)?);
         histories::describe(&sources);
+        erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
         super::archived::warn_of_buckets(&sources);
         self.report_loss(lost)
     }
@@ -85,7 +91,19 @@ impl Extract {
             let path = config.chunk_dir().join(chunk_path(id.as_bytes()).trim_start_matches("chunks/"));
             Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
         };
+        let at = rows::trail_head(&view)?.last_time.unwrap_or_default();
+        let (mut lists, key) = (
+            Erasures { until_ms: at.millis(), ..Erasures::default() },
+            ArchiveKeys::of(&root, node.cluster).signer().public(),
+        );
+        erasures::add_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
+        let mut view = Overlay::new(&view);
+        let (changes, erased) = privacy::erase_listed(&view, &lists.verified)?;
+        view.write(changes);
+        let (changes, hidden) = privacy::hide(&view, &lists.doubted, at)?;
+        view.write(changes);
         let absent = self.write(&view, node.cluster, root, &chunks)?;
+        erasures::describe(&lists, erased, hidden)?;
         let mut out = Translated::default();
         if tail.uncertain > 0 {
             writeln!(

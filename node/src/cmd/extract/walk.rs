@@ -122,7 +122,7 @@ impl<'a> Walk<'a> {
         Ok(self.found)
     }
 
-    /// Writes the items of one kind, apart from those of erased or withdrawn patients, and counts them.
+    /// Writes the items of one kind, apart from those of erased, hidden or withdrawn patients, and counts them.
     fn each<T: OfPatient + for<'b> Decode<'b, ()>>(
         &mut self,
         kind: u8,
@@ -131,12 +131,12 @@ impl<'a> Walk<'a> {
         let (mut count, progress) = (0, Progress::new());
         for item in scan(self.plain.view(), kind) {
             let (id, row): (_, T) = item?;
-            if let Some(patient) = row.patient(id)
-                && rows::is_withdrawn(self.plain.view(), patient)?
-            {
-                continue;
-            }
-            match write(self, id, &row) {
+            let written = match row.patient(id) {
+                Some(patient) if imports::is_erased_or_hidden(self.plain.view(), patient)? => Err(Error::Erased.into()),
+                Some(patient) if rows::is_withdrawn(self.plain.view(), patient)? => continue,
+                _ => write(self, id, &row),
+            };
+            match written {
                 Ok(()) => count += 1,
                 Err(error) if matches!(error.downcast_ref(), Some(Error::Erased)) => {
                     self.found.erased_patients += u64::from(kind == prefix::PATIENT)

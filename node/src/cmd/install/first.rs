@@ -51,6 +51,9 @@ pub(in crate::cmd) struct Setup {
     /// Restore although no copy has some files intact.
     #[arg(long, requires = "restore")]
     accept_loss: bool,
+    /// An erasure list from an e-mail or from `plantao erasure save-list`. Its patients do not come back.
+    #[arg(long, value_name = "FILE", requires = "restore")]
+    erasures: Vec<PathBuf>,
     /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
     #[arg(long, requires = "restore")]
     no_mail: bool,
@@ -162,6 +165,7 @@ impl Setup {
             at: self.at,
             history: self.history.clone(),
             accept_loss: self.accept_loss,
+            erasures: self.erasures.clone(),
         })
     }
 }

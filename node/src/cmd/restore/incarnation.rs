@@ -15,13 +15,13 @@ use crate::storage::scan::scan;
 use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
-use plantao_domain::Changes;
 use plantao_domain::archive::{FirstNode, prepare_restore, without_mail};
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
+use plantao_domain::{Changes, ClusterTime, privacy};
 use std::path::Path;
 
 /// What becomes of the restored mail settings.
@@ -37,7 +37,7 @@ pub(super) struct Later {
     revocations: Vec<(Actor, Command)>,
     /// Certificates with lower numbers may exist.
     next_node: u64,
-    /// Rows that take access away.
+    /// Rows that take access away, or keep a patient from being erased or from coming back.
     ended: Changes,
 }
 
@@ -50,7 +50,8 @@ impl Later {
         progress: &Progress,
     ) -> anyhow::Result<Self> {
         let newest = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
-        replay(sources, None, &*newest, &|files| progress.show(format_args!("later revocations: {files} files read")))?;
+        let on_file = |files| progress.show(format_args!("later revocations: {files} files read"));
+        let newest_at = replay(sources, None, &*newest, &on_file)?.time;
         let mut later = Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.0), ..Self::default() };
         for found in scan::<ConsentRow>(restored, prefix::CONSENT) {
             let (consent, row) = found.map(|(id, row)| (ConsentId::from_bytes(id), row))?;
@@ -70,9 +71,26 @@ impl Later {
                     .insert(rows::person_key(row.id), Some(plantao_domain::codec::encode_row(&then.restored(row))));
             }
         }
+        later.ended.extend(privacy::carry_over(restored, &newest, newest_at)?);
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)
+    }
+
+    /// Cancels the erasures that wait, and hides the patients of lists that cannot be verified. Gives their number.
+    pub(super) fn keep_erasures(
+        &mut self,
+        sources: &Sources,
+        restored: &dyn View,
+        at: ClusterTime,
+    ) -> anyhow::Result<u64> {
+        let mut rows = Overlay::new(restored);
+        rows.write(std::mem::take(&mut self.ended));
+        rows.write(privacy::stop_waiting(&rows, at)?);
+        let (changes, hidden) = privacy::hide(&rows, &sources.erasures().doubted, at)?;
+        rows.write(changes);
+        self.ended = rows.into_changes();
+        Ok(hidden)
     }
 }
 

@@ -13,7 +13,7 @@ mod incarnation;
 use super::archived::{ArchiveArguments, Progress};
 use super::inspect::Output;
 use super::ownership::KeepOwner;
-use super::{ConfigArguments, histories, init};
+use super::{ConfigArguments, erasures, histories, init};
 use crate::app::{Platform, certificates, log_identity, owner};
 use crate::archive::{Replayed, Sources, replay};
 use crate::cmd::console::Translated;
@@ -88,6 +88,7 @@ pub(super) fn restore(
     let lost = sources.check_loss()?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
+    let hidden = node.hidden_patients;
     let people = access::people(&sources, &node.state)?;
     let recipients = rows::mail(&node.state)?.to.len();
     let identity = node.finish(runtime)?;
@@ -101,6 +102,7 @@ pub(super) fn restore(
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
             "history": sources.history().id.to_string(), "people_to_review": people,
+            "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
         });
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
@@ -110,12 +112,13 @@ pub(super) fn restore(
     histories::describe(&sources);
     for (count, what) in [
         (consents, "consents revoked since then stay revoked"),
-        (replayed.erased_patients, "patients have no key and are unreadable"),
+        (replayed.lost_keys, "patients have no key and are unreadable"),
     ] {
         if count > 0 {
             writeln!(out, "{count} {what}")?;
         }
     }
+    erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
     match revoked {
         Some(Ok(count)) => writeln!(out, "{count} revoked certificates stay revoked")?,
         Some(Err(error)) => writeln!(
@@ -147,6 +150,7 @@ pub(super) struct NewNode {
     pub(super) state: Arc<dyn StateStore>,
     pub(super) replayed: Replayed,
     consents_revoked: u64,
+    hidden_patients: u64,
     identity: NodeIdentity,
     snapshots: Snapshots,
     seal: Arc<dyn PayloadSeal>,
@@ -200,14 +204,15 @@ impl NewNode {
         let progress = Progress::new();
         let replayed =
             replay(sources, at_ms, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
-        let later = match at_ms {
+        let mut later = match at_ms {
             Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
             None => Later::default(),
         };
+        let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, mailing, &platform)?;
         let level = upgrade::level(&state)?;
         identity.raised = (level > LEVEL_FIRST).then(|| Raised { level, program: PROGRAM.to_owned() });
-        Ok(Self { state, replayed, consents_revoked, identity, snapshots, seal, tls, directory })
+        Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })
     }
 
     /// Makes it a node that starts: as after a snapshot from a leader, its log begins behind its rows.

@@ -13,7 +13,7 @@ use crate::drill::{Findings, Order, Samples, Served};
 use crate::storage::scan::{Counts, scan};
 use anyhow::Context;
 use machine::Machine;
-use plantao_client::archive::{DAY_MS, chunk_path};
+use plantao_client::archive::{DAY_MS, ErasedKey, chunk_path};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::rows::{self, AppointmentRow, AuditPlace, ImageRow, prefix};
 use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
@@ -31,7 +31,8 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
     std::io::stdin().read_exact(&mut *root).context("a node starts this command: use `plantao drill run`")?;
     std::io::stdin().lock().read_line(&mut order)?;
-    let order = serde_json::from_str(&order)?;
+    let order: Order = serde_json::from_str(&order)?;
+    let is_rotated = order.is_rotated;
     std::thread::spawn(|| {
         // Returns when the node is gone.
         let _ = std::io::stdin().read_exact(&mut [0]);
@@ -39,6 +40,10 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     });
     let answer = rehearse(order, RootKey::from_bytes(&root), runtime).map_err(|error| match error.downcast_ref() {
         Some(ReadError::Loss(lost) | ReadError::NoSnapshot(lost)) => format!("missing or damaged: {}", lost.join(", ")),
+        Some(ReadError::Foreign { .. }) if is_rotated => {
+            "this copy is foreign, or was not attached since the keys were rotated and needs the former paper"
+                .to_owned()
+        }
         _ => format!("{error:#}"),
     });
     Ok(serde_json::to_writer(std::io::stdout(), &answer)?)
@@ -46,7 +51,10 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
 
 fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result<Findings> {
     let began = Instant::now();
-    let sources = Sources::open(runtime.clone(), &order.places, Secret::Root(root.into()), Loss::Refuse)?;
+    let mut sources = Sources::open(runtime.clone(), &order.places, Secret::Root(root.into()), Loss::Refuse)?;
+    sources
+        .erasures_mut()
+        .add_verified(&Vec::from_iter(order.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
     let machine = Machine::create(&order.directory, &sources.newest().grant.network)?;
     let node = NewNode::from_archive(&machine.config, &sources, None, Mailing::Keep)?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);

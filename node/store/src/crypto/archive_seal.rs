@@ -26,6 +26,8 @@ pub struct ArchiveKeys {
     secret: Zeroizing<[u8; 32]>,
     recipient: [u8; 32],
     signer: Signer,
+    /// Secret and recipient of each epoch before a rotation.
+    former: Vec<(Zeroizing<[u8; 32]>, [u8; 32])>,
 }
 
 impl ArchiveKeys {
@@ -33,7 +35,17 @@ impl ArchiveKeys {
     pub fn of(root: &RootKey, cluster: ClusterId) -> Self {
         let secret = root.data_key().derive(b"plt1 archive recipient");
         let signer = Signer::from_seed(&root.data_key().derive(b"plt1 archive network key"));
-        Self { cluster, recipient: x25519(*secret, X25519_BASEPOINT_BYTES), secret, signer }
+        Self { cluster, recipient: x25519(*secret, X25519_BASEPOINT_BYTES), secret, signer, former: Vec::new() }
+    }
+
+    /// The secret that opens files, as a key that the next epoch can wrap.
+    pub(super) fn secret_as_key(&self) -> DataKey {
+        DataKey::from_material(self.secret.clone(), DataKey::FIRST_VERSION)
+    }
+
+    /// Takes such a key of a past epoch.
+    pub(super) fn add_former(&mut self, key: &DataKey) {
+        self.former.push((Zeroizing::new(*key.material()), x25519(*key.material(), X25519_BASEPOINT_BYTES)));
     }
 
     /// The public key for [`seal_file`].
@@ -49,8 +61,11 @@ impl ArchiveKeys {
     /// `None` if the file is damaged or another network's.
     pub fn open_file(&self, file: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let (ephemeral, frame) = file.strip_prefix(MAGIC)?.split_first_chunk::<32>()?;
-        let shared = Zeroizing::new(x25519(*self.secret, *ephemeral));
-        open(&file_key(&shared, ephemeral, &self.recipient), &context(self.cluster), frame).ok()
+        let former = self.former.iter().rev().map(|(secret, recipient)| (secret, recipient));
+        [(&self.secret, &self.recipient)].into_iter().chain(former).find_map(|(secret, recipient)| {
+            let shared = Zeroizing::new(x25519(**secret, *ephemeral));
+            open(&file_key(&shared, ephemeral, recipient), &context(self.cluster), frame).ok()
+        })
     }
 }
 

@@ -1,13 +1,16 @@
 //! The keys of one running node. A sealed node knows only wrapped keys. An unsealed node holds the root key and unwraps
-//! data keys on demand. The keyring never writes to disk, and only stopping the node seals it again.
+//! data keys on demand. The keyring never writes to disk. A rotation to a root key that it lacks seals it again.
 //!
 //! ```text
 //! data_key(owner, wrapped): recent keys (16 shards, read lock) ─ miss ─> epoch key ─> unwrap ─> recent keys
 //! ```
 
+mod rotation;
+
 use super::archive_seal::ArchiveKeys;
+use super::generations::Generations;
 use super::keys::{EpochKey, KEY_BYTES, RootKey, UnwrapError};
-use super::seal::{Context, DataKey, OpenError, open, seal};
+use super::seal::{Context, DataKey, OpenError, frame_key_id, open, seal};
 use super::uniq::UniqSource;
 use hmac::{Hmac, KeyInit, Mac};
 use plantao_domain::command::{KeyOwner, Tag, WrappedKey};
@@ -15,7 +18,7 @@ use plantao_domain::{ClusterId, KeyId, Sealed};
 use plantao_node_base::entropy::SharedEntropy;
 use sha2::Sha256;
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use zeroize::Zeroizing;
 
@@ -90,6 +93,8 @@ pub struct Keyring {
     entropy: SharedEntropy,
     uniq: UniqSource,
     levels: RwLock<Levels>,
+    /// The version of owners' keys that seals new content. A cached key of another version does not count.
+    generation: AtomicU32,
     recent: [RwLock<Shard>; SHARDS],
     shard_keys_max: usize,
 }
@@ -97,11 +102,15 @@ pub struct Keyring {
 /// The wrapped keys from the replicated state, and those of them that were unwrapped.
 #[derive(Default)]
 struct Levels {
-    root: Option<RootKey>,
+    /// During a rotation there are two. The newest epoch's frame names the one in use.
+    roots: Vec<RootKey>,
     epoch_frames: BTreeMap<u32, Sealed>,
     epochs: BTreeMap<u32, Arc<EpochKey>>,
     search: ClusterKey,
     tag: ClusterKey,
+    /// The keys that rotations have added.
+    rotated: BTreeMap<KeyOwner, WrappedKey>,
+    generations: Option<Arc<Generations>>,
 }
 
 #[derive(Default)]
@@ -128,6 +137,7 @@ impl Keyring {
             uniq: UniqSource::new(&*entropy),
             entropy,
             levels: RwLock::default(),
+            generation: AtomicU32::new(DataKey::FIRST_VERSION),
             recent: std::array::from_fn(|_| RwLock::default()),
             shard_keys_max: (keys_max / SHARDS).max(1),
         }
@@ -140,7 +150,7 @@ impl Keyring {
 
     /// Whether there is no root key, hence no content.
     pub fn is_sealed(&self) -> bool {
-        read(&self.levels).root.is_none()
+        read(&self.levels).root().is_none()
     }
 
     /// Takes the root key. Refused, and nothing changes, if an epoch's key is known and this root does not open it.
@@ -153,7 +163,7 @@ impl Keyring {
             let epoch = *epoch;
             levels.epochs.insert(epoch, Arc::new(opened));
         }
-        levels.root = Some(root);
+        levels.roots = vec![root];
         Ok(())
     }
 
@@ -177,42 +187,45 @@ impl Keyring {
     /// The root key's bytes for the one handover to a joining unit: after its token, certificate and committed
     /// membership were checked, over its own TLS channel. And for the sandbox of a drill, through a pipe. For nothing else.
     pub fn root_for_handover(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
-        read(&self.levels).root.as_ref().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
+        read(&self.levels).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
     }
 
     /// The keys that open archives, and sign grants and reports.
     pub fn archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
-        read(&self.levels).root.as_ref().map(|root| ArchiveKeys::of(root, self.cluster)).ok_or(KeyError::Sealed)
+        read(&self.levels).root().map(|root| ArchiveKeys::of(root, self.cluster)).ok_or(KeyError::Sealed)
     }
 
     /// Opens a data key, which must be `owner`'s. One that was used lately costs a read lock and a look-up.
     pub fn data_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>, KeyError> {
         let shard = self.shard(wrapped.key_id);
-        if let Some(key) = read(shard).get(owner, wrapped.key_id) {
+        if let Some(key) = read(shard).get(owner, wrapped.key_id).filter(|key| key.version() == self.generation()) {
             return Ok(key);
         }
-        let key = self
-            .epoch(wrapped.epoch)?
-            .unwrap(self.cluster, owner, wrapped)
-            .map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })?;
-        let key = Arc::new(key);
-        write(shard).insert(owner, Arc::clone(&key), self.shard_keys_max);
+        let key = Arc::new(self.newest_version(self.unwrap(owner, wrapped)?)?);
+        write(shard).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok(key)
+    }
+
+    /// The stored key itself, past the cache.
+    fn unwrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
+        let opened = self.epoch(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
+        opened.map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })
     }
 
     /// Makes a data key for `owner`, wrapped under the newest epoch.
     pub fn new_data_key(&self, owner: KeyOwner) -> Result<(Arc<DataKey>, WrappedKey), KeyError> {
         let newest = {
             let levels = read(&self.levels);
-            if levels.root.is_none() {
+            if levels.root().is_none() {
                 return Err(KeyError::Sealed);
             }
             *levels.epoch_frames.last_key_value().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?.0
         };
         let epoch = self.epoch(newest)?;
-        let key = Arc::new(DataKey::generate(&*self.entropy));
-        let wrapped = epoch.wrap(self.cluster, owner, &key, &*self.entropy);
-        write(self.shard(key.id())).insert(owner, Arc::clone(&key), self.shard_keys_max);
+        let stored = DataKey::generate(&*self.entropy);
+        let wrapped = epoch.wrap(self.cluster, owner, &stored, &*self.entropy);
+        let key = Arc::new(self.newest_version(stored)?);
+        write(self.shard(wrapped.key_id)).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok((key, wrapped))
     }
 
@@ -220,7 +233,7 @@ impl Keyring {
     /// it is committed.
     pub fn new_epoch(&self) -> Result<(u32, Sealed), KeyError> {
         let levels = read(&self.levels);
-        let root = levels.root.as_ref().ok_or(KeyError::Sealed)?;
+        let root = levels.root().ok_or(KeyError::Sealed)?;
         let number =
             levels.epoch_frames.last_key_value().map_or(super::keys::FIRST_EPOCH, |(n, _)| n.saturating_add(1));
         let key = EpochKey::generate(number, &*self.entropy);
@@ -277,8 +290,14 @@ impl Keyring {
         if let Some(key) = read(&self.levels).epochs.get(&number) {
             return Ok(Arc::clone(key));
         }
+        let former = read(&self.levels).rotated.get(&KeyOwner::FormerEpoch).cloned();
+        if let Some(former) = former.filter(|former| number.checked_add(1) == Some(former.epoch)) {
+            let key = Arc::new(EpochKey::from_data_key(number, self.unwrap(KeyOwner::FormerEpoch, &former)?));
+            write(&self.levels).epochs.insert(number, Arc::clone(&key));
+            return Ok(key);
+        }
         let mut levels = write(&self.levels);
-        let root = levels.root.as_ref().ok_or(KeyError::Sealed)?;
+        let root = levels.root().ok_or(KeyError::Sealed)?;
         let frame = levels.epoch_frames.get(&number).ok_or(KeyError::UnknownEpoch(number))?;
         let key = root
             .unwrap_epoch(self.cluster, number, frame)
@@ -291,7 +310,7 @@ impl Keyring {
     fn cluster_mac(&self, name: ClusterKeyName) -> Result<Arc<Hmac<Sha256>>, KeyError> {
         let wrapped = {
             let levels = read(&self.levels);
-            if levels.root.is_none() {
+            if levels.root().is_none() {
                 return Err(KeyError::Sealed);
             }
             let key = levels.cluster_key(name);
@@ -304,10 +323,7 @@ impl Keyring {
             ClusterKeyName::Search => KeyOwner::Search,
             ClusterKeyName::Tag => KeyOwner::ContentTag,
         };
-        let key = self
-            .epoch(wrapped.epoch)?
-            .unwrap(self.cluster, owner, &wrapped)
-            .map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })?;
+        let key = self.unwrap(owner, &wrapped)?;
         let mac = Arc::new(Hmac::new_from_slice(key.identity()).expect("HMAC takes a key of any length"));
         let mut levels = write(&self.levels);
         let place = levels.cluster_key_mut(name);
@@ -324,6 +340,13 @@ impl Keyring {
 }
 
 impl Levels {
+    fn root(&self) -> Option<&RootKey> {
+        match self.epoch_frames.last_key_value().map(|(_, frame)| frame_key_id(&frame.0)) {
+            Some(Ok((id, _))) => self.roots.iter().find(|root| root.id() == id),
+            _ => self.roots.first(),
+        }
+    }
+
     fn cluster_key(&self, name: ClusterKeyName) -> &ClusterKey {
         match name {
             ClusterKeyName::Search => &self.search,
@@ -370,8 +393,7 @@ impl Shard {
         Some(Arc::clone(&recent.key))
     }
 
-    fn insert(&mut self, owner: KeyOwner, key: Arc<DataKey>, keys_max: usize) {
-        let id = key.id();
+    fn insert(&mut self, owner: KeyOwner, id: KeyId, key: Arc<DataKey>, keys_max: usize) {
         // Room is made first: were the newcomer in the ring already, it would be the only unused key among busy ones.
         while !self.keys.contains_key(&id) && self.keys.len() >= keys_max {
             let Some(oldest) = self.ring.pop_front() else { break };

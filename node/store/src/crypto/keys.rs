@@ -103,6 +103,14 @@ impl EpochKey {
         Self { number, key: DataKey::generate(entropy) }
     }
 
+    pub(super) fn from_data_key(number: u32, key: DataKey) -> Self {
+        Self { number, key }
+    }
+
+    pub(super) fn data_key(&self) -> &DataKey {
+        &self.key
+    }
+
     /// Its epoch, from 1.
     pub fn number(&self) -> u32 {
         self.number

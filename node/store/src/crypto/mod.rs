@@ -12,6 +12,7 @@ mod aead;
 pub mod archive_seal;
 pub mod chunk_seal;
 pub mod factors;
+mod generations;
 pub mod keyring;
 pub mod keys;
 pub mod process;

@@ -12,12 +12,14 @@
 //! supplies it, so a frame that was moved to another place does not open. `docs/formats.md` publishes test vectors.
 
 use super::aead::{self, KEY_BYTES, TAG_BYTES};
+use super::generations::Family;
 use hkdf::Hkdf;
 use plantao_domain::command::KeyOwner;
 use plantao_domain::{ClusterId, KeyId, NodeId, PatientId, UnitId};
 use plantao_node_base::entropy::{Entropy, random};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
+use std::sync::Arc;
 use subtle::ConstantTimeEq;
 use zeroize::{Zeroize, Zeroizing};
 
@@ -131,6 +133,12 @@ pub enum Owner {
     Cluster,
     /// One node: what rests on its disk only.
     Node(NodeId),
+    /// The secret that the rotation to an epoch added.
+    Generation(u32),
+    /// The secret of the archive of a past epoch.
+    Archive(u32),
+    /// The key of the epoch before the current one.
+    FormerEpoch,
 }
 
 impl From<PatientId> for Owner {
@@ -146,6 +154,9 @@ impl From<KeyOwner> for Owner {
             KeyOwner::Unit(id) => Self::Unit(id),
             KeyOwner::Search => Self::Search,
             KeyOwner::ContentTag => Self::ContentTag,
+            KeyOwner::Generation(epoch) => Self::Generation(epoch),
+            KeyOwner::Archive(epoch) => Self::Archive(epoch),
+            KeyOwner::FormerEpoch => Self::FormerEpoch,
         }
     }
 }
@@ -214,6 +225,8 @@ pub struct DataKey {
     /// Ready to expand: holds the key schedule of HMAC, so that a message costs no key set-up.
     enc: Hkdf<Sha256>,
     identity: Zeroizing<[u8; 32]>,
+    /// Gives the owner's other versions, in a network that has rotated its keys.
+    family: Option<Arc<Family>>,
 }
 
 impl DataKey {
@@ -235,7 +248,20 @@ impl DataKey {
         expand(&schedule, &[b"plt1 enc"], &mut *enc);
         expand(&schedule, &[b"plt1 id"], &mut *identity);
         expand(&schedule, &[b"plt1 key id"], &mut id);
-        Self { id: KeyId::from_bytes(id), version, enc: self::schedule(&enc), material, identity }
+        Self { id: KeyId::from_bytes(id), version, enc: self::schedule(&enc), material, identity, family: None }
+    }
+
+    pub(super) fn in_family(self, family: Arc<Family>) -> Self {
+        Self { family: Some(family), ..self }
+    }
+
+    /// The version of this key that sealed `frame`, if that is another one.
+    pub fn version_of(&self, frame: &[u8]) -> Option<Self> {
+        self.other_version(frame_key_id(frame).ok()?.1)
+    }
+
+    fn other_version(&self, version: u32) -> Option<Self> {
+        self.family.as_ref().filter(|_| version != self.version)?.version(version)
     }
 
     /// Names the key; not secret.
@@ -325,6 +351,8 @@ fn unlock(key: &DataKey, context: &Context<'_>, parts: &Parts<'_>) -> Result<(Me
     if parts.kind != context.kind {
         return Err(OpenError::OtherKind { expected: context.kind, found: parts.kind });
     }
+    let other = key.other_version(parts.key_version);
+    let key = other.as_ref().unwrap_or(key);
     if parts.key_id != key.id || parts.key_version != key.version {
         return Err(OpenError::OtherKey { found: parts.key_id, version: parts.key_version });
     }
@@ -516,6 +544,9 @@ fn owner_bytes(owner: Owner, into: &mut [u8; 17]) -> &[u8] {
         Owner::ContentTag => (4, &[]),
         Owner::Cluster => (5, &[]),
         Owner::Node(id) => (6, &id.0.to_be_bytes()),
+        Owner::Generation(epoch) => (7, &epoch.to_be_bytes()),
+        Owner::Archive(epoch) => (8, &epoch.to_be_bytes()),
+        Owner::FormerEpoch => (9, &[]),
     };
     into[0] = code;
     into[1..=id.len()].copy_from_slice(id);

@@ -356,6 +356,7 @@ fn vectors_are_printed() {
                 Owner::Search => "search".to_owned(),
                 Owner::ContentTag => "content tag".to_owned(),
                 Owner::Cluster => "cluster".to_owned(),
+                other => format!("{other:?}"),
             }
         );
         println!("object id      = {}\nobject version = {version}", hex(object));

@@ -8,7 +8,7 @@
 //! Nothing is decided here about what a slot means, and nothing is opened.
 
 use super::slots::{SLOT_BYTES, Slot, SlotError};
-use crate::storage::fs::{FsError, create_dir_durably, read_bounded, write_durably};
+use crate::storage::fs::{FsError, create_dir_durably, read_bounded, remove_durably, write_durably};
 use std::path::{Path, PathBuf};
 
 /// A slot's place on disk: `NAME.slot` and `NAME.slot2` in one directory.
@@ -122,6 +122,11 @@ impl SlotFile {
             write_durably(path, &bytes).map_err(|source| SlotFileError::Write { path: path.clone(), source })?;
         }
         Ok(())
+    }
+
+    /// Removes both copies durably. Blocking.
+    pub fn remove(&self) -> Result<(), FsError> {
+        remove_durably(&self.second).and_then(|()| remove_durably(&self.first))
     }
 
     /// Reads both copies and takes the newest sound one. Blocking; changes nothing.

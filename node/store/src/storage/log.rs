@@ -148,6 +148,17 @@ impl Log {
         Ok(())
     }
 
+    /// As [`Wal::close_file`]. A supplied log has no files.
+    ///
+    /// # Errors
+    /// See [`WalError`].
+    pub async fn close_file(&self) -> Result<(), WalError> {
+        match self {
+            Self::Wal(wal) => wal.close_file().await,
+            Self::Foreign(_) => Ok(()),
+        }
+    }
+
     /// Waits until the log has failed, and says why. Cancel safe. The node must stop then.
     pub async fn failed(&self) -> WalError {
         match self {

@@ -567,12 +567,12 @@ fn remove_tree(path: &Path) -> Result<(), FsError> {
 }
 
 fn set_aside(dir: &Path, bad: &Path) -> Result<(), FsError> {
-    let mut kept = numbered(dir, "bad-")?;
+    let mut kept = numbered(dir, fill::SET_ASIDE)?;
     let next = kept.last().copied().unwrap_or_default().saturating_add(1);
-    fs::rename(bad, dir.join(format!("bad-{next}"))).map_err(failed("rename", bad))?;
+    fs::rename(bad, dir.join(format!("{}{next}", fill::SET_ASIDE))).map_err(failed("rename", bad))?;
     kept.push(next);
     for old in kept.iter().take(kept.len().saturating_sub(BAD_KEPT)) {
-        remove_tree(&dir.join(format!("bad-{old}")))?;
+        remove_tree(&dir.join(format!("{}{old}", fill::SET_ASIDE)))?;
     }
     sync_dir(dir)
 }

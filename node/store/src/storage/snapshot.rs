@@ -482,6 +482,20 @@ impl Snapshots {
         Ok(sync_dir(&self.dir)?)
     }
 
+    /// Removes the snapshots before the current one, those that were set aside, and transfers that were given up.
+    ///
+    /// # Errors
+    /// A file cannot be removed.
+    pub fn remove_older(&self) -> Result<(), Error> {
+        let Some(current) = self.current() else { return Ok(()) };
+        let older = self.files(SUFFIX)?.into_iter().filter(|path| *path < current.path);
+        // A transfer that still runs begins again.
+        for path in older.chain(self.files(BAD_SUFFIX)?).chain(self.files(&format!(".receiving{TEMPORARY_SUFFIX}"))?) {
+            fs::remove_file(&path).map_err(failed("remove", &path))?;
+        }
+        Ok(sync_dir(&self.dir)?)
+    }
+
     /// How many files did not verify since the directory was opened.
     pub fn set_aside(&self) -> usize {
         self.set_aside.load(Ordering::Relaxed)

@@ -205,6 +205,14 @@ pub trait StateStore: View + Send + Sync {
     /// Refuses (with `OutOfOrder`) a snapshot behind the applied index.
     fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error>;
 
+    /// Copies the rows into a new directory while applies go on, and removes the directories that were set aside. An engine
+    /// keeps overwritten and deleted values for an unknown time, and this ends them. Gives the old directory, which goes
+    /// with its last reader.
+    ///
+    /// # Errors
+    /// [`Error::FreezeOverflow`] if too much changes meanwhile, or once `is_wanted` says no. The rows are as before then.
+    fn rewrite(&self, is_wanted: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
+
     /// `Ok` while the store works; `Poisoned` after a fault, including one in an engine's own threads.
     fn health(&self) -> Result<(), Error>;
 }

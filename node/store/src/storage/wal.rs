@@ -325,6 +325,13 @@ impl Wal {
         .await
     }
 
+    /// Makes later entries begin a new file, so that a purge up to one of them removes all that the log holds now.
+    pub async fn close_file(&self) -> Result<(), WalError> {
+        let (done, closed) = Done::waiting();
+        self.enqueue(|_| Ok(Job::CloseFile { done })).await?;
+        closed.await.unwrap_or(Err(WalError::Closed))
+    }
+
     /// How far the log has come, what is queued included.
     pub fn state(&self) -> WalState {
         self.0.shared.image().state()

@@ -6,7 +6,7 @@ use crate::requests::people::or_erased;
 use crate::requests::{Error, Requests};
 use plantao_domain::agenda::{self, Slot, takes_slot};
 use plantao_domain::audit::{Action, Module};
-use plantao_domain::imports::{Detail, Standing, Subject, block_standing, current_subject, standing};
+use plantao_domain::imports::{Detail, Named, Standing, Subject, block_standing, current_subject, named, standing};
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{self, AppointmentRow, Occupancy};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
@@ -65,6 +65,7 @@ pub struct Finding {
     pub cpf_holder: Option<PatientId>,
     pub slot: Option<Slot>,
     pub holders: Vec<Holder>,
+    pub named: Named,
 }
 
 /// A booking or a block that holds a part of a slot.
@@ -147,6 +148,7 @@ impl Comparer {
         match (subject, &query.wanted) {
             (Subject::Patient(id), Wanted::Patient { cpf }) => {
                 self.patient(id, &now, query, &mut finding)?;
+                finding.named = named(self.view(), id)?;
                 finding.cpf_holder = self.cpf_holder(id, cpf)?;
                 // Patients belong to all units.
                 return Ok(finding);

@@ -15,6 +15,7 @@ use crate::requests::clock_ahead::is_decision;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests, Written, node_envelope, propose_as_node};
 use plantao_client_core::identity::Identity;
 use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::outcome::Field;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::provisional::ServeUnit;
 use plantao_domain::rows::{self, Fate};
@@ -163,9 +164,12 @@ impl Courier {
                 requests.propose_and_apply(delivery).await?
             }
         };
-        // That was the answer to a copy from before the cut. A delivery registers the patient all the same.
+        // A duplicate was the answer to a copy from before the cut. A delivery registers the patient all the same.
         let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
-        if matches!(draft, Draft::Patient { .. }) && decision == (Decision::Refused { code: duplicate.code() }) {
+        // The patient's key was under an epoch that a rotation had ended. This node has applied that rotation by now.
+        let old_key = Rejection::Invalid { field: Field::Content };
+        let is_mended = [duplicate, old_key].iter().any(|it| decision == (Decision::Refused { code: it.code() }));
+        if matches!(draft, Draft::Patient { .. }) && is_mended {
             let command = requests.delivery(entry, draft.clone(), now).await?.command;
             let again = node_envelope(requests.node(), entry.actor, command, now, &*requests.0.parts.entropy);
             return requests.propose_and_apply(again).await;
@@ -212,7 +216,10 @@ impl Requests {
     }
 
     /// Waits until this node's rows have what was written.
-    pub(crate) async fn applied(&self, written: Written) -> Result<Written, Error> {
+    ///
+    /// # Errors
+    /// That takes too long.
+    pub async fn applied(&self, written: Written) -> Result<Written, Error> {
         let waited = self.consensus().wait_applied(written.index, deadline::bounded(REQUEST_TIME_MAX)).await;
         waited.map(|_| written).map_err(|_| Error::Unknown)
     }

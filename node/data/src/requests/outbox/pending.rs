@@ -105,13 +105,13 @@ impl Requests {
     }
 
     /// The actor in a role that may apply the item, or discard it. What belongs in a chart is for its author, and for the
-    /// professionals to whom that chart is open.
+    /// professionals to whom that chart is open. Nobody treats an erased patient, so any professional decides then.
     pub(super) fn decider(&self, actor: &Actor, item: &PendingRow, discard: bool) -> Result<Option<Actor>, Error> {
         let may = |role| if discard { item.may_discard(role) } else { item.may_apply(role) };
         let actor = self.in_role(actor, may)?;
         let is_colleague = actor.through.is_some() && actor.role == Role::Clinician && actor.id != item.author.id;
         if let Some(patient) = item.patient.filter(|_| is_colleague && matches!(item.topic, Topic::Chart | Topic::File))
-            && rows::patient(self.view(), patient)?.is_some()
+            && rows::patient(self.view(), patient)?.is_some_and(|row| row.erased_at.is_none())
             && !self.treats(&actor, patient)?
         {
             return Ok(None);

@@ -167,6 +167,12 @@ impl Requests {
         })
     }
 
+    /// Whether no change and no file waits for its delivery. False while the outbox cannot be read.
+    pub fn is_outbox_drained(&self) -> bool {
+        let queue = self.outbox().queue();
+        queue.is_loaded && queue.changes == 0 && queue.unheld_files().next().is_none()
+    }
+
     /// The first entries, in the order of their delivery.
     pub fn outbox_entries(&self, limit: usize) -> Vec<Listed> {
         let queue = self.outbox().queue();

@@ -10,6 +10,7 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::agenda::Amendment;
 use plantao_domain::audit::Object;
 use plantao_domain::command::{AppointmentState, KeyOwner, Tag};
+use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::provisional::{Held, NoteDelivery, Origin, Verdict, has_lost_access};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{Command, Interval, NodeId, Rejection, RequestId, UnitId};
@@ -40,13 +41,16 @@ impl Requests {
         self.hold(entry, rejection.code(), joins)
     }
 
-    /// Seals the request with its patient's key where the network has one, so that it ends with that key.
+    /// Seals the request with its patient's key where the network may use one, so that it ends with that key.
     pub(crate) fn hold(&self, entry: &Entry, code: u16, joins: Option<RequestId>) -> Result<Verdict, Error> {
         let Some(topic) = entry.action().and_then(Action::topic) else { return Ok(Verdict::Refused(code)) };
-        let of_patient = entry.patient.map(KeyOwner::Patient);
-        let key = of_patient.map(|owner| rows::data_key(&**self.state(), owner)).transpose()?.flatten();
-        let owner =
-            of_patient.filter(|_| key.is_some_and(|key| !key.is_erased())).unwrap_or(KeyOwner::Unit(entry.origin.unit));
+        let view = &**self.state();
+        let owner = match entry.patient {
+            Some(id) if rows::data_key(view, KeyOwner::Patient(id))?.is_some() && !is_erased_or_hidden(view, id)? => {
+                KeyOwner::Patient(id)
+            }
+            _ => KeyOwner::Unit(entry.origin.unit),
+        };
         let content = self.seal_step(owner, &Entry { key: None, ..entry.clone() })?;
         let (author, patient, object) = (entry.actor, entry.patient, entry.object());
         Ok(Verdict::Held(Box::new(Held { topic, code, author, patient, object, joins, owner, content })))

@@ -17,7 +17,10 @@ pub(super) fn compare(
     id: AppointmentId,
 ) -> Result<Found, ViewFault> {
     let Some(row) = rows::appointment(view, id)? else { return Ok(None) };
-    if row.changed_at <= since || !scope.covers_patient(row.patient) || rows::is_withdrawn(view, row.patient)? {
+    if row.changed_at <= since || !scope.covers_patient(row.patient) {
+        return Ok(None);
+    }
+    if rows::is_withdrawn(view, row.patient)? || rows::is_hidden(view, row.patient)? {
         return Ok(None);
     }
     let now = Place::from(&row);

@@ -9,6 +9,7 @@ use crate::requests::{Error, Requests};
 use plantao_domain::access::{self, Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::bounds::NO_TOKEN;
+use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::rows::{self, LEVEL_OF_VERSIONS};
 use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault, upgrade};
 use plantao_node_store::crypto::Kind;
@@ -65,7 +66,8 @@ impl Requests {
     fn record_since(&self, scope: &Scope, since: ClusterTime, id: RecordId) -> Result<Found, Error> {
         let view = &**self.state();
         let Some(row) = rows::record(view, id)? else { return Ok(None) };
-        if !scope.covers_unit(row.unit) || !scope.covers_patient(row.patient) {
+        if !scope.covers_unit(row.unit) || !scope.covers_patient(row.patient) || is_erased_or_hidden(view, row.patient)?
+        {
             return Ok(None);
         }
         let written =
@@ -86,7 +88,7 @@ impl Requests {
     fn patient_since(&self, scope: &Scope, since: ClusterTime, id: PatientId) -> Result<Found, Error> {
         let view = &**self.state();
         let Some(row) = rows::patient(view, id)? else { return Ok(None) };
-        if !scope.covers_unit(row.unit) {
+        if !scope.covers_unit(row.unit) || is_erased_or_hidden(view, id)? {
             return Ok(None);
         }
         let written =

@@ -26,6 +26,7 @@ pub use history::{BookingHistory, BookingVersion};
 pub use plan::{Denied, Item, Obstacle, Place, Plan, Step, Subject};
 pub use scope::Scope;
 
+use super::people::or_erased;
 use super::{Error, Requests};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plantao_domain::access::{self, Scope as Reach};
@@ -89,7 +90,8 @@ impl Requests {
             Scope { patient: Some(id), .. } if rows::patient(view, *id)?.is_none() => Some(What::Patient),
             _ => None,
         };
-        missing.map_or(Ok(()), |what| Err(Error::NotFound(what)))
+        missing.map_or(Ok(()), |what| Err(Error::NotFound(what)))?;
+        scope.patient.map_or(Ok(()), |patient| self.check_not_erased(patient))
     }
 
     /// The names of the patients of a plan, and of those whose own data goes back, also the old one. Each read is noted.
@@ -102,8 +104,8 @@ impl Requests {
         let then = then.filter_map(|item| Some((item.patient, item.to?)));
         let wanted: BTreeSet<(PatientId, u32)> = now.chain(then).collect();
         let read = |(id, version)| async move {
-            let patient = self.patient(actor, id, version).await?;
-            Ok(((id, version), patient.content.name))
+            let name = self.patient(actor, id, version).await.map(|patient| patient.content.name);
+            Ok(((id, version), or_erased(name)?))
         };
         stream::iter(wanted).map(read).buffer_unordered(NAMES_AHEAD).try_collect().await
     }

@@ -53,6 +53,7 @@ pub(super) fn archive(
             .map(|one| v1::ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms })
             .collect(),
         bytes: status.bytes,
+        first_network_key: status.head.as_ref().map(|head| head.first_key().to_string()).unwrap_or_default(),
         network_key: status.head.map(|head| head.grant.network_key.to_string()).unwrap_or_default(),
         image_bytes: images.head.image_bytes,
         image_backlog_bytes: backlog.map_or(0, |backlog| backlog.amount.bytes),
@@ -80,6 +81,7 @@ fn copy(backup: &Backup) -> v1::ArchiveCopy {
         period: Some(v1::ArchivePeriod { from_ms: content.period.start.millis(), to_ms: content.period.end.millis() }),
         bytes: content.bytes,
         missing_chunks: content.missing_chunks,
+        keys_from_ms: medium.and_then(|medium| medium.keys_from).map_or(0, |time| time.millis()),
         seen_ms: backup.row.seen_at.millis(),
         overdue: backup.is_overdue(),
         kind: backup.kind().map_or(v1::CopyKind::Unspecified, kind).into(),
@@ -127,6 +129,7 @@ pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<C
         volume: copy.volume,
         folder: copy.folder,
         connection: copy.connection,
+        keys_from: (copy.keys_from_ms != 0).then(|| ClusterTime::saturating_from_millis(copy.keys_from_ms)),
     });
     let period = copy.period.unwrap_or_default();
     let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const MODULES: [(audit::Module, v1::Module); 13] = [
+const MODULES: [(audit::Module, v1::Module); 14] = [
     (audit::Module::Directory, v1::Module::Directory),
     (audit::Module::Patients, v1::Module::Patients),
     (audit::Module::Agenda, v1::Module::Agenda),
@@ -16,6 +16,7 @@ const MODULES: [(audit::Module, v1::Module); 13] = [
     (audit::Module::UnitDocuments, v1::Module::UnitDocuments),
     (audit::Module::People, v1::Module::People),
     (audit::Module::Pending, v1::Module::Pending),
+    (audit::Module::Privacy, v1::Module::Privacy),
 ];
 
 pub(crate) fn module(module: audit::Module) -> i32 {
@@ -67,6 +68,7 @@ fn action(action: Action) -> &'static str {
         Action::Block => "block",
         Action::Withdraw => "withdraw",
         Action::Hold => "hold",
+        Action::Erase => "erase",
     }
 }
 

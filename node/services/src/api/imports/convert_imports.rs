@@ -4,7 +4,7 @@ use crate::api::check::{APPOINTMENT_DOCUMENT_BYTES_MAX, REASON_CHARS_MAX, cpf, d
 use crate::api::convert::{self, Checked, bytes16, invalid, optional, wire};
 use bytes::Bytes;
 use plantao_domain::consents::NoteObjection;
-use plantao_domain::imports::{EVERY_MS_MAX, Left, NoteImport, is_source_name};
+use plantao_domain::imports::{EVERY_MS_MAX, Left, NoteImport, NoteLabel, is_source_name};
 use plantao_domain::rows::ItemCursor;
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
 use plantao_node_data::requests::Draft;
@@ -49,6 +49,14 @@ pub(super) fn objection_draft(request: &v1::NoteObjectionRequest) -> Checked<Dra
     Ok(Draft::Plain(Command::NoteObjection(NoteObjection {
         patient: convert::patient_id("patient_id", &request.patient_id)?,
         unit: convert::unit_id("unit_id", &request.unit_id)?,
+    })))
+}
+
+pub(super) fn label_draft(request: &v1::NoteLabelRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::NoteLabel(NoteLabel {
+        import: convert::import_id("import_id", &request.import_id)?,
+        label: convert::patient_id("label_id", &request.label_id)?,
+        patient: convert::patient_id("patient_id", &request.patient_id)?,
     })))
 }
 
@@ -167,6 +175,9 @@ fn finding(found: Finding) -> v1::ItemFinding {
         cpf_holder_id: wire_patient(found.cpf_holder),
         slot: found.slot.as_ref().map(convert::wire_slot),
         holders: holders.collect(),
+        is_erased: found.named.is_erased,
+        noted_patient_ids: found.named.others.iter().map(|id| wire(id.as_bytes())).collect(),
+        is_shared: found.named.is_shared,
     }
 }
 

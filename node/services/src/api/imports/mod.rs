@@ -12,6 +12,7 @@ writes! {
     v1::import_service_server::ImportService;
     note_import: NoteImportRequest -> NoteImportResponse, "NoteImport", convert_imports::note_draft;
     note_objection: NoteObjectionRequest -> NoteObjectionResponse, "NoteObjection", convert_imports::objection_draft;
+    note_label: NoteLabelRequest -> NoteLabelResponse, "NoteLabel", convert_imports::label_draft;
     ;
     async fn compare_items(
         &self,

@@ -3,13 +3,14 @@
 use super::super::fhir;
 use super::{Walk, state_in_portuguese};
 use crate::requests::outbox::{Action, Entry};
-use crate::requests::{DemographicsContent, Draft};
+use crate::requests::{DemographicsContent, Draft, Error};
 use crate::storage::fs::create_dir_durably;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_domain::Command;
 use plantao_domain::agenda::Amendment;
 use plantao_domain::command::Slot;
+use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::rows::{PendingRow, prefix};
 use serde_json::{Value, json};
 
@@ -17,6 +18,10 @@ const FOLDER: &str = "pending";
 
 impl Walk<'_> {
     pub(super) fn pending(&mut self, _: [u8; 16], row: &PendingRow) -> Result<()> {
+        // The unit's key seals a request that arrived after the erasure.
+        if row.patient.map_or(Ok(false), |patient| is_erased_or_hidden(self.plain.view(), patient))? {
+            return Err(Error::Erased.into());
+        }
         let requests = self.plain.pending_steps(row)?;
         let line = json!({
             "id": row.id.to_string(),

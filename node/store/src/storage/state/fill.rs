@@ -61,6 +61,10 @@ impl Cell {
         self.engine.as_deref().expect("taken in drop only")
     }
 
+    pub(crate) fn dir(&self) -> &Path {
+        &self.dir
+    }
+
     /// The directory is removed when nobody reads it any more.
     pub(crate) fn retire(&self) {
         self.retired.store(true, Ordering::Release);
@@ -82,6 +86,21 @@ impl Drop for Cell {
 /// Directory of a generation.
 pub(crate) fn generation_dir(dir: &Path, generation: u64) -> PathBuf {
     dir.join(format!("gen-{generation:016}"))
+}
+
+/// How the name of a directory begins that a start has set aside.
+pub(crate) const SET_ASIDE: &str = "bad-";
+
+/// Removes all such directories.
+pub(crate) fn remove_set_aside(dir: &Path) -> Result<(), FsError> {
+    let failed = |source| FsError::Io { operation: "remove", path: dir.to_owned(), source };
+    for entry in fs::read_dir(dir).map_err(failed)? {
+        let entry = entry.map_err(failed)?;
+        if entry.file_name().to_string_lossy().starts_with(SET_ASIDE) {
+            fs::remove_dir_all(entry.path()).map_err(failed)?;
+        }
+    }
+    sync_dir(dir)
 }
 
 /// The rows that carry the meta.

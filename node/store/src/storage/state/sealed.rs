@@ -6,8 +6,10 @@
 //! locks, in this order:  checkpoints (one at a time) ─► applies (one writer) ─► checkpoint (CHECKPOINT file)
 //!                        ─► live (rows + meta of one index)
 //! ```
-//! Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
+//! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
 //! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
+
+mod rewrite;
 
 use super::cache::RowCache;
 use super::engine::guarded;
@@ -27,7 +29,7 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{is_put_once, owner_key};
 use plantao_domain::view::{Order, Row, range_over};
 use plantao_domain::{View, ViewFault};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -72,11 +74,13 @@ struct Live {
     waiting: WriteBuffer,
     /// Frozen views of this cell.
     views: Vec<Weak<Mutex<UndoBuffer>>>,
+    /// While the rows are rewritten: the keys that have changed since that began.
+    changed: Option<BTreeSet<Vec<u8>>>,
 }
 
 impl Live {
     fn new(cell: Arc<Cell>, meta: StateMeta) -> Self {
-        Self { cell, meta: Arc::new(meta), waiting: WriteBuffer::default(), views: Vec::new() }
+        Self { cell, meta: Arc::new(meta), waiting: WriteBuffer::default(), views: Vec::new(), changed: None }
     }
 }
 
@@ -101,6 +105,8 @@ pub(crate) struct SealedState {
     seal: Arc<dyn RowSeal>,
     open: OpenEngine,
     poison: Arc<Poison>,
+    /// Held while the next directory is filled, by an installation or a rewrite.
+    generations: Mutex<()>,
     checkpoints: Mutex<()>,
     applies: Mutex<()>,
     checkpoint: Mutex<Checkpoint>,
@@ -127,6 +133,7 @@ impl SealedState {
             seal,
             open,
             poison: Arc::new(Poison { set: AtomicBool::new(false), distrust: dir.join(DISTRUST), trust }),
+            generations: Mutex::default(),
             checkpoints: Mutex::default(),
             applies: Mutex::default(),
             checkpoint: Mutex::new(checkpoint),
@@ -230,6 +237,7 @@ impl SealedState {
     }
 
     fn replace(&self, meta: &StateMeta, source: &mut dyn RowSource) -> Result<(), Error> {
+        let _next = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
         let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let (_, current) = self.live();
         let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
@@ -239,16 +247,24 @@ impl SealedState {
                 offered: index(meta).unwrap_or_default(),
             });
         }
-        let lock = || self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
-        // Only an install changes the generation, and installs hold `applies`.
-        let old = lock().record().clone();
-        let generation = old.generation.saturating_add(1);
-        let dir = fill::generation_dir(&self.dir, generation);
+        let (generation, dir) = self.next_generation();
         // Up to here a fault leaves the old rows untouched, so it does not poison them.
         let cell = fill::fill(&self.open, self.kind, dir, &*self.seal, meta, source)?;
-        let record = Record { owner: old.owner, engine: self.kind, generation, meta: meta.clone() };
+        self.swap(generation, cell, meta)
+    }
+
+    /// The caller holds `generations`.
+    fn next_generation(&self) -> (u64, PathBuf) {
+        let current = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner).record().generation;
+        let next = current.saturating_add(1);
+        (next, fill::generation_dir(&self.dir, next))
+    }
+
+    /// Makes a durable directory the state. The caller holds `generations` and `applies`.
+    fn swap(&self, generation: u64, cell: Cell, meta: &StateMeta) -> Result<(), Error> {
         // This one write is the swap: before it a start takes the old directory, after it the new one.
-        let mut checkpoint = lock();
+        let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
+        let record = Record { engine: self.kind, generation, meta: meta.clone(), ..checkpoint.record().clone() };
         self.poison.note(checkpoint.write(record).map_err(Error::File))?;
         let next = Live::new(Arc::new(cell), meta.clone());
         let previous = {
@@ -295,6 +311,9 @@ impl StateStore for SealedState {
             }
             if !planted(Bug::WindowCacheStale) {
                 self.windows.write(changes.iter().map(|Change { key, value, .. }| (key, value)));
+            }
+            if let Some(changed) = &mut live.changed {
+                changed.extend(changes.iter().map(|change| change.key.clone()));
             }
             for Change { key, value, old } in changes {
                 live.waiting.note(key, value, old.map(|old| old.len()));
@@ -355,6 +374,11 @@ impl StateStore for SealedState {
     fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error> {
         self.poison.check()?;
         self.replace(meta, rows)
+    }
+
+    fn rewrite(&self, is_wanted: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
+        self.poison.check()?;
+        self.rewrite_rows(is_wanted)
     }
 
     fn health(&self) -> Result<(), Error> {

@@ -197,6 +197,17 @@ impl Engine {
         Ok(())
     }
 
+    /// Fills the open file, so that the engine begins another: it closes no file that has room.
+    pub(super) fn close_file(&mut self) -> io::Result<()> {
+        loop {
+            let before = self.log.stat().open_chunk.size;
+            self.log.append([(Place::new(self.record().saturating_add(1), self.state().last), Run::padding())])?;
+            if self.log.stat().open_chunk.size < before + Run::padding().bytes() as u64 {
+                return Ok(());
+            }
+        }
+    }
+
     /// Forgets the entries up to `upto`, which may lie beyond the last one; those that share a record with one that stays, stay too.
     pub(super) fn purge(&mut self, upto: EntryId) -> io::Result<()> {
         let state = self.state();

@@ -72,6 +72,11 @@ impl std::fmt::Debug for Run {
 }
 
 impl Run {
+    /// A run without entries that only takes room.
+    pub(super) fn padding() -> Self {
+        Self { count: 0, sealed: vec![0x55; RUN_BYTES * 8].into() }
+    }
+
     /// Entries that follow each other, in as few runs as may be, each with the id of its first entry.
     pub(super) fn seal<'a>(
         entries: impl IntoIterator<Item = &'a LogEntry>,

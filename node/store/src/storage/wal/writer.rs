@@ -205,6 +205,7 @@ pub(super) enum Job {
     Vote { ballot: Ballot, done: Done },
     Truncate { keep: Option<EntryId> },
     Purge { upto: EntryId },
+    CloseFile { done: Done },
     Close { done: Done },
 }
 
@@ -399,6 +400,7 @@ impl Writer {
                 self.shared.with_engine(|engine| engine.truncate_after(*keep))
             }
             [Job::Purge { upto }] => self.shared.with_engine(|engine| engine.purge(*upto)),
+            [Job::CloseFile { .. }] => self.shared.with_engine(Engine::close_file),
             [Job::Close { .. }] => Ok(()),
             appends => {
                 let entries = appends.iter().filter_map(Job::entries).flatten();
@@ -448,6 +450,7 @@ impl Group {
             }
             Job::Truncate { .. } => self.appended = None,
             Job::Purge { .. } => {}
+            Job::CloseFile { done } => self.waiting.push((done, None)),
             Job::Close { done } => return Some(done),
         }
         None

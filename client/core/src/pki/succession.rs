@@ -1,0 +1,190 @@
+//! What a change of the paper passphrase does to the authority: its root keys get the new passphrase, or a new authority
+//! takes the place of one that nobody can open any more.
+//!
+//! A *successor* starts in the state that [`Authority::add_root`] leaves: its bundle holds the network's roots and its own,
+//! and its own waits for [`Authority::switch_root`]. So the ordinary change of the root carries the network over to it.
+
+use super::index::{self, Index, IssuedRecord};
+use super::root::{make_root, pem_blocks, root_key, roots_in};
+use super::vault::{self, Passphrase};
+use super::{Authority, BUNDLE, BUNDLE_BYTES_MAX, Error, lock};
+use crate::files::{self, Readers};
+use crate::identity::Slug;
+use crate::transport::{Fingerprint, unix_seconds};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+/// What the network still knows of an authority that is lost.
+#[derive(Debug)]
+pub struct Predecessor {
+    /// The network's short name.
+    pub cluster: Slug,
+    /// A bundle with the roots that the nodes trust. It may hold others too.
+    pub roots_pem: Vec<u8>,
+    /// The roots that the nodes trust.
+    pub trusted: Vec<Fingerprint>,
+    /// The number of the newest revocation list in force; 0 for none.
+    pub list_number: u64,
+}
+
+impl Authority {
+    /// Makes a protected successor in `directory`. The index is written last, so a crash leaves no authority.
+    ///
+    /// # Errors
+    /// [`Error::AlreadyExists`] if the directory holds an authority; [`Error::RootMissing`] if the bundle has no trusted root.
+    pub fn succeed(
+        former: &Predecessor,
+        directory: &Path,
+        passphrase: Passphrase,
+        now: SystemTime,
+    ) -> Result<Self, Error> {
+        let is_trusted =
+            |block: &Vec<u8>| roots_in(block).is_ok_and(|roots| roots.iter().any(|root| former.trusted.contains(root)));
+        let mut pem = Vec::new();
+        for block in pem_blocks(&former.roots_pem).filter(is_trusted) {
+            pem.extend(block.trim_ascii_end().iter().chain(b"\n"));
+        }
+        if pem.is_empty() {
+            return Err(Error::RootMissing);
+        }
+        files::create_directory(directory).map_err(Error::write(directory))?;
+        let _lock = lock(directory)?;
+        let path = directory.join(index::FILE);
+        if path.try_exists().map_err(Error::read(&path))? {
+            return Err(Error::AlreadyExists { path });
+        }
+        let root = make_root(&former.cluster, directory, Some(&passphrase), now)?;
+        pem.extend(root.pem.as_bytes());
+        let bundle = directory.join(BUNDLE);
+        files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
+        let mut index = Index::new(&former.cluster, root.fingerprint);
+        (index.next_root, index.list_number) = (Some(root.fingerprint), former.list_number);
+        index.write(directory)?;
+        Self::open_with(directory, Some(passphrase))
+    }
+
+    /// Whether this is a successor to which the network has not switched yet.
+    #[must_use]
+    pub fn is_waiting_successor(&self) -> bool {
+        self.next_root == Some(self.root)
+    }
+
+    /// Lists certificates that the former authority issued, so that a change of the root renews them on the same terms.
+    /// A record replaces one of the same serial number only if that has no fingerprint.
+    pub fn adopt(&self, records: Vec<IssuedRecord>, now: SystemTime) -> Result<(), Error> {
+        let _lock = lock(&self.directory)?;
+        let mut index = Index::read(&self.directory)?;
+        for record in records {
+            match index.issued.iter_mut().find(|known| known.serial == record.serial) {
+                Some(known) if known.fingerprint.is_empty() => {
+                    *known = IssuedRecord { revoked: known.revoked, ..record }
+                }
+                Some(_) => {}
+                None => index.add(record, unix_seconds(now))?,
+            }
+        }
+        index.write(&self.directory)
+    }
+
+    /// Encrypts every root key with `new`, and returns how many files changed. Each file is replaced whole, and those that
+    /// `new` opens stay, so a repetition finishes what a crash interrupted.
+    ///
+    /// # Errors
+    /// Nothing changes if the key of a trusted root opens with neither passphrase: [`Error::Locked`] without `former`,
+    /// else [`Error::WrongPassphrase`].
+    pub fn change_passphrase(&self, former: Option<&Passphrase>, new: &Passphrase) -> Result<usize, Error> {
+        let _lock = lock(&self.directory)?;
+        let roots = roots_in(self.roots_pem.as_bytes())?;
+        let needed: Vec<PathBuf> = roots.iter().map(|root| root_key(&self.directory, root)).collect();
+        let mut changes = Vec::new();
+        for path in key_files(&self.directory)? {
+            let file = files::read(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
+            if !vault::is_sealed(&file) || new.open(&file).is_ok() {
+                continue;
+            }
+            match former.ok_or(Error::Locked).and_then(|former| former.open(&file)) {
+                Ok(key) => changes.push((path, new.seal(&key)?)),
+                Err(error) if needed.contains(&path) => return Err(error),
+                // The key of a retired root signs nothing that a node accepts.
+                Err(_) => {}
+            }
+        }
+        for (path, sealed) in &changes {
+            files::write(path, sealed, Readers::Owner).map_err(Error::write(path))?;
+        }
+        Ok(changes.len())
+    }
+}
+
+fn key_files(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(directory).map_err(Error::read(directory))? {
+        let entry = entry.map_err(Error::read(directory))?;
+        if entry.file_name().to_str().is_some_and(|name| name.starts_with("root-") && name.ends_with(".key")) {
+            found.push(entry.path());
+        }
+    }
+    Ok(found)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::super::{LIST_LIFETIME, Request};
+    use super::*;
+
+    fn protected(directory: &Path, paper: &str) -> Authority {
+        let cluster = "clinica".parse().unwrap();
+        Authority::create_with(&cluster, directory, Some(Passphrase::new(paper)), SystemTime::now()).unwrap()
+    }
+
+    #[test]
+    fn a_change_of_the_passphrase_finishes_a_mix_of_files_and_refuses_another_paper() {
+        let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
+        let [old, new, other] = ["AAAA", "BBBB", "CCCC"].map(Passphrase::new);
+        let mut authority = protected(place.path(), "AAAA");
+        authority.add_root(now).unwrap();
+        let first = root_key(place.path(), &authority.root());
+        let before = std::fs::read(&first).unwrap();
+        assert!(matches!(authority.change_passphrase(Some(&other), &new), Err(Error::WrongPassphrase)));
+        assert_eq!(authority.change_passphrase(Some(&old), &new).unwrap(), 2);
+
+        // As after a crash between the two files.
+        std::fs::write(&first, before).unwrap();
+        let locked = Authority::open(place.path()).unwrap();
+        assert!(matches!(locked.change_passphrase(None, &new), Err(Error::Locked)));
+        assert_eq!(locked.change_passphrase(Some(&old), &new).unwrap(), 1);
+        assert_eq!(locked.change_passphrase(None, &new).unwrap(), 0);
+        assert!(matches!(Authority::open_with(place.path(), Some(old)), Err(Error::WrongPassphrase)));
+        let lists = Authority::open_with(place.path(), Some(new)).unwrap().sign_lists(LIST_LIFETIME, now).unwrap();
+        assert_eq!(lists.pem.matches("BEGIN").count(), 2);
+    }
+
+    #[test]
+    fn a_successor_trusts_the_roots_of_the_network_until_it_retires_them() {
+        let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
+        let (lost, stranger) = (protected(&place.path().join("a"), "AAAA"), protected(&place.path().join("b"), "AAAA"));
+        let former = Predecessor {
+            cluster: lost.cluster().clone(),
+            roots_pem: [stranger.roots_pem(), lost.roots_pem().trim_end()].concat().into_bytes(),
+            trusted: vec![lost.root()],
+            list_number: 7,
+        };
+        let succeed = |directory: &Path| Authority::succeed(&former, directory, Passphrase::new("BBBB"), now);
+        assert!(matches!(succeed(lost.directory()), Err(Error::AlreadyExists { .. })));
+        let mut new = succeed(&place.path().join("c")).unwrap();
+        let (root, roots) = (new.root(), |new: &Authority| roots_in(new.roots_pem().as_bytes()).unwrap());
+        assert_eq!(new.add_root(now).unwrap(), root);
+        assert!(new.is_waiting_successor() && roots(&new) == [lost.root(), root]);
+
+        let page = Request::of_page(lost.cluster(), 1);
+        let record = lost.issue(&page, place.path(), &"web".parse().unwrap(), now).unwrap().record;
+        let bare = IssuedRecord { fingerprint: String::new(), ..record.clone() };
+        new.adopt(vec![bare.clone(), record.clone(), bare], now).unwrap();
+        assert_eq!(new.list().unwrap(), [record]);
+
+        assert!(new.switch_root().unwrap() && !new.is_waiting_successor());
+        new.retire_old_roots().unwrap();
+        assert_eq!((roots(&new), new.sign_lists(LIST_LIFETIME, now).unwrap().number), (vec![root], 8));
+    }
+}

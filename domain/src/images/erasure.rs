@@ -1,0 +1,41 @@
+//! Deletes the files of an erased patient. Each upload becomes a closed one, whose chunks `gc` then buries.
+
+use super::placement::Books;
+use super::rows::{self, ImageRow, PartOf, UploadRow, UploadState};
+use super::upload::close;
+use crate::id::{ImageId, UploadId};
+use crate::row::{PAGE_ROWS_MAX, delete, put};
+use crate::view::{Changes, View, ViewFault};
+
+/// Deletes a committed image or document.
+pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> Result<Changes, ViewFault> {
+    let mut changes = Changes::new();
+    super::commit::list(&mut changes, id, row);
+    changes.values_mut().for_each(|mark| *mark = None);
+    delete(&mut changes, rows::image_key(id));
+
+    let upload = rows::upload(view, row.upload)?.ok_or(ViewFault::Row { prefix: rows::prefix::IMAGE })?;
+    let mut books = Books::new(view);
+    for (part, _) in rows::parts(view, row.upload, None, PAGE_ROWS_MAX)? {
+        for node in &upload.placement {
+            books.forget(&mut changes, *node, row.committed_at, PartOf { upload: row.upload, part })?;
+        }
+    }
+    books.write(&mut changes);
+
+    let mut head = rows::images_head(view)?;
+    head.images = head.images.saturating_sub(1);
+    head.image_bytes = head.image_bytes.saturating_sub(row.bytes);
+    close(view, row.upload, upload, &mut head, &mut changes)?;
+    put(&mut changes, rows::images_head_key(), &head);
+    Ok(changes)
+}
+
+/// Ends an upload that is still open.
+pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> Result<Changes, ViewFault> {
+    debug_assert_eq!(row.state, UploadState::Open);
+    let (mut head, mut changes) = (rows::images_head(view)?, Changes::new());
+    close(view, id, row, &mut head, &mut changes)?;
+    put(&mut changes, rows::images_head_key(), &head);
+    Ok(changes)
+}

@@ -1,0 +1,53 @@
+//! What an erasure does to the marks and items of imports.
+
+use super::labels;
+use super::rows::{self, ImportMark, ItemCursor, Subject};
+use super::standing::{standing, successor};
+use crate::id::PatientId;
+use crate::patients::rows::is_erased;
+use crate::row::Edit;
+use crate::view::ViewFault;
+use std::collections::BTreeSet;
+
+/// Deletes the items of an erased object, so that no undo looks for it, and adds the names of its sources.
+///
+/// Two kinds of marks stay, because they lead an import to the right id: that of a patient, and that of a superseded object,
+/// whose successor may be in another patient's chart.
+pub(crate) fn forget(edit: &mut Edit<'_>, subject: Subject, sources: &mut BTreeSet<String>) -> Result<(), ViewFault> {
+    let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
+    if !newest.is_superseded && !matches!(subject, Subject::Patient(_)) {
+        edit.delete(rows::mark_key(subject));
+    }
+    let mut mark = Some(newest);
+    while let Some(ImportMark { import: Some(import), item, .. }) = mark {
+        sources.extend(rows::import(edit, import)?.map(|row| row.source));
+        let at = ItemCursor { stage: subject.stage(), number: item };
+        mark = rows::import_item(edit, import, at)?.and_then(|item| item.before);
+        edit.delete(rows::item_key(import, at));
+    }
+    Ok(())
+}
+
+/// Lets imports bring the erased patients of a label again, under new ids. Gives whether they did not already, and `None` if the
+/// label has named no erased patient.
+pub(crate) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
+    let (notes, mut is_new) = (labels::stored(edit, label)?, None);
+    for patient in notes.iter().map(|(patient, _)| *patient).chain([label]) {
+        if is_erased(edit, patient)? {
+            let now = standing(edit, Subject::Patient(patient))?;
+            let mark = ImportMark { version: now.version, is_superseded: true, ..ImportMark::NONE };
+            edit.put(rows::mark_key(Subject::Patient(patient)), &mark);
+            is_new = is_new.max(Some(!now.mark.is_superseded));
+        }
+    }
+    // Other people who have had the label must still be found from its next id.
+    if is_erased(edit, label)? {
+        let next = PatientId::from_bytes(successor(Subject::Patient(label)).id());
+        for (patient, import) in notes {
+            if !is_erased(edit, patient)? {
+                edit.put(labels::note_key(next, patient), &import);
+            }
+        }
+    }
+    Ok(is_new)
+}

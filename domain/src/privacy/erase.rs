@@ -1,0 +1,194 @@
+//! Carries an erasure out, and records what follows it.
+
+use super::request::{choose, done, step, stopped};
+use super::rows::{self, Basis, Chosen, ErasureRow, Holder, Interruption, Stage};
+use super::sweep::{destroy_key, sweep};
+use super::wait::undrained_units;
+use crate::archive::rows::{archive_copies, forgotten_copies};
+use crate::id::PatientId;
+use crate::level::LEVEL_HISTORIES;
+use crate::members::layout::is_removed;
+use crate::notices::Sensitive;
+use crate::outcome::{Rejection, What};
+use crate::planted::{Bug, planted};
+use crate::row::Edit;
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::terms::Role;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use crate::{imports, patients, people, purge, waits};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// Objects that one entry deletes: about as many rows as a hundred bookings write.
+const SWEPT_MAX: usize = 128;
+
+/// Checks every rule again, and destroys the keys of the erasure with this number. If a rule fails, it is cancelled.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Erase(#[n(0)] pub u32);
+
+impl Rule for Erase {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let Some(row @ ErasureRow { stage: Stage::Waiting(due), .. }) = rows::erasure(case.view, self.0)? else {
+            return Err(Rejection::NotThisStep.into());
+        };
+        if waits::minute(case.view)? < due || !undrained_units(case.view, due, case.at)?.is_empty() {
+            return Err(Rejection::StillWaiting.into());
+        }
+        if let Some(cause) = obstacle(case, &row)? {
+            let cancelled = step(case, &stopped(row, case, cause), Some(Sensitive::ErasureCancelled))?;
+            return Ok(Done { refusal: Some(Rejection::NotThisStep), ..cancelled });
+        }
+        erase(case, Edit::new(case.view), row)
+    }
+}
+
+fn obstacle(case: &Case<'_>, row: &ErasureRow) -> Result<Option<Interruption>, ViewFault> {
+    let (officer, manager) = (row.requested_by, row.confirmed.map(|(manager, _)| manager));
+    for (person, role) in [(officer, Role::Dpo), (manager, Role::Manager)] {
+        if !person.map_or(Ok(false), |person| people::has_role(case.view, person.id, role))? {
+            return Ok(Some(Interruption::AccessChanged));
+        }
+    }
+    let mut left = BTreeSet::new();
+    for Chosen { patient, .. } in &row.patients {
+        // A list that was loaded meanwhile may have erased some.
+        left.extend((!patients::rows::is_erased(case.view, *patient)?).then_some(*patient));
+    }
+    match choose(case, row.basis, &Vec::from_iter(left.iter().copied())) {
+        // A list names each registration by itself.
+        Ok(now) if row.basis == Basis::Doubted || now.iter().all(|one| left.contains(&one.patient)) => Ok(None),
+        Err(Stop::Fault(fault)) => Err(fault),
+        Err(Stop::Rejected(Rejection::OnHold { .. })) => Ok(Some(Interruption::Hold)),
+        Ok(_) | Err(Stop::Rejected(_)) => Ok(Some(Interruption::PatientChanged)),
+    }
+}
+
+pub(super) fn erase(case: &Case<'_>, mut edit: Edit<'_>, row: ErasureRow) -> Ruling {
+    row.patients.iter().try_for_each(|one| destroy_key(&mut edit, one.patient, case.at))?;
+    if planted(Bug::EraseTakesAnother)
+        && let Some((other, _)) = patients::rows::patients(case.view, None, 1)?.pop()
+    {
+        destroy_key(&mut edit, other, case.at)?;
+    }
+    purge::note_key_change(&mut edit, case.at)?;
+    let row = ErasureRow { stage: Stage::Erased { at: case.at, purge: None }, ..row };
+    row.save(&mut edit)?;
+    Ok(done(&row, edit))
+}
+
+/// Deletes some rows of the erasure with this number. The entry that finds none left asks the nodes to purge.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Sweep(#[n(0)] pub u32);
+
+impl Rule for Sweep {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let Some(mut row @ ErasureRow { stage: Stage::Erased { at, purge: None }, .. }) =
+            rows::erasure(case.view, self.0)?
+        else {
+            return Err(Rejection::NotThisStep.into());
+        };
+        let mut sources = BTreeSet::from_iter(std::mem::take(&mut row.sources));
+        let (mut edit, mut room) = (Edit::new(case.view), SWEPT_MAX);
+        for one in &row.patients {
+            if room > 0 {
+                room -= sweep(&mut edit, one.patient, room, &mut sources)?;
+            }
+        }
+        row.sources = sources.into_iter().collect();
+        if room > 0 {
+            row.stage = Stage::Erased { at, purge: Some(purge::request(&mut edit)?) };
+        }
+        row.save(&mut edit)?;
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}
+
+/// The officer lets imports bring the label of an erased patient again, under a new id.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Release(#[n(0)] pub PatientId);
+
+impl Rule for Release {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Restore, Object::Patient(self.0)) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut edit = Edit::new(case.view);
+        let is_new = imports::release(&mut edit, self.0)?.ok_or(Rejection::NotThisStep)?;
+        Ok(if is_new { Done::changed(0, edit.into_changes()) } else { Done::unchanged(0) })
+    }
+}
+
+/// An operator declares that the disks of a removed node, or a forgotten copy, are destroyed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeclareDestroyed(#[n(0)] pub Holder);
+
+impl Rule for DeclareDestroyed {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let is_out_of_use = match self.0 {
+            Holder::Node(node) => {
+                crate::members::rows::node(case.view, node)?.ok_or(Rejection::Unknown { what: What::Node })?;
+                is_removed(case.view, node)?
+            }
+            Holder::Copy(copy) => {
+                let is_used = archive_copies(case.view)?.iter().any(|(id, _)| *id == copy);
+                if !is_used && forgotten_copies(case.view)?.iter().all(|(id, _)| *id != copy) {
+                    return Err(Rejection::Unknown { what: What::Copy }.into());
+                }
+                !is_used
+            }
+        };
+        if !is_out_of_use {
+            return Err(Rejection::StillAMember.into());
+        }
+        if rows::destroyed_at(case.view, self.0)?.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        Ok(Done::row(rows::destroyed_key(self.0), &case.at))
+    }
+}

@@ -1,0 +1,164 @@
+//! The erasure list in a running network: signing it, and loading one that is newer than a restored archive.
+
+use super::erase::erase;
+use super::request::{done, stopped};
+use super::retention::retention;
+use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, ListSignature, PrivacyHead};
+use super::sweep::list_key;
+use crate::bounds::{hold, times};
+use crate::id::{KeyId, PatientId};
+use crate::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
+use crate::level::LEVEL_HISTORIES;
+use crate::members::rows::cluster;
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::{Field, Rejection};
+use crate::row::{Edit, KeyRange, decode, each, last_id};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// Lines of a list that one entry loads.
+pub const LISTED_MAX: usize = 100;
+
+/// One line of an erasure list.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Listed {
+    /// The key that was destroyed.
+    #[n(0)]
+    pub key: KeyId,
+    /// When.
+    #[n(1)]
+    pub at: ClusterTime,
+    /// The patient who has that key here, if any.
+    #[n(2)]
+    pub patient: Option<PatientId>,
+}
+
+/// Finds the patient of each key. It reads every patient's key, unless the list is empty.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn holders(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<Vec<Listed>, ViewFault> {
+    let mut patients = BTreeMap::new();
+    if !list.is_empty() {
+        each(view, KeyRange::with_start(PATIENT_KEYS.to_vec()), &mut |row, value| {
+            let key = decode::<WrappedKey>(row, value)?.key_id;
+            if list.contains_key(&key) {
+                patients.insert(key, PatientId::from_bytes(last_id(row)?));
+            }
+            Ok(())
+        })?;
+    }
+    Ok(list.iter().map(|(key, at)| Listed { key: *key, at: *at, patient: patients.get(key).copied() }).collect())
+}
+
+/// The patients of these lines who are not erased yet.
+pub(super) fn living(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, ViewFault> {
+    let mut chosen = Vec::new();
+    for (patient, key) in lines.iter().filter_map(|line| Some((line.patient?, line.key))) {
+        if data_key(view, KeyOwner::Patient(patient))?.is_some_and(|own| own.key_id == key)
+            && let Some(term) = retention(view, patient)?
+        {
+            chosen.push(Chosen { patient, has_chart: term.has_chart, last_entry: term.last_entry });
+        }
+    }
+    Ok(chosen)
+}
+
+/// Those of them whom no doubted erasure hides yet.
+pub(super) fn visible(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, ViewFault> {
+    let mut chosen = Vec::new();
+    for one in living(view, lines)? {
+        chosen.extend((!rows::is_hidden(view, one.patient)?).then_some(one));
+    }
+    Ok(chosen)
+}
+
+/// The officer loads a part of a list. Two people have already decided a list that the network signed, so its patients are
+/// erased at once. The version of the outcome is the number of the erasure that this opens, or 0.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct LoadList {
+    /// None at all say that no newer list exists.
+    #[n(0)]
+    pub lines: Vec<Listed>,
+    /// The node has verified the list with the network's current key.
+    #[n(1)]
+    pub is_verified: bool,
+}
+
+impl Rule for LoadList {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Restore, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.lines.len() <= LISTED_MAX, Field::Patients)?;
+        self.lines.iter().try_for_each(|line| times(&[line.at]))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut edit = Edit::new(case.view);
+        if self.lines.is_empty() {
+            let list_checked_in = cluster(case.view)?.map_or(0, |row| row.incarnation());
+            edit.put(rows::privacy_head_key(), &PrivacyHead { list_checked_in, ..rows::privacy_head(case.view)? });
+        }
+        if self.is_verified {
+            self.lines.iter().try_for_each(|line| list_key(&mut edit, line.key, line.at))?;
+        }
+        let patients =
+            if self.is_verified { living(case.view, &self.lines)? } else { visible(case.view, &self.lines)? };
+        if patients.is_empty() {
+            Ok(Done::changed(0, edit.into_changes()))
+        } else if self.is_verified {
+            let row = ErasureRow::new(case.view, Basis::Listed, patients, case.at)?;
+            erase(case, edit, ErasureRow { requested_by: Some(case.actor), ..row })
+        } else {
+            // A registration is in one undecided erasure at most. A step of the other one would end the hiding.
+            for one in &patients {
+                let number = rows::undecided_erasure_of(&edit, one.patient)?;
+                if let Some(other) = number.map(|number| rows::erasure(&edit, number)).transpose()?.flatten() {
+                    stopped(other, case, Interruption::Restore).save(&mut edit)?;
+                }
+            }
+            let row = ErasureRow::new(case.view, Basis::Doubted, patients, case.at)?;
+            row.save(&mut edit)?;
+            announce_in(case, &mut edit, Sensitive::ErasureRequested)?;
+            Ok(done(&row, edit))
+        }
+    }
+}
+
+/// A unit has signed the list as it is now. The clinic gets it by e-mail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SignList(#[n(0)] pub ListSignature);
+
+impl Rule for SignList {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        times(&[self.0.until])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (head, mut edit) = (rows::privacy_head(case.view)?, Edit::new(case.view));
+        let covers = |one: &ListSignature| (one.listed, one.network_key);
+        if head.listed == self.0.listed && head.signature.as_ref().map(covers) != Some(covers(&self.0)) {
+            edit.put(rows::privacy_head_key(), &PrivacyHead { signature: Some(self.0.clone()), ..head });
+            announce_in(case, &mut edit, Sensitive::ErasuresListed)?;
+        }
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}

@@ -1,0 +1,30 @@
+//! Retention, legal holds, and the erasure of patients (docs/decisions/erasure.md).
+//!
+//! ```text
+//! Request: the officer ─► Confirm: a manager ─► seven days ─► NoteDrained: every unit ─► Erase ─► Sweep … ─► purge
+//!    └── Cancel, a hold, a change of the patient, a reset of either login ──────────────┘  keys     rows
+//! ```
+//! Expiry deletes nothing. The erasure list (`list`) makes restores repeat each erasure.
+
+mod erase;
+mod holds;
+mod list;
+mod request;
+mod restore;
+mod retention;
+mod rights;
+pub(crate) mod rows;
+mod sweep;
+mod wait;
+
+pub(crate) use request::interrupt;
+pub(crate) use rights::scope;
+
+pub use erase::{DeclareDestroyed, Erase, Release, Sweep};
+pub use holds::{LiftHold, SetHold};
+pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders};
+pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
+pub use restore::{carry_over, erase_listed, hide, stop_waiting};
+pub use retention::{Retention, SetRetention, expired, retention};
+pub use rows::{Basis, Chosen, ErasureRow, HoldRow, Holder, Interruption, Stage};
+pub use wait::{CountMinutes, DRAINED_MS_MAX, NoteDrained, is_waiting, undrained_units};

@@ -1,0 +1,251 @@
+//! Asking for an erasure, confirming it, and everything that cancels it.
+
+use super::retention::retention;
+use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
+use crate::bounds::hold;
+use crate::id::PatientId;
+use crate::level::LEVEL_HISTORIES;
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::{Field, Rejection, What};
+use crate::provisional::rows::{self as provisional, PendingRow};
+use crate::row::{Edit, KeyRange, decode, each};
+use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
+use crate::terms::Role;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use crate::{patients, people, waits};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// People in one erasure: as many as a manager can look through.
+pub const PATIENTS_MAX: usize = 100;
+/// The days between the confirmation and the erasure.
+pub const WAIT_DAYS: u64 = 7;
+/// Erasures that are open at once. Each change of a login reads them all.
+const OPEN_MAX: usize = 50;
+
+/// The officer asks for the erasure of these people. The version of the outcome is its number.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Request {
+    /// Any registration of each person.
+    #[n(0)]
+    pub patients: Vec<PatientId>,
+    /// [`Basis::Expired`] or [`Basis::Request`].
+    #[n(1)]
+    pub basis: Basis,
+}
+
+impl Rule for Request {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Create, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold((1..=PATIENTS_MAX).contains(&self.patients.len()), Field::Patients)?;
+        hold(matches!(self.basis, Basis::Expired | Basis::Request), Field::Kind)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        people::check_own_session(case.view, &case.actor)?;
+        if rows::privacy_head(case.view)?.open.len() >= OPEN_MAX {
+            return Err(Rejection::TooManyErasures.into());
+        }
+        let chosen = choose(case, self.basis, &self.patients)?;
+        for Chosen { patient, .. } in &chosen {
+            if rows::undecided_erasure_of(case.view, *patient)?.is_some() {
+                return Err(Rejection::AlreadyRequested { patient: *patient }.into());
+            }
+        }
+        let row = ErasureRow::new(case.view, self.basis, chosen, case.at)?;
+        step(case, &ErasureRow { requested_by: Some(case.actor), ..row }, Some(Sensitive::ErasureRequested))
+    }
+}
+
+/// A manager agrees to the erasure with this number, and the wait begins. An officer takes up a doubted one first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Confirm(#[n(0)] pub u32);
+
+impl Rule for Confirm {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Confirm, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        people::check_own_session(case.view, &case.actor)?;
+        let mut row = undecided(case.view, self.0)?;
+        let has_role = |role| people::has_role(case.view, case.actor.id, role);
+        match row.requested_by {
+            _ if row.confirmed.is_some() => Ok(Done::unchanged(row.number)),
+            None if has_role(Role::Dpo)? => {
+                (row.requested_by, row.cancelled_by) = (Some(case.actor), None);
+                step(case, &row, Some(Sensitive::ErasureRequested))
+            }
+            Some(officer) if officer.id != case.actor.id && has_role(Role::Manager)? => {
+                row.confirmed = Some((case.actor, case.at));
+                row.stage = Stage::Waiting(waits::due_after(case.view, WAIT_DAYS)?);
+                step(case, &row, Some(Sensitive::ErasureWaits))
+            }
+            _ => Err(Rejection::NeedsSecondPerson.into()),
+        }
+    }
+}
+
+/// Cancels the erasure with this number. That brings the patients of a doubted one back, so it needs two people there.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Cancel(#[n(0)] pub u32);
+
+impl Rule for Cancel {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Discard, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = undecided(case.view, self.0)?;
+        if row.basis == Basis::Doubted {
+            people::check_own_session(case.view, &case.actor)?;
+            match row.cancelled_by {
+                None => return step(case, &ErasureRow { cancelled_by: Some(case.actor), ..undecide(row) }, None),
+                Some(first) if first.id == case.actor.id => return Err(Rejection::NeedsSecondPerson.into()),
+                Some(_) => {}
+            }
+        }
+        let stage = Stage::Cancelled(case.at, Interruption::Person);
+        step(case, &ErasureRow { cancelled_by: Some(case.actor), stage, ..row }, Some(Sensitive::ErasureCancelled))
+    }
+}
+
+/// Cancels the erasures that another command has overtaken. `apply` asks this after every command that succeeded.
+pub(crate) fn interrupt(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
+    let cause = match (right.module, right.action) {
+        _ if !done.changed || case.actor.role == Role::Node => return Ok(()),
+        (Module::Privacy, Action::Block) => Interruption::Hold,
+        (Module::People, Action::Reset | Action::Revoke) => Interruption::AccessChanged,
+        (Module::Patients | Module::Agenda | Module::Records | Module::Images | Module::Documents, _)
+        | (Module::Consents, Action::Create) => Interruption::PatientChanged,
+        _ => return Ok(()),
+    };
+    if rows::privacy_head(case.view)?.open.is_empty() {
+        return Ok(());
+    }
+    let mut numbers = BTreeSet::new();
+    if cause == Interruption::AccessChanged {
+        for row in rows::open_erasures(case.view)?.into_iter().filter(ErasureRow::is_undecided) {
+            let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
+            numbers.extend(people.any(|one| right.object == Object::Person(one.id)).then_some(row.number));
+        }
+    }
+    for patient in right.patient.into_iter().chain(done.about.iter().filter_map(|about| about.patient)) {
+        numbers.extend(rows::undecided_erasure_of(case.view, patient)?);
+    }
+    if numbers.is_empty() {
+        return Ok(());
+    }
+    let mut edit = Edit::new(case.view);
+    edit.write(std::mem::take(&mut done.changes));
+    for row in numbers.into_iter().filter_map(|number| rows::erasure(case.view, number).transpose()) {
+        stopped(row?, case, cause).save(&mut edit)?;
+    }
+    announce_in(case, &mut edit, Sensitive::ErasureCancelled)?;
+    done.changes = edit.into_changes();
+    Ok(())
+}
+
+/// A doubted erasure goes on hiding its patients, and two people decide again.
+pub(super) fn stopped(row: ErasureRow, case: &Case<'_>, cause: Interruption) -> ErasureRow {
+    match row.basis {
+        Basis::Doubted => undecide(row),
+        _ => ErasureRow { stage: Stage::Cancelled(case.at, cause), ..row },
+    }
+}
+
+pub(super) fn undecide(row: ErasureRow) -> ErasureRow {
+    ErasureRow { requested_by: None, confirmed: None, stage: Stage::Requested, ..row }
+}
+
+/// Every registration of these people, if the rules allow their erasure now.
+pub(super) fn choose(case: &Case<'_>, basis: Basis, people: &[PatientId]) -> Result<Vec<Chosen>, Stop> {
+    let (pending, mut chosen) = (with_pending_items(case.view)?, Vec::<Chosen>::new());
+    for &person in people {
+        if chosen.iter().any(|one| one.patient == person) {
+            continue;
+        }
+        let Some(term) = retention(case.view, person)? else {
+            let is_erased = patients::rows::is_erased(case.view, person)?;
+            return Err(
+                if is_erased { Rejection::PatientErased } else { Rejection::Unknown { what: What::Patient } }.into()
+            );
+        };
+        for &patient in &term.registrations {
+            if rows::hold(case.view, patient)?.is_some() {
+                return Err(Rejection::OnHold { patient: person }.into());
+            }
+            if pending.contains(&patient) {
+                return Err(Rejection::HasPendingItem { patient: person }.into());
+            }
+            chosen.push(Chosen { patient, has_chart: term.has_chart, last_entry: term.last_entry });
+        }
+        let is_bound = basis == Basis::Expired || basis == Basis::Request && term.has_chart;
+        if is_bound && case.at < term.until {
+            return Err(Rejection::StillKept { patient: person, until: term.until }.into());
+        }
+        if let Some((_, first)) = term.last_held.filter(|(start, _)| basis == Basis::Request && *start > case.at) {
+            return Err(Rejection::StillBooked { first }.into());
+        }
+    }
+    Ok(chosen)
+}
+
+/// A pending item may hold a chart entry that nobody has seen yet.
+fn with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault> {
+    let mut patients = BTreeSet::new();
+    each(view, KeyRange::with_start(vec![provisional::prefix::PENDING]), &mut |key, value| {
+        let item: PendingRow = decode(key, value)?;
+        patients.extend(item.patient.into_iter().chain(item.other_patient));
+        Ok(())
+    })?;
+    Ok(patients)
+}
+
+fn undecided(view: &dyn View, number: u32) -> Result<ErasureRow, Stop> {
+    let row = rows::erasure(view, number)?.ok_or(Rejection::Unknown { what: What::Erasure })?;
+    if row.is_undecided() { Ok(row) } else { Err(Rejection::NotThisStep.into()) }
+}
+
+/// Saves a new state of an erasure.
+pub(super) fn step(case: &Case<'_>, row: &ErasureRow, news: Option<Sensitive>) -> Ruling {
+    let mut edit = Edit::new(case.view);
+    row.save(&mut edit)?;
+    news.map_or(Ok(()), |news| announce_in(case, &mut edit, news))?;
+    Ok(done(row, edit))
+}
+
+/// The trail of each patient gets an entry, whose version is the erasure's number.
+pub(super) fn done(row: &ErasureRow, edit: Edit<'_>) -> Done {
+    let about = |Chosen { patient, .. }: &Chosen| About {
+        object: Object::Patient(*patient),
+        patient: Some(*patient),
+        unit: None,
+        version: None,
+    };
+    Done { about: row.patients.iter().map(about).collect(), ..Done::changed(row.number, edit.into_changes()) }
+}

@@ -1,0 +1,108 @@
+//! What a restore changes so that it brings no erased patient back. These are no commands: no node runs yet.
+
+use super::list::{holders, visible};
+use super::request::undecide;
+use super::rows::{self, Basis, ErasureRow, Interruption, PrivacyHead, Stage, prefix};
+use super::sweep::{destroy_key, list_key, sweep};
+use crate::archive::rows::prefix::FORGOTTEN_COPY;
+use crate::id::{KeyId, PatientId};
+use crate::imports::{self, Subject};
+use crate::keys::rows::{KeyOwner, data_key_key};
+use crate::level::{self, LEVEL_HISTORIES};
+use crate::patients::rows as patients;
+use crate::purge;
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, each, last_id};
+use crate::time::ClusterTime;
+use crate::view::{Changes, View, ViewFault};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Erases the patients of a verified list, and gives how many registrations the rows still had.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<(Changes, u64), ViewFault> {
+    let (mut edit, mut erased) = (Edit::new(view), 0);
+    for line in holders(view, list)? {
+        level::raise_restored(&mut edit, LEVEL_HISTORIES, line.at)?;
+        list_key(&mut edit, line.key, line.at)?;
+        let Some(patient) = line.patient else { continue };
+        erased += u64::from(!patients::is_erased(view, patient)?);
+        destroy_key(&mut edit, patient, line.at)?;
+        // The restored time may lie between the destruction of the key and the last sweep.
+        while sweep(&mut edit, patient, PAGE_ROWS_MAX, &mut BTreeSet::new())? == PAGE_ROWS_MAX {}
+    }
+    Ok((edit.into_changes(), erased))
+}
+
+/// Hides the patients of a list that cannot be verified, and gives how many registrations.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn hide(
+    view: &dyn View,
+    list: &BTreeMap<KeyId, ClusterTime>,
+    at: ClusterTime,
+) -> Result<(Changes, u64), ViewFault> {
+    let (mut edit, hidden) = (Edit::new(view), visible(view, &holders(view, list)?)?);
+    for patients in hidden.chunks(super::PATIENTS_MAX) {
+        level::raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
+        ErasureRow::new(&edit, Basis::Doubted, patients.to_vec(), at)?.save(&mut edit)?;
+    }
+    Ok((edit.into_changes(), hidden.len() as u64))
+}
+
+/// Cancels the erasures that wait: nobody knows what happened to their patients after the restored time.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn stop_waiting(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(view);
+    for row in rows::open_erasures(view)?.into_iter().filter(ErasureRow::is_undecided) {
+        let row = match row.basis {
+            Basis::Doubted => undecide(row),
+            _ => ErasureRow { stage: Stage::Cancelled(at, Interruption::Restore), ..row },
+        };
+        row.save(&mut edit)?;
+    }
+    Ok(edit.into_changes())
+}
+
+/// Gives rows that are restored to an earlier time what the `newest` rows of the archive know: later holds, the erasures with
+/// their reports, and the stubs that keep imports from bringing an erased patient back.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(restored);
+    if newest.get(&rows::privacy_head_key())?.is_none() && rows::holds(newest, None, 1)?.is_empty() {
+        return Ok(Changes::new());
+    }
+    level::raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
+    let of_kind = |prefix| KeyRange::with_start(vec![prefix]);
+    let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
+        edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
+        Ok(())
+    };
+    each(newest, of_kind(prefix::HOLD), &mut |key, _| {
+        let is_there = patients::patient(restored, PatientId::from_bytes(last_id(key)?))?.is_some();
+        if is_there { copy(&mut edit, key.to_vec()) } else { Ok(()) }
+    })?;
+    each(newest, of_kind(prefix::ERASURE), &mut |key, value| decode::<ErasureRow>(key, value)?.save(&mut edit))?;
+    each(newest, of_kind(patients::prefix::PATIENT), &mut |key, value| {
+        let id = PatientId::from_bytes(last_id(key)?);
+        if decode::<patients::PatientRow>(key, value)?.erased_at.is_some() && restored.get(key)?.is_none() {
+            let stub =
+                [key.to_vec(), data_key_key(KeyOwner::Patient(id)), imports::rows::mark_key(Subject::Patient(id))];
+            stub.into_iter().try_for_each(|key| copy(&mut edit, key))?;
+        }
+        Ok(())
+    })?;
+    imports::carry_notes(&mut edit, newest)?;
+    for prefix in [prefix::DESTROYED, FORGOTTEN_COPY, purge::prefix::PURGED] {
+        each(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
+    }
+    copy(&mut edit, purge::wanted_key())?;
+    let chart_years = rows::privacy_head(newest)?.chart_years;
+    edit.put(rows::privacy_head_key(), &PrivacyHead { chart_years, ..rows::privacy_head(&edit)? });
+    Ok(edit.into_changes())
+}

@@ -1,0 +1,203 @@
+//! How long a person's data must be kept. One key seals all of it, so one term covers the whole person.
+
+use super::rows::{self, CHART_YEARS_MIN, PrivacyHead};
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow, Occupancy};
+use crate::bounds::hold;
+use crate::id::{AppointmentId, PatientId};
+use crate::images::rows::{self as images, ImageCursor, ImageRow};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Field, Rejection};
+use crate::patients::rows as patients;
+use crate::records::rows::{self as records, RecordCursor};
+use crate::row::PAGE_ROWS_MAX;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::AppointmentState;
+use crate::time::{ClusterTime, Interval};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The term of people without a chart: that of a consumer's claims (Lei 8.078/1990, art. 27).
+const OTHER_YEARS: u16 = 5;
+const CHART_YEARS_MAX: u16 = 100;
+
+/// The term of one person.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Retention {
+    /// All registrations of the person, the main one first.
+    pub registrations: Vec<PatientId>,
+    /// The person has a record, an image, a document or an attended booking.
+    pub has_chart: bool,
+    /// The last chart entry. Without a chart it is the last booking, or else the registration.
+    pub last_entry: ClusterTime,
+    /// The first instant at which the term is over.
+    pub until: ClusterTime,
+    /// The last booking that holds its slot, and its start.
+    pub(super) last_held: Option<(ClusterTime, AppointmentId)>,
+}
+
+/// Reads every item of the person. `None` for a patient who is unknown or erased.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention>, ViewFault> {
+    if patients::patient(view, patient)?.is_none_or(|row| row.erased_at.is_some()) {
+        return Ok(None);
+    }
+    let (registrations, mut latest) = (patients::same_person(view, patient)?, Latest::default());
+    for id in &registrations {
+        let Some(row) = patients::patient(view, *id)? else { continue };
+        latest.registration = latest.registration.max(Some(row.registered_at));
+        // The undo of an import took back all that it had brought, so that is no chart of this clinic.
+        if row.withdrawn_at.is_none() {
+            latest.add_bookings(view, *id)?;
+            latest.add_records(view, *id)?;
+            latest.add_files(|after| {
+                images::images_of_patient(view, *id, None, Order::Ascending, after, PAGE_ROWS_MAX)
+            })?;
+            latest
+                .add_files(|after| images::documents_of_patient(view, *id, Order::Ascending, after, PAGE_ROWS_MAX))?;
+        }
+    }
+    let last_entry = latest.chart.or(latest.booking).or(latest.registration).unwrap_or_default();
+    let years = if latest.chart.is_some() { rows::privacy_head(view)?.chart_years() } else { OTHER_YEARS };
+    let until = years_after(last_entry, years).max(years_after(latest.booking.unwrap_or(last_entry), OTHER_YEARS));
+    Ok(Some(Retention { registrations, has_chart: latest.chart.is_some(), last_entry, until, last_held: latest.held }))
+}
+
+/// The term of a person, if it is over and `patient` is the main registration. For most patients this reads one record.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn expired(view: &dyn View, patient: PatientId, now: ClusterTime) -> Result<Option<Retention>, ViewFault> {
+    let newest = records::records_of_patient(view, patient, None, Order::Descending, None, 1)?.pop();
+    let is_recent = newest.is_some_and(|(_, row)| years_after(row.authored_at, CHART_YEARS_MIN) > now);
+    if is_recent && !patients::is_withdrawn(view, patient)? {
+        return Ok(None);
+    }
+    Ok(retention(view, patient)?.filter(|term| term.until <= now && term.registrations.first() == Some(&patient)))
+}
+
+#[derive(Default)]
+struct Latest {
+    registration: Option<ClusterTime>,
+    booking: Option<ClusterTime>,
+    held: Option<(ClusterTime, AppointmentId)>,
+    chart: Option<ClusterTime>,
+}
+
+impl Latest {
+    fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
+        let mut after = None;
+        loop {
+            let page = agenda::agenda(view, AgendaOf::Patient(patient), EVER, AgendaShow::All, after, PAGE_ROWS_MAX)?;
+            for (id, row) in &page {
+                let start = row.slot.interval.start;
+                self.booking = self.booking.max(Some(start));
+                if Occupancy::of(row.state) == Occupancy::Held {
+                    self.held = self.held.max(Some((start, *id)));
+                }
+                if matches!(row.state, AppointmentState::Arrived | AppointmentState::Closed) {
+                    self.chart = self.chart.max(Some(start));
+                }
+                after = Some(AgendaCursor { start, appointment: *id });
+            }
+            if page.len() < PAGE_ROWS_MAX {
+                return Ok(());
+            }
+        }
+    }
+
+    /// An amendment counts when it was written.
+    fn add_records(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
+        let mut after = None;
+        loop {
+            let page = records::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
+            for (id, row) in &page {
+                self.chart = self.chart.max(dated(row.authored_at));
+                if row.version > 1 || dated(row.authored_at).is_none() {
+                    self.chart = self.chart.max(records::record_version(view, *id, row.version)?.map(|last| last.at));
+                }
+                after = Some(RecordCursor { authored_at: row.authored_at, record: *id });
+            }
+            if page.len() < PAGE_ROWS_MAX {
+                return Ok(());
+            }
+        }
+    }
+
+    fn add_files(
+        &mut self,
+        list: impl Fn(Option<ImageCursor>) -> Result<Vec<(crate::id::ImageId, ImageRow)>, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        let mut after = None;
+        loop {
+            let page = list(after)?;
+            for (id, row) in &page {
+                self.chart = self.chart.max(dated(row.taken_at).or(Some(row.committed_at)));
+                after = Some(ImageCursor { at: row.taken_at, image: *id });
+            }
+            if page.len() < PAGE_ROWS_MAX {
+                return Ok(());
+            }
+        }
+    }
+}
+
+pub(super) const EVER: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+
+/// Programs send 0 for an item without a date.
+fn dated(time: ClusterTime) -> Option<ClusterTime> {
+    (time.millis() != 0).then_some(time)
+}
+
+/// The same date and hour in UTC. A 29 February that the later year lacks becomes 1 March.
+fn years_after(time: ClusterTime, years: u16) -> ClusterTime {
+    const DAY_MS: i64 = 86_400_000;
+    // Years that begin on 1 March have the leap day at their end, so a day's number in its year gives its date.
+    let first_day = |year: i64| year * 365 + year / 4 - year / 100 + year / 400;
+    // 1 January 1970, counted from 1 March of the year 0.
+    let day = time.millis().div_euclid(DAY_MS) + 719_468;
+    let guess = day * 400 / 146_097;
+    let year = (guess - 1..=guess + 1).rev().find(|year| first_day(*year) <= day).unwrap_or(guess);
+    let days = first_day(year + i64::from(years)) - first_day(year);
+    ClusterTime::saturating_from_millis(time.millis().saturating_add(days * DAY_MS))
+}
+
+/// The officer sets how many years charts are kept: twenty or more.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SetRetention(#[n(0)] pub u16);
+
+impl Rule for SetRetention {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold((CHART_YEARS_MIN..=CHART_YEARS_MAX).contains(&self.0), Field::Years)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let head = PrivacyHead { chart_years: Some(self.0), ..rows::privacy_head(case.view)? };
+        Ok(Done::row(rows::privacy_head_key(), &head))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_term_ends_on_the_same_date() {
+        let day = |days: i64| ClusterTime::saturating_from_millis(days * 86_400_000 + 3_600_000);
+        // Days since 1970: 2006-12-27 and 2026-12-27; 2004-02-29, 2024-02-29 and 2009-03-01; 1900-03-01 and 1920-03-01.
+        assert_eq!(years_after(day(13_509), 20), day(20_814));
+        assert_eq!(years_after(day(12_477), 20), day(19_782));
+        assert_eq!(years_after(day(12_477), 5), day(14_304));
+        assert_eq!(years_after(day(-25_508), 20), day(-18_203));
+    }
+}

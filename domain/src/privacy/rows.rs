@@ -1,0 +1,370 @@
+//! Rows of retention and erasure. None names a person.
+//!
+//! ```text
+//! e0 patient[16]      HoldRow             e4 node u64           Drained
+//! e1 number u32       ErasureRow          e5 key id[16]         ClusterTime: the erasure list
+//! e2 patient[16]      u32: its erasure    e7 kind u8 | id[16]   ClusterTime: a node or copy was declared destroyed
+//! e3                  PrivacyHead
+//! ```
+
+use crate::id::{CopyId, KeyId, NodeId, PatientId};
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, all, by_id, decode, each, key, last_id, read};
+use crate::terms::{Actor, Sealed, Tag};
+use crate::time::ClusterTime;
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const HOLD: u8 = 0xe0;
+    pub const ERASURE: u8 = 0xe1;
+    pub const ERASURE_OF_PATIENT: u8 = 0xe2;
+    pub const PRIVACY_HEAD: u8 = 0xe3;
+    pub const DRAINED: u8 = 0xe4;
+    pub const ERASED_KEY: u8 = 0xe5;
+    pub const DESTROYED: u8 = 0xe7;
+}
+
+/// The least term of a chart, by Lei 13.787/2018, art. 6.
+pub const CHART_YEARS_MIN: u16 = 20;
+
+/// What every write must know of erasures, in one small row.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PrivacyHead {
+    /// The number of the newest erasure.
+    #[n(0)]
+    pub last: u32,
+    /// The erasures that are undecided, or whose rows are being deleted.
+    #[n(1)]
+    pub open: Vec<u32>,
+    /// Those of them that hide their patients.
+    #[n(2)]
+    pub hiding: Vec<u32>,
+    /// The clinic's own term for charts.
+    #[n(3)]
+    pub chart_years: Option<u16>,
+    /// The length of the erasure list.
+    #[n(4)]
+    pub listed: u64,
+    /// The newest signature of that list.
+    #[n(5)]
+    pub signature: Option<ListSignature>,
+    /// The incarnation in which the officer last said that no newer list exists.
+    #[n(6)]
+    pub list_checked_in: u32,
+}
+
+impl PrivacyHead {
+    /// How long a chart is kept after its last entry.
+    pub fn chart_years(&self) -> u16 {
+        self.chart_years.unwrap_or(CHART_YEARS_MIN)
+    }
+}
+
+/// Lets a node without the root key send the signed erasure list.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ListSignature {
+    /// The length of the list that was signed.
+    #[n(0)]
+    pub listed: u64,
+    /// The time up to which the list says that it is complete.
+    #[n(1)]
+    pub until: ClusterTime,
+    /// The key that verifies it.
+    #[n(2)]
+    pub network_key: Tag,
+    /// Ed25519.
+    #[cbor(n(3), with = "minicbor::bytes")]
+    pub signature: [u8; 64],
+}
+
+/// A legal hold. It blocks the erasure of every registration of the person.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct HoldRow {
+    /// When it was set.
+    #[n(0)]
+    pub at: ClusterTime,
+    /// The officer.
+    #[n(1)]
+    pub by: Actor,
+    /// Sealed under the patient's key.
+    #[n(2)]
+    pub reason: Sealed,
+    /// The first of the two people who lift it.
+    #[n(3)]
+    pub lifted_by: Option<Actor>,
+}
+
+/// Why patients are erased.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Basis {
+    /// Their term is over.
+    #[n(0)]
+    Expired,
+    /// They asked for it (LGPD, art. 18). That shortens only the term of people without a chart.
+    #[n(1)]
+    Request,
+    /// The network's own list says that they were erased before a restore.
+    #[n(2)]
+    Listed,
+    /// A list that the network cannot verify says so. They are hidden until two people decide.
+    #[n(3)]
+    Doubted,
+}
+
+/// One registration in an erasure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Chosen {
+    /// Which.
+    #[n(0)]
+    pub patient: PatientId,
+    /// Whether the person has a chart.
+    #[n(1)]
+    pub has_chart: bool,
+    /// The time from which the term counts.
+    #[n(2)]
+    pub last_entry: ClusterTime,
+}
+
+/// What cancelled an erasure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Interruption {
+    /// A person.
+    #[n(0)]
+    Person,
+    /// A legal hold.
+    #[n(1)]
+    Hold,
+    /// Somebody wrote about one of its patients, or the term no longer allows it.
+    #[n(2)]
+    PatientChanged,
+    /// One of the two people lost their access, or had it reset.
+    #[n(3)]
+    AccessChanged,
+    /// The network was restored.
+    #[n(4)]
+    Restore,
+}
+
+/// How far an erasure is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Stage {
+    /// It waits for a manager.
+    #[n(0)]
+    Requested,
+    /// It is confirmed, and waits for this minute of the wait clock.
+    #[n(1)]
+    Waiting(#[n(0)] u64),
+    /// Nothing was erased.
+    #[n(2)]
+    Cancelled(#[n(0)] ClusterTime, #[n(1)] Interruption),
+    /// The keys are destroyed.
+    #[n(3)]
+    Erased {
+        /// When.
+        #[n(0)]
+        at: ClusterTime,
+        /// Set once the rows are deleted too: the purge that removes both from the nodes' files.
+        #[n(1)]
+        purge: Option<u64>,
+    },
+}
+
+/// One erasure. The row stays for ever, because the report is made from it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ErasureRow {
+    /// Counts the network's erasures, from 1.
+    #[n(0)]
+    pub number: u32,
+    /// Why.
+    #[n(1)]
+    pub basis: Basis,
+    /// Every registration of its people.
+    #[n(2)]
+    pub patients: Vec<Chosen>,
+    /// When it was opened.
+    #[n(3)]
+    pub opened_at: ClusterTime,
+    /// The officer; `None` until one takes up a doubted erasure.
+    #[n(4)]
+    pub requested_by: Option<Actor>,
+    /// The manager, and when.
+    #[n(5)]
+    pub confirmed: Option<(Actor, ClusterTime)>,
+    /// The person who cancelled it, or the first of the two who cancel a doubted one.
+    #[n(6)]
+    pub cancelled_by: Option<Actor>,
+    /// How far it is.
+    #[n(7)]
+    pub stage: Stage,
+    /// The names of the sources from which imports brought its patients. An unnamed source is an empty text.
+    #[n(8)]
+    pub sources: Vec<String>,
+}
+
+impl ErasureRow {
+    /// Whether it can still be cancelled.
+    pub const fn is_undecided(&self) -> bool {
+        matches!(self.stage, Stage::Requested | Stage::Waiting(_))
+    }
+
+    pub(super) fn new(
+        view: &dyn View,
+        basis: Basis,
+        patients: Vec<Chosen>,
+        at: ClusterTime,
+    ) -> Result<Self, ViewFault> {
+        Ok(Self {
+            number: privacy_head(view)?.last.saturating_add(1),
+            basis,
+            patients,
+            opened_at: at,
+            requested_by: None,
+            confirmed: None,
+            cancelled_by: None,
+            stage: Stage::Requested,
+            sources: Vec::new(),
+        })
+    }
+
+    /// Writes the row, and keeps the head and the patients' marks in step with its stage.
+    pub(super) fn save(&self, edit: &mut Edit<'_>) -> Result<(), ViewFault> {
+        let mut head = privacy_head(edit)?;
+        head.last = head.last.max(self.number);
+        let is_open = self.is_undecided() || matches!(self.stage, Stage::Erased { purge: None, .. });
+        let is_hiding = self.is_undecided() && self.basis == Basis::Doubted;
+        for (numbers, belongs) in [(&mut head.open, is_open), (&mut head.hiding, is_hiding)] {
+            numbers.retain(|number| *number != self.number);
+            numbers.extend(belongs.then_some(self.number));
+            numbers.sort_unstable();
+        }
+        edit.put(privacy_head_key(), &head);
+        edit.put(erasure_key(self.number), self);
+        for Chosen { patient, .. } in &self.patients {
+            if self.is_undecided() {
+                edit.put(erasure_of_patient_key(*patient), &self.number);
+            } else if undecided_erasure_of(edit, *patient)? == Some(self.number) {
+                edit.delete(erasure_of_patient_key(*patient));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A unit's word that it had no provisional work.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Drained {
+    /// The minute of the wait clock that it had applied before it looked.
+    #[n(0)]
+    pub minute: u64,
+    /// When it said so.
+    #[n(1)]
+    pub at: ClusterTime,
+}
+
+/// Something that holds a copy of the patients' keys.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Holder {
+    /// A computer.
+    #[n(0)]
+    Node(#[n(0)] NodeId),
+    /// A disk, a folder or a bucket.
+    #[n(1)]
+    Copy(#[n(0)] CopyId),
+}
+
+pub(super) fn privacy_head_key() -> Vec<u8> {
+    key(prefix::PRIVACY_HEAD, &[])
+}
+
+/// The area's small row; the default in a network that never used it.
+pub fn privacy_head(view: &dyn View) -> Result<PrivacyHead, ViewFault> {
+    Ok(read(view, &privacy_head_key())?.unwrap_or_default())
+}
+
+pub(super) fn hold_key(patient: PatientId) -> Vec<u8> {
+    key(prefix::HOLD, &[patient.as_bytes()])
+}
+
+/// The legal hold that was set on this registration.
+pub fn hold(view: &dyn View, patient: PatientId) -> Result<Option<HoldRow>, ViewFault> {
+    read(view, &hold_key(patient))
+}
+
+/// Legal holds in order of their patients' ids, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn holds(view: &dyn View, after: Option<PatientId>, limit: usize) -> Result<Vec<(PatientId, HoldRow)>, ViewFault> {
+    let found = by_id(view, prefix::HOLD, after.map(|id| *id.as_bytes()), limit)?;
+    found.iter().map(|(id, key, value)| Ok((PatientId::from_bytes(*id), decode(key, value)?))).collect()
+}
+
+fn erasure_key(number: u32) -> Vec<u8> {
+    key(prefix::ERASURE, &[&number.to_be_bytes()])
+}
+
+/// One erasure.
+pub fn erasure(view: &dyn View, number: u32) -> Result<Option<ErasureRow>, ViewFault> {
+    read(view, &erasure_key(number))
+}
+
+/// Erasures below the number `before`, the newest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn erasures(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<ErasureRow>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::ERASURE, &[])).before(erasure_key(before.unwrap_or(u32::MAX)));
+    all(view, range, Order::Descending, limit.min(PAGE_ROWS_MAX))
+}
+
+/// The erasures that are undecided, or whose rows are being deleted, the oldest first.
+pub fn open_erasures(view: &dyn View) -> Result<Vec<ErasureRow>, ViewFault> {
+    privacy_head(view)?.open.into_iter().filter_map(|number| erasure(view, number).transpose()).collect()
+}
+
+fn erasure_of_patient_key(patient: PatientId) -> Vec<u8> {
+    key(prefix::ERASURE_OF_PATIENT, &[patient.as_bytes()])
+}
+
+/// The number of the undecided erasure that names this registration.
+pub fn undecided_erasure_of(view: &dyn View, patient: PatientId) -> Result<Option<u32>, ViewFault> {
+    read(view, &erasure_of_patient_key(patient))
+}
+
+/// Whether a doubted erasure hides this patient, whose key must not be used then.
+pub fn is_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    let hiding = privacy_head(view)?.hiding;
+    Ok(!hiding.is_empty() && undecided_erasure_of(view, patient)?.is_some_and(|number| hiding.contains(&number)))
+}
+
+pub(super) fn drained_key(node: NodeId) -> Vec<u8> {
+    key(prefix::DRAINED, &[&node.0.to_be_bytes()])
+}
+
+/// When a unit last said that it had no provisional work.
+pub fn drained(view: &dyn View, node: NodeId) -> Result<Option<Drained>, ViewFault> {
+    read(view, &drained_key(node))
+}
+
+pub(super) fn erased_key_key(id: KeyId) -> Vec<u8> {
+    key(prefix::ERASED_KEY, &[id.as_bytes()])
+}
+
+/// The erasure list: the id of each destroyed key and the time of its erasure, in order of the ids.
+pub fn erased_keys(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFault> {
+    let mut list = Vec::new();
+    each(view, KeyRange::with_start(key(prefix::ERASED_KEY, &[])), &mut |key, value| {
+        list.push((KeyId::from_bytes(last_id(key)?), decode(key, value)?));
+        Ok(())
+    })?;
+    Ok(list)
+}
+
+pub(super) fn destroyed_key(holder: Holder) -> Vec<u8> {
+    match holder {
+        Holder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
+        Holder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),
+    }
+}
+
+/// When an operator declared that a node's disks or a copy were destroyed.
+pub fn destroyed_at(view: &dyn View, holder: Holder) -> Result<Option<ClusterTime>, ViewFault> {
+    read(view, &destroyed_key(holder))
+}

@@ -1,0 +1,114 @@
+//! What a confirmed erasure waits for: seven days, and the provisional work of every unit.
+
+use super::rows::{self, Drained, Stage};
+use crate::bounds::hold;
+use crate::id::NodeId;
+use crate::level::LEVEL_HISTORIES;
+use crate::members::layout;
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::{Field, Rejection};
+use crate::row::Edit;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use crate::{rotation, waits};
+use minicbor::{Decode, Encode};
+
+/// A unit's word that it has no provisional work counts for this long. It may be cut off and take new work afterwards.
+pub const DRAINED_MS_MAX: i64 = 10 * 60 * 1_000;
+
+/// The leader advances the wait clock, unless another leader has done so meanwhile.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CountMinutes {
+    /// The minute from which it counted.
+    #[n(0)]
+    pub seen: u64,
+    /// At most a day, so that no daily e-mail is left out.
+    #[n(1)]
+    pub minutes: u64,
+}
+
+impl Rule for CountMinutes {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold((1..=waits::DAY_MINUTES).contains(&self.minutes), Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        if waits::minute(case.view)? != self.seen {
+            return Ok(Done::unlisted(Changes::new()));
+        }
+        let (mut edit, now) = (Edit::new(case.view), self.seen.saturating_add(self.minutes));
+        edit.put(waits::clock_key(), &now);
+        let mut news: Vec<_> =
+            dues(case.view)?.into_iter().filter(|(due, _)| waits::begins_a_day(*due, self.seen, now)).collect();
+        news.dedup_by_key(|(_, kind)| *kind);
+        news.into_iter().try_for_each(|(_, kind)| announce_in(case, &mut edit, kind))?;
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}
+
+/// Whether an erasure or a rotation needs the wait clock to advance.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_waiting(view: &dyn View) -> Result<bool, ViewFault> {
+    let now = waits::minute(view)?;
+    Ok(dues(view)?.into_iter().any(|(due, _)| due > now))
+}
+
+/// The last minute of each wait, with its daily e-mail.
+fn dues(view: &dyn View) -> Result<Vec<(u64, Sensitive)>, ViewFault> {
+    let erasures = rows::open_erasures(view)?.into_iter().filter_map(|row| match row.stage {
+        Stage::Waiting(due) => Some((due, Sensitive::ErasureWaits)),
+        _ => None,
+    });
+    let rotation = rotation::rows::rotation(view)?.filter(|row| row.stage == rotation::Stage::Proposed);
+    Ok(erasures.chain(rotation.map(|row| (row.due_minute, Sensitive::RotationWaits))).collect())
+}
+
+/// The unit that sends this had no provisional work after it had applied this minute of the wait clock.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteDrained(#[n(0)] pub u64);
+
+impl Rule for NoteDrained {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        hold(self.0 <= waits::minute(case.view)?, Field::Content)?;
+        let drained = Drained { minute: self.0, at: case.at };
+        Ok(Done::unlisted(Done::row(rows::drained_key(case.via), &drained).changes))
+    }
+}
+
+/// The units that may still hold provisional work, for an erasure whose wait ends at the minute `due`. A unit that was
+/// removed from the network counts as lost.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn undrained_units(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
+    let counts = |word: Drained| word.minute >= due && now.millis().saturating_sub(word.at.millis()) <= DRAINED_MS_MAX;
+    let mut units = Vec::new();
+    for unit in layout::units(view)? {
+        units.extend((!rows::drained(view, unit)?.is_some_and(counts)).then_some(unit));
+    }
+    Ok(units)
+}

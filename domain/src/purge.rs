@@ -1,0 +1,109 @@
+//! Asks every node to rewrite its files once keys were destroyed, and records which nodes have done so.
+//!
+//! ```text
+//! ec              PurgeRow
+//! ed node u64     Purged
+//! ```
+
+use crate::id::NodeId;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::Rejection;
+use crate::row::{Edit, key, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const PURGE: u8 = 0xec;
+    pub const PURGED: u8 = 0xed;
+}
+
+/// What nodes have to catch up with.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PurgeRow {
+    /// Counts the purges that were asked for. One purge of a node answers all earlier requests.
+    #[n(0)]
+    pub wanted: u64,
+    /// Counts the entries after which an archive must replace its set of keys.
+    #[n(1)]
+    pub key_changes: u64,
+    /// The time of the last such entry.
+    #[n(2)]
+    pub keys_changed_at: ClusterTime,
+}
+
+/// The last purge of one node.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Purged {
+    /// The value of [`PurgeRow::wanted`] that it had applied before it began.
+    #[n(0)]
+    pub number: u64,
+    /// When it ended.
+    #[n(1)]
+    pub at: ClusterTime,
+}
+
+pub(crate) fn wanted_key() -> Vec<u8> {
+    key(prefix::PURGE, &[])
+}
+
+/// All zero in a network that has never erased or rotated.
+pub fn wanted(view: &dyn View) -> Result<PurgeRow, ViewFault> {
+    Ok(read(view, &wanted_key())?.unwrap_or_default())
+}
+
+fn purged_key(node: NodeId) -> Vec<u8> {
+    key(prefix::PURGED, &[&node.0.to_be_bytes()])
+}
+
+/// All zero for a node that has never purged.
+pub fn purged(view: &dyn View, node: NodeId) -> Result<Purged, ViewFault> {
+    Ok(read(view, &purged_key(node))?.unwrap_or_default())
+}
+
+/// Makes each archive replace its set of keys.
+pub(crate) fn note_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<(), ViewFault> {
+    let row = wanted(edit)?;
+    edit.put(wanted_key(), &PurgeRow { key_changes: row.key_changes.saturating_add(1), keys_changed_at: at, ..row });
+    Ok(())
+}
+
+/// Gives the number of the purge.
+pub(crate) fn request(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
+    let mut row = wanted(edit)?;
+    row.wanted = row.wanted.saturating_add(1);
+    edit.put(wanted_key(), &row);
+    Ok(row.wanted)
+}
+
+/// No file of the node that sends this is older than the purge with this number. A node sends its last number again to get
+/// an entry behind the log file that it has closed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NotePurged(#[n(0)] pub u64);
+
+impl Rule for NotePurged {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        if self.0 > wanted(case.view)?.wanted {
+            return Err(Rejection::NotThisStep.into());
+        }
+        if self.0 <= purged(case.view, case.via)?.number {
+            return Ok(Done::unlisted(Default::default()));
+        }
+        Ok(Done { node: Some(case.via), ..Done::row(purged_key(case.via), &Purged { number: self.0, at: case.at }) })
+    }
+}

@@ -1,0 +1,209 @@
+//! The steps before the switch: who asks for new keys, who agrees, and who stops it.
+
+use super::rows::{self, Cause, RotationRow, Stage};
+use crate::bounds::{MEMBERS_MAX, contents, hold, ids};
+use crate::id::{KeyId, NodeId};
+use crate::level::LEVEL_HISTORIES;
+use crate::members::layout;
+use crate::members::rows::{cluster, join_token_key, join_tokens};
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::{Field, Rejection};
+use crate::row::{Edit, PAGE_ROWS_MAX};
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::terms::Sealed;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use crate::{keys, people, waits};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// The wait of a rotation without the paper or the stick. Its announcement is read even if it comes on a Friday evening.
+pub const WAIT_DAYS: u64 = 3;
+/// The keys of all rotations fit one page of rows.
+const EPOCHS_MAX: u32 = 400;
+
+/// An operator asks for new keys. For [`Cause::Exposed`], the node has checked the current paper passphrase.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Propose {
+    /// Names the new root key.
+    #[n(0)]
+    pub root: KeyId,
+    /// That key under the new paper passphrase.
+    #[n(1)]
+    pub recovery_slot: Sealed,
+    /// Why.
+    #[n(2)]
+    pub cause: Cause,
+    /// The units that the operator vouches for. They must be all that are members, because each member can fetch the key.
+    #[n(3)]
+    pub units: Vec<NodeId>,
+}
+
+impl Rule for Propose {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::Create, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.root.is_nil()])?;
+        hold(self.units.len() <= MEMBERS_MAX, Field::Node)?;
+        contents(&[&self.recovery_slot])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        // A restore may leave keys under the former epoch without a rotation's row. A second switch would lose them.
+        let is_rewrapping = keys::rows::rewrap_cursor(case.view)?.is_some();
+        if is_rewrapping || rows::rotation(case.view)?.is_some_and(|row| row.is_under_way()) {
+            return Err(Rejection::RotationUnderWay.into());
+        }
+        if self.units.iter().copied().collect::<BTreeSet<_>>() != layout::units(case.view)? {
+            return Err(Rejection::OtherUnits.into());
+        }
+        let epoch = cluster(case.view)?.map_or(0, |row| row.epoch).saturating_add(1);
+        hold(epoch <= EPOCHS_MAX, Field::Content)?;
+        let row = RotationRow {
+            epoch,
+            root: self.root,
+            recovery_slot: self.recovery_slot.clone(),
+            cause: self.cause,
+            proposed_by: case.actor,
+            proposed_at: case.at,
+            is_paper_typed: false,
+            confirmed_by: None,
+            due_minute: 0,
+            stage: Stage::Proposed,
+        };
+        let mut edit = Edit::new(case.view);
+        edit.put(rows::rotation_key(), &row);
+        // A machine that joined with an older token would get the new key without the operator's word.
+        join_tokens(case.view, PAGE_ROWS_MAX)?.iter().for_each(|row| edit.delete(join_token_key(&row.token)));
+        announce_in(case, &mut edit, Sensitive::RotationProposed)?;
+        Ok(Done::changed(epoch, edit.into_changes()))
+    }
+}
+
+/// A node has opened a recovery slot with what an operator typed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NotePaper {
+    /// The root key of a proposed rotation; `None` for the current paper passphrase.
+    #[n(0)]
+    pub proposed: Option<KeyId>,
+}
+
+impl Rule for NotePaper {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        Ok(match self.proposed {
+            None => Done::row(rows::paper_checked_key(), &case.at),
+            Some(root) => {
+                Done::row(rows::rotation_key(), &RotationRow { is_paper_typed: true, ..proposed(case.view, root)? })
+            }
+        })
+    }
+}
+
+/// A manager agrees to the rotation with this root key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Confirm(#[n(0)] pub KeyId);
+
+impl Rule for Confirm {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::Confirm, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        people::check_own_session(case.view, &case.actor)?;
+        let row = proposed(case.view, self.0)?;
+        if !row.is_paper_typed {
+            return Err(Rejection::NotThisStep.into());
+        }
+        if row.confirmed_by.is_some() {
+            return Ok(Done::unchanged(row.epoch));
+        }
+        let (mut edit, mut due_minute) = (Edit::new(case.view), 0);
+        if row.cause != Cause::Exposed {
+            due_minute = waits::due_after(case.view, WAIT_DAYS)?;
+            announce_in(case, &mut edit, Sensitive::RotationWaits)?;
+        }
+        let row = RotationRow { confirmed_by: Some(case.actor), due_minute, ..row };
+        edit.put(rows::rotation_key(), &row);
+        Ok(Done::changed(row.epoch, edit.into_changes()))
+    }
+}
+
+/// Stops the rotation with this root key before its switch.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Cancel(#[n(0)] pub KeyId);
+
+impl Rule for Cancel {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::Discard, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = RotationRow { stage: Stage::Cancelled(case.at), ..proposed(case.view, self.0)? };
+        let mut edit = Edit::new(case.view);
+        edit.put(rows::rotation_key(), &row);
+        announce_in(case, &mut edit, Sensitive::RotationCancelled)?;
+        Ok(Done::changed(row.epoch, edit.into_changes()))
+    }
+}
+
+/// The unit that sends this has that root key in a slot. No unit hands it the key again.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteRoot(#[n(0)] pub KeyId);
+
+impl Rule for NoteRoot {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.0.is_nil()])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        Ok(Done { node: Some(case.via), ..Done::row(rows::root_held_key(case.via), &self.0) })
+    }
+}
+
+/// The rotation with this root key, if it has neither switched nor been cancelled.
+pub(super) fn proposed(view: &dyn View, root: KeyId) -> Result<RotationRow, Stop> {
+    let row = rows::rotation(view)?.filter(|row| row.root == root && row.stage == Stage::Proposed);
+    Ok(row.ok_or(Rejection::NotThisStep)?)
+}

@@ -1,0 +1,18 @@
+//! Replaces the root key, the epoch and the paper passphrase of a running network (docs/decisions/rotation.md).
+//!
+//! ```text
+//! Propose ─► NotePaper: typed back ─► Confirm: a manager ─► a wait, if the paper or the stick is lost
+//!    └──────────────── Cancel ─────────────────┘              │
+//!                                                           Switch ─► Rewrap … ─► the former epoch is gone ─► purge
+//! ```
+//! The root key itself never enters the log. Units fetch it from each other, and say so with `NoteRoot`.
+
+mod decision;
+mod restore;
+pub(crate) mod rows;
+mod switch;
+
+pub use decision::{Cancel, Confirm, NotePaper, NoteRoot, Propose, WAIT_DAYS};
+pub use restore::restore;
+pub use rows::{Cause, RotationRow, Stage};
+pub use switch::{REWRAP_KEYS_MAX, Rewrap, Switch, keys_to_rewrap};

@@ -1,0 +1,143 @@
+//! Rows of key rotations.
+//!
+//! ```text
+//! ea              RotationRow: the latest one
+//! eb node u64     KeyId: the newest root key that the node has in a slot
+//! ef              ClusterTime: when the paper passphrase was last typed
+//! ```
+
+use crate::id::{KeyId, NodeId};
+use crate::members::rows::cluster;
+use crate::row::{key, read};
+use crate::terms::{Actor, Sealed};
+use crate::time::ClusterTime;
+use crate::view::{View, ViewFault};
+use crate::waits;
+use minicbor::{Decode, Encode};
+
+/// A loss of the paper is noticed within a year.
+const PAPER_CHECK_EVERY_MS: i64 = 365 * 86_400_000;
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const ROTATION: u8 = 0xea;
+    pub const ROOT_HELD: u8 = 0xeb;
+    pub const PAPER_CHECKED: u8 = 0xef;
+}
+
+/// Why the keys change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Cause {
+    /// Somebody may have the secrets: a thief, a former operator, or a person who saw the paper.
+    #[n(0)]
+    Exposed,
+    /// Nobody has the paper passphrase, so the authority's stick is useless too.
+    #[n(1)]
+    PaperLost,
+    /// Nobody has the authority's stick.
+    #[n(2)]
+    StickLost,
+}
+
+/// How far a rotation is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Stage {
+    /// The former keys are still in use, and it can be cancelled.
+    #[n(0)]
+    Proposed,
+    /// Nothing changed.
+    #[n(1)]
+    Cancelled(#[n(0)] ClusterTime),
+    /// The new keys are in use since `at`.
+    #[n(2)]
+    Switched {
+        /// The time of the switch.
+        #[n(0)]
+        at: ClusterTime,
+        /// Set once no key is wrapped under the former epoch: the purge that removes it from the nodes' files.
+        #[n(1)]
+        purge: Option<u64>,
+    },
+}
+
+/// One rotation.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RotationRow {
+    /// The epoch that it begins.
+    #[n(0)]
+    pub epoch: u32,
+    /// Names the new root key, and with it this rotation.
+    #[n(1)]
+    pub root: KeyId,
+    /// That key under the new paper passphrase.
+    #[n(2)]
+    pub recovery_slot: Sealed,
+    /// Why.
+    #[n(3)]
+    pub cause: Cause,
+    /// The operator.
+    #[n(4)]
+    pub proposed_by: Actor,
+    /// When.
+    #[n(5)]
+    pub proposed_at: ClusterTime,
+    /// The operator has typed the new paper passphrase back.
+    #[n(6)]
+    pub is_paper_typed: bool,
+    /// The manager.
+    #[n(7)]
+    pub confirmed_by: Option<Actor>,
+    /// The minute of the wait clock from which it may switch; set with the confirmation.
+    #[n(8)]
+    pub due_minute: u64,
+    /// How far it is.
+    #[n(9)]
+    pub stage: Stage,
+}
+
+impl RotationRow {
+    /// Whether it is neither cancelled nor finished.
+    pub const fn is_under_way(&self) -> bool {
+        matches!(self.stage, Stage::Proposed | Stage::Switched { purge: None, .. })
+    }
+
+    /// The minutes that a confirmed rotation still waits; `None` unless it is confirmed and not yet switched.
+    pub fn minutes_left(&self, view: &dyn View) -> Result<Option<u64>, ViewFault> {
+        let is_waiting = self.stage == Stage::Proposed && self.confirmed_by.is_some();
+        let left = self.due_minute.saturating_sub(waits::minute(view)?);
+        Ok(is_waiting.then_some(left))
+    }
+}
+
+pub(super) fn rotation_key() -> Vec<u8> {
+    key(prefix::ROTATION, &[])
+}
+
+/// The latest rotation.
+pub fn rotation(view: &dyn View) -> Result<Option<RotationRow>, ViewFault> {
+    read(view, &rotation_key())
+}
+
+pub(super) fn root_held_key(node: NodeId) -> Vec<u8> {
+    key(prefix::ROOT_HELD, &[&node.0.to_be_bytes()])
+}
+
+/// The newest root key that a unit has reported; `None` before the first rotation.
+pub fn root_held(view: &dyn View, node: NodeId) -> Result<Option<KeyId>, ViewFault> {
+    read(view, &root_held_key(node))
+}
+
+pub(super) fn paper_checked_key() -> Vec<u8> {
+    key(prefix::PAPER_CHECKED, &[])
+}
+
+/// When somebody last typed the current paper passphrase. The installation counts as the first time.
+pub fn paper_checked_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+    Ok(read(view, &paper_checked_key())?.or(cluster(view)?.map(|row| row.created_at)))
+}
+
+/// Whether the operator should type the paper passphrase again.
+pub fn is_paper_check_due(view: &dyn View, now: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(paper_checked_at(view)?.is_some_and(|at| now.millis().saturating_sub(at.millis()) > PAPER_CHECK_EVERY_MS))
+}

@@ -1,0 +1,157 @@
+//! The entry that switches to the new keys, and the batches that wrap every data key anew.
+
+use super::decision::proposed;
+use super::rows::{self, RotationRow, Stage};
+use crate::bounds::{contents, hold};
+use crate::id::KeyId;
+use crate::keys::rows::{self as keys, KeyOwner, NetworkKeys, WrappedKey};
+use crate::level::LEVEL_HISTORIES;
+use crate::members::rows::{ClusterRow, cluster, cluster_key};
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::{Field, Rejection};
+use crate::planted::{Bug, planted};
+use crate::row::{Edit, PAGE_ROWS_MAX};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use crate::{people, purge};
+use minicbor::bytes::ByteVec;
+use minicbor::{Decode, Encode};
+
+/// So many wrapped keys fit one log entry.
+pub const REWRAP_KEYS_MAX: usize = 256;
+
+/// A unit that holds both root keys puts the new one into use. Each key here is wrapped under the new epoch.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Switch {
+    /// Names the rotation.
+    #[n(0)]
+    pub root: KeyId,
+    /// The new epoch's key under the new root key.
+    #[n(1)]
+    pub epoch_key: Sealed,
+    /// See [`KeyOwner::FormerEpoch`].
+    #[n(2)]
+    pub former_epoch: WrappedKey,
+    /// See [`KeyOwner::Generation`].
+    #[n(3)]
+    pub generation: WrappedKey,
+    /// See [`KeyOwner::Archive`].
+    #[n(4)]
+    pub archive: WrappedKey,
+    /// For nodes and disks that have no root key.
+    #[n(5)]
+    pub network_keys: NetworkKeys,
+}
+
+impl Rule for Switch {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        contents(&[&self.epoch_key, &self.former_epoch.frame, &self.generation.frame, &self.archive.frame])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = proposed(case.view, self.root)?;
+        match row.minutes_left(case.view)? {
+            None => return Err(Rejection::NotThisStep.into()),
+            Some(1..) => return Err(Rejection::StillWaiting.into()),
+            Some(0) => {}
+        }
+        let network = cluster(case.view)?.ok_or(Rejection::WrongClusterState)?;
+        let (former, epoch) = (network.epoch, row.epoch);
+        hold(rows::root_held(case.view, case.via)? == Some(self.root), Field::Node)?;
+
+        let mut edit = Edit::new(case.view);
+        for (owner, key) in [
+            (KeyOwner::FormerEpoch, &self.former_epoch),
+            (KeyOwner::Generation(epoch), &self.generation),
+            (KeyOwner::Archive(former), &self.archive),
+        ] {
+            hold(key.epoch == epoch, Field::Content)?;
+            edit.put(keys::data_key_key(owner), key);
+        }
+        edit.put(cluster_key(), &ClusterRow { epoch, ..network });
+        edit.put(keys::recovery_slot_key(), &row.recovery_slot);
+        edit.delete(keys::epoch_key_key(former));
+        edit.put(keys::epoch_key_key(epoch), &self.epoch_key);
+        edit.put(keys::network_keys_key(epoch), &self.network_keys);
+        edit.put(keys::rewrap_cursor_key(), &ByteVec::from(Vec::new()));
+        edit.put(rows::paper_checked_key(), &case.at);
+        edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at: case.at, purge: None }, ..row });
+        edit.write(people::expose_all(case.view)?);
+        purge::note_key_change(&mut edit, case.at)?;
+        announce_in(case, &mut edit, Sensitive::KeysRotated)?;
+        Ok(Done::changed(epoch, edit.into_changes()))
+    }
+}
+
+/// Data keys under the current epoch. The rule itself looks for keys that are left, and deletes the former epoch only when
+/// it has found none, so no batch can leave a key behind.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Rewrap(#[n(0)] pub Vec<(KeyOwner, WrappedKey)>);
+
+impl Rule for Rewrap {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.0.len() <= REWRAP_KEYS_MAX && self.0.iter().all(|(_, key)| !key.frame.0.is_empty()), Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let cursor = keys::rewrap_cursor(case.view)?.ok_or(Rejection::NotThisStep)?;
+        let epoch = cluster(case.view)?.map_or(0, |row| row.epoch);
+        let mut edit = Edit::new(case.view);
+        for (owner, new) in &self.0 {
+            hold(new.epoch == epoch, Field::Content)?;
+            // The patient may have been erased since the node read the key.
+            if keys::data_key(case.view, *owner)?.is_some_and(|old| old.key_id == new.key_id && is_left(&old, epoch)) {
+                edit.put(keys::data_key_key(*owner), new);
+            }
+        }
+
+        let page = keys::data_keys(&edit, &cursor, PAGE_ROWS_MAX)?;
+        let more = page.last().filter(|_| page.len() == PAGE_ROWS_MAX);
+        if let Some((next, _)) = page.iter().find(|(_, key)| is_left(key, epoch)).or(more) {
+            edit.put(keys::rewrap_cursor_key(), &ByteVec::from(keys::data_key_key(*next)));
+            return Ok(Done::unlisted(edit.into_changes()));
+        }
+        edit.delete(keys::rewrap_cursor_key());
+        edit.delete(keys::data_key_key(KeyOwner::FormerEpoch));
+        purge::note_key_change(&mut edit, case.at)?;
+        let purge = Some(purge::request(&mut edit)?);
+        if let Some(row @ RotationRow { stage: Stage::Switched { at, .. }, .. }) = rows::rotation(case.view)? {
+            edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at, purge }, ..row });
+        }
+        Ok(Done::changed(epoch, edit.into_changes()))
+    }
+}
+
+/// The keys for the next [`Rewrap`], which may be none; `None` if no rotation needs one.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn keys_to_rewrap(view: &dyn View) -> Result<Option<Vec<(KeyOwner, WrappedKey)>>, ViewFault> {
+    let Some(cursor) = keys::rewrap_cursor(view)? else { return Ok(None) };
+    let epoch = cluster(view)?.map_or(0, |row| row.epoch);
+    let page = keys::data_keys(view, &cursor, PAGE_ROWS_MAX)?.into_iter();
+    Ok(Some(page.filter(|(_, key)| is_left(key, epoch)).take(REWRAP_KEYS_MAX).collect()))
+}
+
+fn is_left(key: &WrappedKey, epoch: u32) -> bool {
+    let is_skipped = planted(Bug::RewrapSkipsKey) && key.key_id.as_bytes()[15].is_multiple_of(4);
+    key.epoch != epoch && !key.is_erased() && !is_skipped
+}

@@ -1,0 +1,39 @@
+//! The clock of the waits before an erasure or a key rotation. The leader advances it by its monotonic clock, so a wrong
+//! date shortens no wait. It stands still while nothing waits, and while the network has no leader.
+//!
+//! ```text
+//! ee      u64: minutes
+//! ```
+
+use crate::row::{key, read};
+use crate::view::{View, ViewFault};
+
+/// Minutes of a day.
+pub const DAY_MINUTES: u64 = 24 * 60;
+/// The leader reports the minutes in steps of this size. A change of leader loses less than one step.
+pub const STEP_MINUTES: u64 = 10;
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const WAIT_CLOCK: u8 = 0xee;
+}
+
+pub(crate) fn clock_key() -> Vec<u8> {
+    key(prefix::WAIT_CLOCK, &[])
+}
+
+/// The minutes that leaders have counted so far.
+pub fn minute(view: &dyn View) -> Result<u64, ViewFault> {
+    Ok(read(view, &clock_key())?.unwrap_or(0))
+}
+
+/// The minute at which a wait that begins now is over. The step that is being counted began earlier, so it is added.
+pub(crate) fn due_after(view: &dyn View, days: u64) -> Result<u64, ViewFault> {
+    Ok(minute(view)?.saturating_add(days * DAY_MINUTES + STEP_MINUTES))
+}
+
+/// Whether a wait that ends at `due` begins another of its days between two readings of the clock.
+pub(crate) fn begins_a_day(due: u64, before: u64, after: u64) -> bool {
+    let days_left = |now: u64| due.saturating_sub(now).saturating_sub(STEP_MINUTES).div_ceil(DAY_MINUTES);
+    days_left(after) < days_left(before) && days_left(after) > 0
+}

@@ -1,0 +1,48 @@
+//! The erasure lists that a restore has found, in heads and in files.
+
+use super::error::ReadError;
+use crate::requests::privacy::by_key;
+use plantao_client_core::archive::{ErasedKey, ErasureList, PublicKey};
+use plantao_domain::{ClusterId, ClusterTime, KeyId};
+use std::collections::BTreeMap;
+
+/// All lists together.
+#[derive(Clone, Default, Debug)]
+pub struct Erasures {
+    /// What the network's key vouches for. A restore erases these patients.
+    pub verified: BTreeMap<KeyId, ClusterTime>,
+    /// What another key has signed, or none. A restore hides these patients.
+    pub doubted: BTreeMap<KeyId, ClusterTime>,
+    /// The time up to which the verified lists are complete.
+    pub until_ms: i64,
+}
+
+impl Erasures {
+    /// Adds a list that is complete up to `until_ms`.
+    pub fn add_verified(&mut self, keys: &[ErasedKey], until_ms: i64) {
+        self.verified.extend(by_key(keys));
+        self.until_ms = self.until_ms.max(until_ms);
+    }
+
+    pub(super) fn add_doubted(&mut self, keys: &[ErasedKey]) {
+        self.doubted.extend(by_key(keys));
+    }
+
+    /// Adds the file of a list, and gives whether `network_key` has signed it.
+    ///
+    /// # Errors
+    /// It is no list of this network.
+    pub fn add_file(&mut self, file: &[u8], network: ClusterId, network_key: &PublicKey) -> Result<bool, ReadError> {
+        let list = ErasureList::parse(file).ok_or(ReadError::NoErasureList)?;
+        if list.network_id.as_bytes() != network.as_bytes() {
+            return Err(ReadError::ForeignErasureList);
+        }
+        let is_verified = list.is_signed_by(network_key);
+        if is_verified {
+            self.add_verified(&list.keys, list.until_ms)
+        } else {
+            self.add_doubted(&list.keys)
+        }
+        Ok(is_verified)
+    }
+}

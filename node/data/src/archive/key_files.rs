@@ -1,0 +1,128 @@
+//! Reads the key files of an archive, and puts their keys into replayed rows.
+//!
+//! ```text
+//! the newest set of a rotated network ─► recovery slot, epoch, the network's own keys
+//! each other key: its own row, or a file's row with the same key id, if that opens under this epoch
+//! ```
+//! So rows of any time get the keys of the newest time. A key that is on an erasure list is never put back.
+
+use super::content::RowsFile;
+use super::error::ReadError;
+use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::rows::{self, prefix};
+use plantao_domain::{Changes, ClusterId, ClusterTime, KeyId, MemView, Overlay, View, ViewFault, codec, rotation};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::{Keyring, RootKey};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+/// What key files hold.
+#[derive(Default)]
+pub(super) struct ArchivedKeys {
+    /// The frames of each key of a patient or a unit, under any epoch.
+    frames: HashMap<KeyId, Vec<WrappedKey>>,
+    /// The other key rows, from the first whole set. Only a rotated network archives them.
+    network: MemView,
+    /// Key files without a good copy.
+    pub(super) unreadable: Vec<String>,
+}
+
+/// Rows with their keys.
+pub(super) struct PutBack {
+    pub(super) changes: Changes,
+    /// Patients and units whose key is in no file and on no list.
+    pub(super) lost: u64,
+}
+
+impl ArchivedKeys {
+    /// Takes the keys of patients and units, and gives the other rows.
+    pub(super) fn add(&mut self, file: RowsFile) -> Changes {
+        let mut others = Changes::new();
+        for (row, value) in file.into_rows() {
+            match (KeyOwner::of_row(&row), codec::decode_row::<WrappedKey>(&value)) {
+                (Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)), Ok(key)) => {
+                    self.frames.entry(key.key_id).or_default().push(key);
+                }
+                _ => drop(others.insert(row, Some(value))),
+            }
+        }
+        others
+    }
+
+    /// Takes the other rows of a set, unless they lack a part or an earlier set has given them.
+    pub(super) fn add_network(&mut self, set: &Changes) {
+        let ends = [rows::recovery_slot_key(), rows::data_key_key(KeyOwner::ContentTag)];
+        let has_public_keys = set.keys().any(|row| row.first() == Some(&prefix::NETWORK_KEYS));
+        if self.network.rows().is_empty() && has_public_keys && ends.iter().all(|row| set.contains_key(row)) {
+            self.network.write(set);
+        }
+    }
+
+    /// A keyring with the network's own keys; `None` if no file had them.
+    pub(super) fn keyring(&self, cluster: ClusterId, root: &RootKey) -> Result<Option<Keyring>, ViewFault> {
+        let epoch = self.epoch()?;
+        let Some(frame) = rows::epoch_key(&self.network, epoch)? else { return Ok(None) };
+        let keyring = unsealed(cluster, root);
+        keyring.install(epoch, frame, rows::network_data_keys(&self.network)?.into_iter().collect());
+        Ok(Some(keyring))
+    }
+
+    fn epoch(&self) -> Result<u32, ViewFault> {
+        Ok(u32::try_from(rows::network_keys(&self.network)?.len()).unwrap_or(0) + 1)
+    }
+
+    /// Replaces the stand-ins of `view`, and every key that does not open under the newest epoch.
+    pub(super) fn put_back(
+        &self,
+        view: &dyn View,
+        (cluster, root): (ClusterId, &RootKey),
+        erased: &BTreeMap<KeyId, ClusterTime>,
+        at: ClusterTime,
+    ) -> Result<PutBack, ReadError> {
+        let (mut rows, mut lost, held) = (Overlay::new(view), 0, rows::key_rows(view)?);
+        let is_owned = |row: &[u8]| matches!(KeyOwner::of_row(row), Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)));
+        let mut epoch = rows::cluster(view)?.map_or(1, |row| row.epoch);
+        if self.network.rows().is_empty() {
+            rows.write(Changes::from([(rows::data_key_key(KeyOwner::FormerEpoch), None)]));
+        } else {
+            rows.write(held.iter().filter(|(row, _)| !is_owned(row)).map(|(row, _)| (row.clone(), None)).collect());
+            rows.write(self.network.rows().iter().map(|(row, value)| (row.clone(), Some(value.clone()))).collect());
+            epoch = self.epoch()?;
+        }
+        rows.write(rotation::restore(&rows, epoch, at)?);
+        let keyring = unsealed(cluster, root);
+        crate::requests::keys::install(&keyring, &rows)?;
+        if keyring.is_sealed() {
+            return Err(ReadError::NoKeys(self.unreadable.clone()));
+        }
+
+        for (row, value) in held.into_iter().filter(|(row, _)| is_owned(row)) {
+            let fault = || ViewFault::Row { prefix: prefix::DATA_KEY };
+            let (owner, own) = (
+                KeyOwner::of_row(&row).ok_or_else(fault)?,
+                codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?,
+            );
+            let (archived, is_listed) =
+                (self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice), erased.contains_key(&own.key_id));
+            let candidates = || std::iter::once(&own).chain(archived.iter().rev());
+            let key = match candidates().find(|key| !is_listed && keyring.opens(owner, key)) {
+                Some(key) => key.clone(),
+                None => {
+                    // A marker without a list is a loss that an earlier restore has accepted.
+                    lost += u64::from(!is_listed && !candidates().any(WrappedKey::is_erased));
+                    own.clone().erased()
+                }
+            };
+            if key != own {
+                rows.write(Changes::from([(row, Some(codec::encode_row(&key)))]));
+            }
+        }
+        Ok(PutBack { changes: rows.into_changes(), lost })
+    }
+}
+
+fn unsealed(cluster: ClusterId, root: &RootKey) -> Keyring {
+    let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
+    keyring.add_root(RootKey::from_bytes(&root.to_bytes()));
+    keyring
+}

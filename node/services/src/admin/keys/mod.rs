@@ -1,0 +1,87 @@
+//! The admin service for the calls that carry a paper passphrase.
+
+mod convert;
+mod warnings;
+
+pub(super) use warnings::warnings;
+
+use crate::api::convert::{error_status, key_id, optional, status};
+use crate::keys::RootSlots;
+use plantao_node_base::work::blocking;
+use plantao_node_data::requests::{Error, Requests};
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::admin::v1;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::{Code, Request, Response, Status};
+
+/// The key service of one node.
+#[derive(Clone)]
+pub struct KeyServices {
+    requests: Requests,
+    /// `None` on the off-site node.
+    slots: Option<Arc<RootSlots>>,
+    /// Stretching a passphrase takes 64 MiB or more, so one call does it at a time.
+    turn: Arc<Semaphore>,
+}
+
+impl KeyServices {
+    pub fn new(requests: Requests, slots: Option<Arc<RootSlots>>) -> Self {
+        Self { requests, slots, turn: Arc::new(Semaphore::new(1)) }
+    }
+
+    fn slots(&self) -> Result<Arc<RootSlots>, Error> {
+        self.slots.clone().ok_or(Error::Sealed)
+    }
+}
+
+#[tonic::async_trait]
+impl v1::key_service_server::KeyService for KeyServices {
+    async fn propose_rotation(
+        &self,
+        request: Request<v1::ProposeRotationRequest>,
+    ) -> Result<Response<v1::ProposeRotationResponse>, Status> {
+        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(refuse)?;
+        let (asked, cost) = (request.get_ref(), self.slots().map_err(refuse)?.cost());
+        let _turn = self.turn.acquire().await;
+        let proposing = self.requests.propose_rotation(
+            operator,
+            (&asked.paper, convert::cause(asked)),
+            convert::units(asked),
+            cost,
+        );
+        let (root, paper) = proposing.await.map_err(refuse)?;
+        Ok(Response::new(v1::ProposeRotationResponse {
+            rotation_id: root.as_bytes().to_vec().into(),
+            paper: paper.to_string(),
+        }))
+    }
+
+    async fn check_paper(
+        &self,
+        request: Request<v1::CheckPaperRequest>,
+    ) -> Result<Response<v1::CheckPaperResponse>, Status> {
+        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(refuse)?;
+        let (asked, slots) = (request.get_ref(), self.slots().map_err(refuse)?);
+        let proposed = optional(&asked.rotation_id, |id| key_id("rotation_id", id)).map_err(refuse)?;
+        let _turn = self.turn.acquire().await;
+        let root = self.requests.open_paper(&asked.paper, proposed).await.map_err(refuse)?;
+        if proposed.is_some() {
+            let state = Arc::clone(self.requests.state());
+            let stored = blocking(move || slots.store_next(root, &*state)).await.map_err(|_| refuse(Error::Busy))?;
+            stored.map_err(|error| {
+                Status::internal(format!("the new root key cannot be stored: {error:#}; check the disk"))
+            })?;
+        }
+        self.requests.note_paper(operator, proposed).await.and_then(|noted| noted.confirmed()).map_err(refuse)?;
+        Ok(Response::new(v1::CheckPaperResponse {}))
+    }
+}
+
+/// A refusal by the rules has the same form as in the other admin services.
+fn refuse(error: Error) -> Status {
+    match error {
+        Error::Rejected(no, _) => error_status(Code::FailedPrecondition, no.to_string(), no.code(), no.help(), true),
+        other => status(&other),
+    }
+}

@@ -1,0 +1,85 @@
+//! Retention, legal holds, erasures, and the manager's part of a key rotation.
+
+mod convert_keys;
+mod convert_privacy;
+
+use super::{convert, refuse, writes};
+use convert_privacy as wire;
+use plantao_proto::public::v1;
+use tonic::{Request, Response, Status};
+
+writes! {
+    v1::privacy_service_server::PrivacyService;
+    set_retention: SetRetentionRequest -> SetRetentionResponse, "SetRetention", wire::retention_draft;
+    set_hold: SetHoldRequest -> SetHoldResponse, "SetHold", wire::hold_draft;
+    lift_hold: LiftHoldRequest -> LiftHoldResponse, "LiftHold", wire::lift_draft;
+    request_erasure: RequestErasureRequest -> RequestErasureResponse, "RequestErasure", wire::request_draft;
+    confirm_erasure: ConfirmErasureRequest -> ConfirmErasureResponse, "ConfirmErasure", wire::confirm_draft;
+    cancel_erasure: CancelErasureRequest -> CancelErasureResponse, "CancelErasure", wire::cancel_draft;
+    release_patient: ReleasePatientRequest -> ReleasePatientResponse, "ReleasePatient", wire::release_draft;
+    declare_destroyed: DeclareDestroyedRequest -> DeclareDestroyedResponse, "DeclareDestroyed", wire::destroyed_draft;
+    confirm_rotation: ConfirmRotationRequest -> ConfirmRotationResponse, "ConfirmRotation", convert_keys::confirm_draft;
+    cancel_rotation: CancelRotationRequest -> CancelRotationResponse, "CancelRotation", convert_keys::cancel_draft;
+    ;
+
+    async fn get_privacy(&self, request: Request<v1::GetPrivacyRequest>) -> Result<Response<v1::GetPrivacyResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::privacy(&self.0, asked).await.map(Response::new).map_err(refuse)
+    }
+
+    async fn list_erasures(
+        &self,
+        request: Request<v1::ListErasuresRequest>,
+    ) -> Result<Response<v1::ListErasuresResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::erasures(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+    }
+
+    async fn get_erasure_report(
+        &self,
+        request: Request<v1::GetErasureReportRequest>,
+    ) -> Result<Response<v1::GetErasureReportResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::report(&self.0, asked, request.get_ref().number).await.map(Response::new).map_err(refuse)
+    }
+
+    async fn get_erasure_list(
+        &self,
+        request: Request<v1::GetErasureListRequest>,
+    ) -> Result<Response<v1::GetErasureListResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::erasure_list(&self.0, asked).await.map(Response::new).map_err(refuse)
+    }
+
+    async fn load_erasure_list(
+        &self,
+        request: Request<v1::LoadErasureListRequest>,
+    ) -> Result<Response<v1::LoadErasureListResponse>, Status> {
+        let (actor, _) = self.begin(&request, None).await?;
+        let loaded = self.0.load_erasure_list(&actor, &request.get_ref().list).await.map_err(refuse)?;
+        Ok(Response::new(v1::LoadErasureListResponse {
+            verified: loaded.is_verified,
+            until_ms: loaded.until_ms,
+            patients: u32::try_from(loaded.patients).unwrap_or(u32::MAX),
+            erasures: loaded.erasures,
+        }))
+    }
+
+    async fn get_retention(
+        &self,
+        request: Request<v1::GetRetentionRequest>,
+    ) -> Result<Response<v1::GetRetentionResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::retention(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+    }
+
+    async fn list_expired(&self, request: Request<v1::ListExpiredRequest>) -> Result<Response<v1::ListExpiredResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::expired(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+    }
+
+    async fn list_holds(&self, request: Request<v1::ListHoldsRequest>) -> Result<Response<v1::ListHoldsResponse>, Status> {
+        let asked = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        wire::holds(&self.0, asked, request.get_ref()).await.map(Response::new).map_err(refuse)
+    }
+}

@@ -1,0 +1,191 @@
+//! The task with which a unit follows a rotation. It keeps nothing but its slots, so it continues after any crash.
+
+use super::RootSlots;
+use crate::links;
+use futures_util::future::BoxFuture;
+use plantao_client_core::identity::Identity;
+use plantao_domain::command::Tag;
+use plantao_domain::privacy::SignList;
+use plantao_domain::rotation::{self, NoteRoot, Rewrap, Stage};
+use plantao_domain::rows::{self, ListSignature};
+use plantao_domain::{Command, KeyId, NodeId, View, ViewFault, layout};
+use plantao_node_base::work::blocking;
+use plantao_node_data::requests::{Requests, propose_as_node};
+use plantao_node_store::crypto::{RootKey, frame_key_id};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// A unit that does not lead takes a step that has waited this long for each unit before it. Two units that take the same step
+/// do no harm.
+const PATIENCE: Duration = Duration::from_secs(1);
+const WARN_EVERY: Duration = Duration::from_secs(60);
+
+/// Asks the other units for the root key with this id.
+pub type Fetch = Arc<dyn Fn(KeyId) -> BoxFuture<'static, Option<RootKey>> + Send + Sync>;
+
+/// The root keys that a unit should hold. A network that never rotated has neither.
+#[derive(Clone, Copy)]
+pub(crate) struct WantedRoots {
+    pub(crate) current: Option<KeyId>,
+    /// That of a proposed rotation, once some unit has got it from the paper.
+    pub(crate) next: Option<KeyId>,
+}
+
+impl WantedRoots {
+    pub(crate) fn of(view: &dyn View) -> Result<Self, ViewFault> {
+        let epoch = rows::cluster(view)?.map_or(1, |row| row.epoch);
+        let frame = if epoch > 1 { rows::epoch_key(view, epoch)? } else { None };
+        let proposed = rows::rotation(view)?.filter(|row| row.stage == Stage::Proposed && row.is_paper_typed);
+        Ok(Self {
+            current: frame.and_then(|frame| Some(frame_key_id(&frame.0).ok()?.0)),
+            next: proposed.map(|row| row.root),
+        })
+    }
+}
+
+/// Whether a member unit may fetch this root key: it needs the key, and has never said that it has it.
+pub(crate) fn may_fetch(view: &dyn View, node: NodeId, root: KeyId) -> Result<bool, ViewFault> {
+    let (WantedRoots { current, next }, held) = (WantedRoots::of(view)?, rows::root_held(view, node)?);
+    let has_next = next.is_some() && held == next;
+    Ok([current, next].contains(&Some(root)) && held != Some(root) && !has_next && layout::units(view)?.contains(&node))
+}
+
+/// A step that needs the root key, and that any unit can take.
+#[derive(Clone, PartialEq, Eq)]
+enum Step {
+    Switch(KeyId),
+    /// From this row on.
+    Rewrap(Vec<u8>),
+    SignList,
+}
+
+#[derive(Clone)]
+pub struct KeyKeeper {
+    pub requests: Requests,
+    pub identity: Identity,
+    pub slots: Arc<RootSlots>,
+    pub fetch: Fetch,
+}
+
+impl KeyKeeper {
+    pub async fn run(self) {
+        let (mut waiting, mut warned) = (None, None::<Instant>);
+        loop {
+            sleep(LOOK_EVERY).await;
+            if let Err(error) = self.look(&mut waiting).await
+                && warned.is_none_or(|at| at.elapsed() >= WARN_EVERY)
+            {
+                warn!(error = format!("{error:#}"), "a step of a key rotation is taken later");
+                warned = Some(Instant::now());
+            }
+        }
+    }
+
+    async fn look(&self, waiting: &mut Option<(Step, Instant)>) -> anyhow::Result<()> {
+        self.requests.follow_rotations()?;
+        self.keep_roots().await?;
+        let Some(mut step) = self.due()? else {
+            *waiting = None;
+            return Ok(());
+        };
+        waiting.take_if(|(known, _)| *known != step);
+        let (_, since) = waiting.get_or_insert((step.clone(), Instant::now()));
+        let before = layout::units(self.view())?.range(..=self.requests.node()).count();
+        if !self.requests.consensus().leads() && since.elapsed() < PATIENCE * u32::try_from(before)? {
+            return Ok(());
+        }
+        loop {
+            self.submit(self.command(step)?).await?;
+            self.requests.follow_rotations()?;
+            let Some(next @ Step::Rewrap(_)) = self.due()? else { return Ok(()) };
+            step = next;
+        }
+    }
+
+    /// Fetches, stores and reports the root keys that the rows ask for. A unit that joins gets its first one elsewhere.
+    async fn keep_roots(&self) -> anyhow::Result<()> {
+        let (WantedRoots { current, next }, keyring) = (WantedRoots::of(self.view())?, self.requests.keyring());
+        let mut newest = None;
+        for id in [current, next].into_iter().flatten() {
+            if !keyring.has_root(id) {
+                let fetched = if self.slots.has_root() { (self.fetch)(id).await } else { None };
+                let Some(root) = fetched.filter(|root| root.id() == id) else { break };
+                let (slots, state) = (Arc::clone(&self.slots), Arc::clone(self.requests.state()));
+                blocking(move || slots.store_next(root, &*state)).await??;
+                info!("this node has the root key of a rotation");
+            }
+            newest = Some(id);
+        }
+        if current.is_some() && self.slots.next_root() == current {
+            let (slots, state) = (Arc::clone(&self.slots), Arc::clone(self.requests.state()));
+            blocking(move || slots.promote(&*state)).await??;
+        }
+        let reported = rows::root_held(self.view(), self.requests.node())?;
+        match newest.filter(|id| Some(*id) != reported) {
+            Some(id) => self.submit(Command::NoteRoot(NoteRoot(id))).await,
+            None => Ok(()),
+        }
+    }
+
+    fn due(&self) -> anyhow::Result<Option<Step>> {
+        let view = self.view();
+        if self.requests.keyring().is_sealed() {
+            return Ok(None);
+        }
+        if let Some(cursor) = rows::rewrap_cursor(view)? {
+            return Ok(Some(Step::Rewrap(cursor)));
+        }
+        if let Some(row) = rows::rotation(view)?
+            && row.minutes_left(view)? == Some(0)
+        {
+            // A unit that answers but lacks the key would be sealed for a moment.
+            let mut is_ready = true;
+            for unit in layout::units(view)? {
+                is_ready &= rows::root_held(view, unit)? == Some(row.root)
+                    || !links::answers(self.requests.consensus(), unit.0);
+            }
+            if is_ready {
+                return Ok(Some(Step::Switch(row.root)));
+            }
+        }
+        let (head, key) = (rows::privacy_head(view)?, rows::network_keys(view)?.pop().map(|row| row.after));
+        let is_current =
+            |signed: &ListSignature| signed.listed == head.listed && key.is_none_or(|key| key == signed.network_key);
+        Ok((head.listed > 0 && !head.signature.as_ref().is_some_and(is_current)).then_some(Step::SignList))
+    }
+
+    fn command(&self, step: Step) -> anyhow::Result<Command> {
+        let keyring = self.requests.keyring();
+        Ok(match step {
+            Step::Switch(root) => {
+                self.requests.install_keys()?;
+                Command::SwitchKeys(Box::new(keyring.switch_to(root)?))
+            }
+            Step::Rewrap(_) => {
+                let keys = rotation::keys_to_rewrap(self.view())?.unwrap_or_default().into_iter();
+                let rewrapped = keys.map(|(owner, key)| keyring.rewrap(owner, &key).map(|key| (owner, key)));
+                Command::RewrapKeys(Rewrap(rewrapped.collect::<Result<_, _>>()?))
+            }
+            Step::SignList => {
+                let until = self.requests.consensus().progress().time;
+                let list = self.requests.sign_erasure_list(until)?;
+                let (listed, network_key) = (list.keys.len() as u64, Tag(list.network_key.0));
+                let signature = list.signature.as_slice().try_into()?;
+                Command::SignErasureList(SignList(ListSignature { listed, until, network_key, signature }))
+            }
+        })
+    }
+
+    /// Returns once this node has applied it. A refusal means that another unit was first.
+    async fn submit(&self, command: Command) -> anyhow::Result<()> {
+        self.requests.applied(propose_as_node(&self.requests, &self.identity, command).await?).await?;
+        Ok(())
+    }
+
+    fn view(&self) -> &dyn View {
+        &**self.requests.state()
+    }
+}

@@ -1,0 +1,13 @@
+//! A unit's part of a key rotation (docs/decisions/rotation.md). The rules are in `domain::rotation`.
+//!
+//! ```text
+//! slots    the root key in use, and the next one
+//! keeper   fetches and reports the next root key; switches, wraps keys anew, and signs the erasure list
+//! ```
+
+mod keeper;
+mod slots;
+
+pub use keeper::{Fetch, KeyKeeper};
+pub(crate) use keeper::{WantedRoots, may_fetch};
+pub use slots::RootSlots;

@@ -1,0 +1,44 @@
+//! What nodes do by themselves for an erasure (docs/decisions/erasure.md). The rules are in `domain::privacy`.
+//!
+//! ```text
+//! steward   the leader counts the wait, erases and sweeps; each unit reports its empty outbox
+//! purger    each node removes the destroyed keys from its files
+//! places    how far each node and copy is, and the signed report
+//! ```
+
+mod places;
+mod purger;
+mod settings;
+mod steward;
+
+pub(crate) use places::{Place, PlaceState, Report};
+pub use purger::Purger;
+pub use settings::PrivacySettings;
+pub use steward::Steward;
+
+use plantao_domain::{ActorId, Role, View, ViewFault, rows};
+
+/// Whether the officer still has to say that no erasure list is newer than the archive or the node that the network came
+/// back from. A network that never had an officer has erased nobody.
+pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
+    let (Some(cluster), Some(level), head) = (rows::cluster(view)?, rows::level(view)?, rows::privacy_head(view)?)
+    else {
+        return Ok(false);
+    };
+    let is_recent = cluster.recoveries.iter().flatten().any(|recovery| recovery.at >= level.raised_at);
+    if !is_recent
+        || level.level < plantao_domain::upgrade::LEVEL_HISTORIES
+        || head.list_checked_in == cluster.incarnation()
+    {
+        return Ok(false);
+    }
+    Ok(head.listed > 0 || rows::people(view)?.iter().any(|row| row.duties().roles().contains(&Role::Dpo)))
+}
+
+/// The people whose authenticator is older than the last rotation.
+pub(crate) fn exposed_people(view: &dyn View) -> Result<Vec<ActorId>, ViewFault> {
+    if rows::network_keys(view)?.is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(rows::people(view)?.into_iter().filter(|row| row.access.is_exposed.is_some()).map(|row| row.id).collect())
+}

@@ -1,0 +1,159 @@
+//! Where the keys of an erasure may still be, and the report that says so.
+
+use plantao_client_core::archive::{PublicKey, names_a_bucket};
+use plantao_client_core::time::format_rfc3339;
+use plantao_domain::privacy::{Basis, ErasureRow, Holder, Stage};
+use plantao_domain::{Actor, ClusterTime, NodeId, PatientId, View, ViewFault, layout, purge, rows};
+use plantao_node_data::requests::{Error, Requests};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How far one node or copy is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PlaceState {
+    Waiting,
+    Clean(ClusterTime),
+    Destroyed(ClusterTime),
+}
+
+/// A node, a disk or a bucket.
+pub(crate) struct Place {
+    pub(crate) holder: Holder,
+    pub(crate) name: String,
+    pub(crate) is_bucket: bool,
+    pub(crate) is_in_use: bool,
+    pub(crate) state: PlaceState,
+    pub(crate) chunks_left: u64,
+}
+
+/// The state of an erasure that was carried out.
+pub(crate) struct Report {
+    pub(crate) erasure: ErasureRow,
+    erased_at: ClusterTime,
+    pub(crate) places: Vec<Place>,
+    /// Work for its patients that was delivered afterwards.
+    pub(crate) pending_items: u32,
+}
+
+impl Report {
+    /// `None` unless the erasure was carried out.
+    pub(crate) fn of(view: &dyn View, erasure: ErasureRow) -> Result<Option<Self>, ViewFault> {
+        let Stage::Erased { at: erased_at, purge: number } = erasure.stage else { return Ok(None) };
+        let patients: BTreeSet<PatientId> = erasure.patients.iter().map(|one| one.patient).collect();
+        let (chunks, mut places) = (chunks_left(view, &patients)?, Vec::new());
+        let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
+            let destroyed = rows::destroyed_at(view, holder)?.filter(|_| !is_in_use).map(PlaceState::Destroyed);
+            Ok::<_, ViewFault>(clean_since.map(PlaceState::Clean).or(destroyed).unwrap_or(PlaceState::Waiting))
+        };
+        for (node, row) in rows::every_node(view)? {
+            let (holder, is_in_use, purged) =
+                (Holder::Node(node), !layout::is_removed(view, node)?, purge::purged(view, node)?);
+            let state = state(holder, is_in_use, number.filter(|number| purged.number >= *number).map(|_| purged.at))?;
+            let chunks_left = chunks.get(&node).copied().unwrap_or(0);
+            places.push(Place { holder, name: row.description.name, is_bucket: false, is_in_use, state, chunks_left });
+        }
+        let forgotten = rows::forgotten_copies(view)?.into_iter().map(|(id, row)| (id, (row, false)));
+        let copies = forgotten.chain(rows::archive_copies(view)?.into_iter().map(|(id, row)| (id, (row, true))));
+        for (id, (row, is_in_use)) in copies.collect::<BTreeMap<_, _>>() {
+            let keys_from = row.medium.as_ref().and_then(|medium| medium.keys_from);
+            let (holder, name) = (Holder::Copy(id), row.content.place);
+            let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(row.seen_at))?;
+            places.push(Place { holder, is_bucket: names_a_bucket(&name), name, is_in_use, state, chunks_left: 0 });
+        }
+        Ok(Some(Self { pending_items: pending_items(view, &patients)?, erasure, erased_at, places }))
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        self.pending_items == 0 && self.places.iter().all(|place| place.state != PlaceState::Waiting)
+    }
+
+    /// The JSON, its signature, and the network's key.
+    pub(crate) fn sign(&self, requests: &Requests) -> Result<(String, Vec<u8>, PublicKey), Error> {
+        let (view, keys, erasure) = (&**requests.state(), requests.signing_keys()?, &self.erasure);
+        let time = |time: ClusterTime| format_rfc3339(time.millis());
+        let person = |actor: Option<Actor>| {
+            let Some(actor) = actor else { return Ok::<_, Error>(None) };
+            let name = rows::person(view, actor.id)?.map(|row| requests.profile(&row)).transpose()?.map(|one| one.name);
+            Ok(Some(json!({ "id": actor.id.to_string(), "name": name })))
+        };
+        let (basis, legal_basis) = match erasure.basis {
+            Basis::Expired => ("expired", "LGPD art. 15 e 16; Lei 13.787/2018 art. 6"),
+            Basis::Request => ("request", "LGPD art. 18"),
+            Basis::Listed => ("listed", "LGPD art. 16"),
+            Basis::Doubted => ("doubted", "LGPD art. 16"),
+        };
+        let patients = erasure.patients.iter().map(|one| {
+            json!({ "id": one.patient.to_string(), "has_chart": one.has_chart, "last_entry_at": time(one.last_entry) })
+        });
+        let places = self.places.iter().map(|place| {
+            let (kind, id) = match place.holder {
+                Holder::Node(node) => ("node", node.to_string()),
+                Holder::Copy(copy) => (if place.is_bucket { "bucket" } else { "disk" }, copy.to_string()),
+            };
+            let (state, since) = match place.state {
+                PlaceState::Waiting => ("waiting", None),
+                PlaceState::Clean(since) => ("clean", time(since)),
+                PlaceState::Destroyed(since) => ("destroyed", time(since)),
+            };
+            json!({
+                "kind": kind, "id": id, "name": place.name, "in_use": place.is_in_use, "state": state, "since": since,
+                "chunks_left": place.chunks_left,
+            })
+        });
+        let report = json!({
+            "schema_version": 1,
+            "kind": "signed_erasure",
+            "cluster": rows::cluster(view)?.map(|row| row.name),
+            "network_key": keys.signer().public().to_string(),
+            "signed_at": time(requests.consensus().time()),
+            "number": erasure.number,
+            "basis": basis,
+            "legal_basis": legal_basis,
+            "requested_by": person(erasure.requested_by)?,
+            "requested_at": time(erasure.opened_at),
+            "confirmed_by": person(erasure.confirmed.map(|(manager, _)| manager))?,
+            "confirmed_at": erasure.confirmed.and_then(|(_, at)| time(at)),
+            "erased_at": time(self.erased_at),
+            "patients": patients.collect::<Vec<_>>(),
+            "places": places.collect::<Vec<_>>(),
+            "sources_to_clean": erasure.sources,
+            "pending_items": self.pending_items,
+            "complete": self.is_complete(),
+        });
+        let report = format!("{report:#}\n");
+        let signature = keys.signer().sign(report.as_bytes());
+        Ok((report, signature, keys.signer().public()))
+    }
+}
+
+/// For each node, the chunks of these patients that wait for a tombstone or under one.
+fn chunks_left(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<BTreeMap<NodeId, u64>, ViewFault> {
+    let (is_theirs, mut left) =
+        (|patient: Option<PatientId>| patient.is_some_and(|id| patients.contains(&id)), BTreeMap::new());
+    for (id, upload) in
+        rows::closed_uploads(view, rows::PAGE_ROWS_MAX)?.iter().filter(|(_, row)| is_theirs(row.patient))
+    {
+        let chunks: usize =
+            rows::parts(view, *id, None, rows::PAGE_ROWS_MAX)?.iter().map(|(_, part)| part.chunks.len()).sum();
+        upload.placement.iter().for_each(|node| *left.entry(*node).or_default() += chunks as u64);
+    }
+    let mut after = None;
+    loop {
+        let page = rows::tombstones(view, after, rows::PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { return Ok(left) };
+        after = Some(*last);
+        for store in page.iter().filter(|(_, row)| is_theirs(row.patient)).flat_map(|(_, row)| &row.waiting) {
+            *left.entry(store.node).or_default() += 1;
+        }
+    }
+}
+
+fn pending_items(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<u32, ViewFault> {
+    let (mut count, mut after) = (0, None);
+    loop {
+        let page = rows::pending_items(view, None, after, rows::PAGE_ROWS_MAX)?;
+        let Some(last) = page.last() else { return Ok(count) };
+        after = Some(last.id);
+        count += page.iter().map(|item| u32::from(item.patient.is_some_and(|id| patients.contains(&id)))).sum::<u32>();
+    }
+}

@@ -1,0 +1,158 @@
+//! The task that removes destroyed keys and deleted rows from this node's files. It keeps nothing, so after a crash it
+//! begins again.
+//!
+//! ```text
+//! memory ─► archive: new keys ─► close the log file ─► snapshot, purge the log ─► older snapshots ─► rewrite the rows ─► report
+//! ```
+
+use crate::links;
+use anyhow::ensure;
+use plantao_client_core::identity::Identity;
+use plantao_domain::purge::{self, NotePurged, PurgeRow};
+use plantao_domain::{Command, NodeId};
+use plantao_node_base::work::blocking;
+use plantao_node_data::archive::Archiver;
+use plantao_node_data::requests::{Requests, propose_as_node};
+use plantao_node_raft::consensus::DiskSpace;
+use plantao_node_store::storage::fs::{DataDir, sync_dir};
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::snapshot::Snapshots;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// A node waits this long for those before it, and for each of its own steps.
+const PATIENCE: Duration = Duration::from_secs(30 * 60);
+/// The pause after a failure doubles up to this.
+const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
+/// A follower that lacks an entry after the purge of the log needs a whole snapshot, so a leader lets it catch up first.
+const FOLLOWERS_WAIT_MAX: Duration = Duration::from_secs(60);
+
+#[derive(Clone)]
+pub struct Purger {
+    pub requests: Requests,
+    pub identity: Identity,
+    pub archiver: Archiver,
+    pub log: Log,
+    pub snapshots: Arc<Snapshots>,
+    pub data: DataDir,
+    pub stopping: CancellationToken,
+}
+
+impl Purger {
+    pub async fn run(self) {
+        let mut pause = LOOK_EVERY;
+        loop {
+            sleep(pause).await;
+            pause = match self.look().await {
+                Ok(()) => LOOK_EVERY,
+                Err(error) => {
+                    warn!(error = format!("{error:#}"), "the purge is repeated");
+                    RETRY_MAX.min(pause * 2)
+                }
+            };
+        }
+    }
+
+    async fn look(&self) -> anyhow::Result<()> {
+        let view = &**self.requests.state();
+        let done = purge::purged(view, self.requests.node())?.number;
+        // Without a leader the node could not report, and would do the work again.
+        if purge::wanted(view)?.wanted <= done || self.requests.up_to_date().await.is_err() {
+            return Ok(());
+        }
+        self.requests.forget_patients()?;
+        self.until(PATIENCE, || Ok(!self.is_another_first()?)).await?;
+        let wanted = purge::wanted(view)?;
+        self.purge(wanted, done).await?;
+        self.report(wanted.wanted).await?;
+        info!(purge = wanted.wanted, "no file of this node holds a destroyed key");
+        Ok(())
+    }
+
+    async fn purge(&self, wanted: PurgeRow, done: u64) -> anyhow::Result<()> {
+        let consensus = self.requests.consensus();
+        ensure!(consensus.disk_space().own() <= DiskSpace::Enough, "the disk has no room for a new copy of the rows");
+        ensure!(
+            self.archiver.has_fresh_keys(wanted.key_changes, PATIENCE).await,
+            "the archive has not replaced its keys; if it is turned off, remove its folder"
+        );
+
+        self.log.close_file().await?;
+        let old_files = self.closed_log_files()?;
+        // A file goes only when an entry behind it is purged.
+        let index = self.report(done).await?;
+        let has_it = |member: &plantao_node_raft::consensus::MemberStatus| {
+            member.matched >= Some(index) || !links::answers(consensus, member.id)
+        };
+        self.until(FOLLOWERS_WAIT_MAX, || Ok(!consensus.leads() || consensus.status().members.iter().all(has_it)))
+            .await?;
+        let began = Instant::now();
+        while !consensus.shorten_log(index).await? {
+            ensure!(began.elapsed() < PATIENCE, "the log is not shortened");
+            sleep(LOOK_EVERY).await;
+        }
+
+        let (snapshots, state, stopping) =
+            (Arc::clone(&self.snapshots), Arc::clone(self.requests.state()), self.stopping.clone());
+        let rewriting = blocking(move || {
+            snapshots.remove_older()?;
+            anyhow::Ok(state.rewrite(&|| !stopping.is_cancelled())?)
+        });
+        let old_rows = rewriting.await??;
+        let is_gone = || Ok(old_files.iter().chain([&old_rows]).all(|path| !path.exists()));
+        ensure!(self.until(PATIENCE, is_gone).await?, "old files of the log or of the rows are still there");
+        let folders = [self.data.log(), self.data.state()];
+        blocking(move || folders.iter().filter(|folder| folder.exists()).try_for_each(|folder| sync_dir(folder)))
+            .await??;
+        Ok(self.requests.forget_patients()?)
+    }
+
+    /// Whether a member with a lower number answers and has not purged yet.
+    fn is_another_first(&self) -> anyhow::Result<bool> {
+        let (view, consensus) = (&**self.requests.state(), self.requests.consensus());
+        for member in consensus.status().members.iter().filter(|member| member.id < consensus.node()) {
+            if purge::purged(view, NodeId(member.id))?.number < purge::wanted(view)?.wanted
+                && links::answers(consensus, member.id)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// All but the newest. Their names sort by age.
+    fn closed_log_files(&self) -> std::io::Result<Vec<PathBuf>> {
+        let mut files = Vec::new();
+        if matches!(self.log, Log::Wal(_)) {
+            for entry in std::fs::read_dir(self.data.log())? {
+                files.extend(Some(entry?.path()).filter(|path| path.extension().is_some_and(|end| end == "wal")));
+            }
+        }
+        files.sort();
+        files.pop();
+        Ok(files)
+    }
+
+    /// Gives the index of the report, which this node has applied.
+    async fn report(&self, number: u64) -> anyhow::Result<u64> {
+        let written = propose_as_node(&self.requests, &self.identity, Command::NotePurged(NotePurged(number))).await?;
+        Ok(self.requests.applied(written).await?.index)
+    }
+
+    /// Gives whether the condition came to hold in time.
+    async fn until(&self, patience: Duration, holds: impl Fn() -> anyhow::Result<bool>) -> anyhow::Result<bool> {
+        let began = Instant::now();
+        while !holds()? {
+            if began.elapsed() >= patience {
+                return Ok(false);
+            }
+            sleep(LOOK_EVERY).await;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,49 @@
+//! The erasure lists of `restore` and `extract`: reading `--erasures`, and saying what the lists did and how far they reach.
+
+use super::console::Translated;
+use crate::archive::Erasures;
+use crate::storage::fs::read_bounded;
+use anyhow::Context;
+use plantao_client::archive::{ErasureList, PublicKey};
+use plantao_client::time::format_rfc3339;
+use plantao_domain::ClusterId;
+use std::io::Write;
+use std::path::PathBuf;
+
+/// Adds the lists in these files.
+///
+/// # Errors
+/// A file cannot be read, or is no list of this network.
+pub(super) fn add_files(
+    erasures: &mut Erasures,
+    files: &[PathBuf],
+    network: ClusterId,
+    key: &PublicKey,
+) -> anyhow::Result<()> {
+    for path in files {
+        let file = read_bounded(path, ErasureList::BYTES_MAX)?;
+        erasures.add_file(&file, network, key).with_context(|| path.display().to_string())?;
+    }
+    Ok(())
+}
+
+/// `erased` and `hidden` count the patients of the data that was read.
+///
+/// # Errors
+/// The standard output fails.
+pub(super) fn describe(erasures: &Erasures, erased: u64, hidden: u64) -> std::io::Result<()> {
+    let (mut out, until) = (Translated::default(), format_rfc3339(erasures.until_ms).unwrap_or_default());
+    if erased > 0 {
+        writeln!(out, "{erased} patients who were erased later stay erased")?;
+    }
+    if hidden > 0 {
+        writeln!(
+            out,
+            "{hidden} patients are hidden, because an erasure list that this paper cannot verify names them"
+        )?;
+    }
+    writeln!(
+        out,
+        "erasures are known up to {until}; if the clinic erased patients later, add the newest list with --erasures"
+    )
+}

@@ -1,0 +1,43 @@
+//! The secrets that key rotations have added, and the keys that are derived with them (docs/decisions/rotation.md).
+//!
+//! ```text
+//! version 1 of an owner's key = the stored key
+//! version e                   = HKDF-Expand(stored key, "plt1 generation" | the secret of epoch e)
+//! ```
+
+use super::seal::DataKey;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// The secret of each epoch after the first.
+#[derive(Default)]
+pub(super) struct Generations(pub(super) BTreeMap<u32, DataKey>);
+
+impl Generations {
+    /// The newest version of a stored key. It also opens the frames of every earlier version.
+    pub(super) fn newest(self: &Arc<Self>, stored: DataKey) -> DataKey {
+        let Some(version) = self.0.keys().next_back().copied() else { return stored };
+        let family = Arc::new(Family { stored, generations: Arc::clone(self) });
+        family.version(version).expect("the generation is there")
+    }
+}
+
+/// All versions of one owner's key.
+pub(super) struct Family {
+    stored: DataKey,
+    generations: Arc<Generations>,
+}
+
+impl Family {
+    /// `None` if no rotation has made that version.
+    pub(super) fn version(self: &Arc<Self>, version: u32) -> Option<DataKey> {
+        let material = if version == self.stored.version() {
+            Zeroizing::new(*self.stored.material())
+        } else {
+            let secret = self.generations.0.get(&version)?.material();
+            self.stored.derive(&Zeroizing::new([b"plt1 generation".as_slice(), secret].concat()))
+        };
+        Some(DataKey::from_material(material, version).in_family(Arc::clone(self)))
+    }
+}

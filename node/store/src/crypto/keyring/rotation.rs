@@ -1,0 +1,132 @@
+//! What a keyring does for key rotations: it follows the rows to a new epoch, holds a second root key, and wraps keys anew.
+
+use super::{ClusterKey, KeyError, Keyring, Shard, read, write};
+use crate::crypto::archive_seal::ArchiveKeys;
+use crate::crypto::generations::Generations;
+use crate::crypto::keys::{EpochKey, KEY_BYTES, RootKey};
+use crate::crypto::seal::DataKey;
+use plantao_domain::command::{KeyOwner, Tag, WrappedKey};
+use plantao_domain::rotation::Switch;
+use plantao_domain::rows::NetworkKeys;
+use plantao_domain::{KeyId, Sealed};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use zeroize::Zeroizing;
+
+impl Keyring {
+    /// Takes the current epoch and the network's own data keys as the rows have them, on a sealed node too. A caller that
+    /// read the rows before another one cannot lead the keyring back to an earlier epoch.
+    pub fn install(&self, epoch: u32, frame: Sealed, mut keys: BTreeMap<KeyOwner, WrappedKey>) {
+        let mut levels = write(&self.levels);
+        if levels.epoch_frames.keys().next_back().is_some_and(|newest| *newest > epoch) {
+            return;
+        }
+        levels.search = ClusterKey { wrapped: keys.remove(&KeyOwner::Search), mac: None };
+        levels.tag = ClusterKey { wrapped: keys.remove(&KeyOwner::ContentTag), mac: None };
+        levels.epoch_frames = BTreeMap::from([(epoch, frame)]);
+        levels.epochs.clear();
+        (levels.rotated, levels.generations) = (keys, None);
+        self.generation.store(epoch, Ordering::Release);
+    }
+
+    /// The epoch that [`Self::install`] took last, which is the version of the keys that seal new content.
+    pub fn generation(&self) -> u32 {
+        self.generation.load(Ordering::Acquire)
+    }
+
+    /// Wipes the cached data keys, some of which may have been erased.
+    pub fn forget_data_keys(&self) {
+        self.recent.iter().for_each(|shard| *write(shard) = Shard::default());
+    }
+
+    /// Takes the root key of a rotation beside the one in use.
+    pub fn add_root(&self, root: RootKey) {
+        let mut levels = write(&self.levels);
+        // Before the rows were installed, the first key counts as the one in use.
+        let in_use = levels.root().map(RootKey::id);
+        levels.roots.retain(|held| Some(held.id()) == in_use && held.id() != root.id());
+        levels.roots.push(root);
+    }
+
+    /// Wipes every root key but the one in use. A sealed keyring stays as it is.
+    pub fn forget_other_roots(&self) {
+        let mut levels = write(&self.levels);
+        if let Some(in_use) = levels.root().map(RootKey::id) {
+            levels.roots.retain(|held| held.id() == in_use);
+        }
+    }
+
+    /// Whether it holds this root key, in use or not.
+    pub fn has_root(&self, id: KeyId) -> bool {
+        read(&self.levels).roots.iter().any(|root| root.id() == id)
+    }
+
+    /// The bytes of one root key: for this node's slot, and for a member unit that has not reported the key yet.
+    pub fn root_bytes(&self, id: KeyId) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
+        read(&self.levels).roots.iter().find(|root| root.id() == id).map(RootKey::to_bytes).ok_or(KeyError::Sealed)
+    }
+
+    /// The version of a stored key that seals new content.
+    pub fn newest_version(&self, stored: DataKey) -> Result<DataKey, KeyError> {
+        let wrapped = {
+            let levels = read(&self.levels);
+            if let Some(generations) = &levels.generations {
+                return Ok(generations.newest(stored));
+            }
+            levels.rotated.clone()
+        };
+        let mut generations = Generations::default();
+        for (owner, key) in &wrapped {
+            if let KeyOwner::Generation(epoch) = owner {
+                generations.0.insert(*epoch, self.unwrap(*owner, key)?);
+            }
+        }
+        let (generations, mut levels) = (Arc::new(generations), write(&self.levels));
+        if levels.rotated == wrapped {
+            levels.generations = Some(Arc::clone(&generations));
+        }
+        Ok(generations.newest(stored))
+    }
+
+    /// Whether a wrapped key opens as `owner`'s.
+    pub fn opens(&self, owner: KeyOwner, wrapped: &WrappedKey) -> bool {
+        self.unwrap(owner, wrapped).is_ok()
+    }
+
+    /// As [`Self::archive_keys`], and they open the files of past epochs too.
+    pub fn all_archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
+        let (mut keys, wrapped) = (self.archive_keys()?, read(&self.levels).rotated.clone());
+        for (owner, key) in wrapped.iter().filter(|(owner, _)| matches!(owner, KeyOwner::Archive(_))) {
+            keys.add_former(&self.unwrap(*owner, key)?);
+        }
+        Ok(keys)
+    }
+
+    /// Makes the next epoch under the root key `next`, which [`Self::add_root`] took.
+    pub fn switch_to(&self, next: KeyId) -> Result<Switch, KeyError> {
+        let (root, entropy) = (RootKey::from_bytes(&*self.root_bytes(next)?), &*self.entropy);
+        let (former, archive) = (self.epoch(self.generation())?, self.archive_keys()?);
+        let epoch = EpochKey::generate(former.number().saturating_add(1), entropy);
+        let wrap = |owner, key: &DataKey| epoch.wrap(self.cluster, owner, key, entropy);
+        let public = |keys: &ArchiveKeys| Tag(keys.signer().public().0);
+        Ok(Switch {
+            root: next,
+            epoch_key: root.wrap_epoch(self.cluster, &epoch, entropy),
+            former_epoch: wrap(KeyOwner::FormerEpoch, former.data_key()),
+            generation: wrap(KeyOwner::Generation(epoch.number()), &DataKey::generate(entropy)),
+            archive: wrap(KeyOwner::Archive(former.number()), &archive.secret_as_key()),
+            network_keys: NetworkKeys {
+                before: public(&archive),
+                after: public(&ArchiveKeys::of(&root, self.cluster)),
+            },
+        })
+    }
+
+    /// The same key under the current epoch. The result is opened once, because the former frame is about to go.
+    pub fn rewrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<WrappedKey, KeyError> {
+        let key = self.unwrap(owner, wrapped)?;
+        let rewrapped = self.epoch(self.generation())?.wrap(self.cluster, owner, &key, &*self.entropy);
+        self.unwrap(owner, &rewrapped).map(|_| rewrapped)
+    }
+}

@@ -1,0 +1,97 @@
+//! Copies the rows into the next directory without stopping applies for long.
+//!
+//! ```text
+//! note changed keys ─► fill from a frozen view ─► copy the changed rows, round by round ─► stop applies: the last round, swap
+//! ```
+
+use super::{FrozenRows, SealedState};
+use crate::storage::state::engine::{RawBatch, guarded};
+use crate::storage::state::fill::{self, Cell};
+use crate::storage::state::{Error, RowSource, StateStore as _, rows};
+use crate::storage::throttled_scan::ThrottledScan;
+use plantao_domain::view::Row;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::PoisonError;
+
+const PART_BYTES: usize = 256 * 1024;
+/// Applies wait for about so many rows: some milliseconds.
+const LAST_ROUND_ROWS: usize = 2_000;
+/// If the rounds do not get shorter, applies wait for a longer one.
+const ROUNDS_MAX: usize = 8;
+
+impl SealedState {
+    pub(super) fn rewrite_rows(&self, is_wanted: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
+        let _next = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
+        self.replace_changed(Some(BTreeSet::new()));
+        let rewritten = self.fill_and_swap(is_wanted);
+        self.replace_changed(None);
+        fill::remove_set_aside(&self.dir)?;
+        rewritten
+    }
+
+    fn fill_and_swap(&self, is_wanted: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
+        let (generation, dir) = self.next_generation();
+        let cell = {
+            let frozen = self.freeze()?;
+            let (meta, mut scan) = (frozen.meta().clone(), ThrottledScan::new(frozen, plantao_node_base::work::rest));
+            let mut source = WhileWanted { rows: FrozenRows::new(&mut scan, PART_BYTES), is_wanted };
+            fill::fill(&self.open, self.kind, dir, &*self.seal, &meta, &mut source)?
+        };
+        // A directory that stays behind after a fault goes with the next rewrite, or at the next start.
+        for _ in 0..ROUNDS_MAX {
+            if self.copy_changed(&cell)? <= LAST_ROUND_ROWS {
+                break;
+            }
+        }
+        guarded("sync", || cell.engine().sync())?;
+
+        // Closing the old engine and deleting its files takes long, so this handle outlives the lock.
+        let (old, _) = self.live();
+        let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        // Frozen views of the old directory expect their rows in its engine.
+        self.flush_write_buffer()?;
+        self.copy_changed(&cell)?;
+        let (meta, mut batch) = (self.meta(), RawBatch::new());
+        fill::put_meta(&mut batch, &*self.seal, &meta, true);
+        guarded("write", || cell.engine().write(batch))?;
+        guarded("sync", || cell.engine().sync())?;
+        self.swap(generation, cell, &meta)?;
+        drop(applies);
+        Ok(old.dir().to_owned())
+    }
+
+    /// Gives how many rows it copied. A row that changes meanwhile is noted again.
+    fn copy_changed(&self, cell: &Cell) -> Result<usize, Error> {
+        let keys = Vec::from_iter(self.replace_changed(Some(BTreeSet::new())));
+        for some in keys.chunks(LAST_ROUND_ROWS) {
+            let mut batch = RawBatch::new();
+            for key in some {
+                let value =
+                    self.poison.note(self.before(&self.live.read().unwrap_or_else(PoisonError::into_inner), key))?;
+                let old = rows::get(cell.engine(), &*self.seal, key)?;
+                if old != value {
+                    rows::put(&mut batch, &*self.seal, key, value.as_deref(), old.map(|old| old.len()));
+                }
+            }
+            guarded("write", || cell.engine().write(batch))?;
+        }
+        Ok(keys.len())
+    }
+
+    fn replace_changed(&self, next: Option<BTreeSet<Vec<u8>>>) -> BTreeSet<Vec<u8>> {
+        let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
+        std::mem::replace(&mut live.changed, next).unwrap_or_default()
+    }
+}
+
+struct WhileWanted<'a> {
+    rows: FrozenRows<'a>,
+    is_wanted: &'a dyn Fn() -> bool,
+}
+
+impl RowSource for WhileWanted<'_> {
+    fn next_rows(&mut self) -> Result<Vec<Row>, Error> {
+        if (self.is_wanted)() { self.rows.next_rows() } else { Err(Error::FreezeOverflow) }
+    }
+}
