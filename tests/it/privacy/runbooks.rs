@@ -1,0 +1,217 @@
+//! One network that was installed as the manual says goes through a theft, a dismissal, a lost paper, a lost stick and the
+//! disposal of its disks. Each page runs as written, except that files take the place of the terminal for the passphrases.
+
+use super::{People, wait_for_erasure};
+use crate::first_day::site::{Site, eventually, transcript};
+use crate::first_day::{OFFICE, program};
+use plantao_client::config::Context;
+use plantao_client::connect::ConnectOptions;
+use plantao_client::transport::{Credentials, CredentialsPaths};
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::ErasureStage;
+use rustix::process::Signal;
+use std::fs;
+use std::time::SystemTime;
+use tokio::runtime::Runtime;
+
+/// The text of a page. Its twin must have the same commands on the same machines, so one run executes both.
+macro_rules! page {
+    ($english:literal, $portuguese:literal) => {{
+        let english = include_str!(concat!("../../../docs/operations/", $english, ".md"));
+        let portuguese = include_str!(concat!("../../../docs/operations/", $portuguese, ".md"));
+        assert_eq!(transcript(english), transcript(portuguese));
+        english
+    }};
+}
+
+const ROTATE: &str = "plantao keys rotate";
+/// The exit code of a command that must be repeated later.
+const NOT_FINISHED: i32 = 10;
+
+struct Clinic {
+    site: Site,
+    people: People,
+    runtime: Runtime,
+}
+
+#[test]
+fn the_runbooks_about_keys_and_old_disks_work_as_written() {
+    let mut clinic = Clinic::installed();
+    let erased = clinic.register("Ana Prado");
+    clinic.register("Bia Nunes");
+    clinic.site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");
+    // Its seven days pass during the next pages.
+    let erasure = clinic.runtime.block_on(clinic.people.begin_erasure(&[erased]));
+
+    a_computer_is_stolen(&mut clinic);
+    an_operator_is_dismissed(&mut clinic);
+    let lost = page!("lost-passphrase", "senha-perdida");
+    let (own_computer, paper_or_stick) = lost.split_once("## The paper or every stick is lost").unwrap();
+    the_paper_and_then_the_stick_are_lost(&mut clinic, paper_or_stick);
+
+    clinic.reach_page();
+    clinic.runtime.block_on(async {
+        wait_for_erasure(&clinic.people.officer().await, erasure, |one| one.stage() == ErasureStage::Erased).await
+    });
+    old_disks_are_disposed_of(&mut clinic);
+
+    clinic.site.follow(own_computer);
+    clinic.site.until(OFFICE, "plantao unit list", 12, "PLT-9042");
+    clinic.site.run("reserva", "plantao unit list");
+}
+
+fn a_computer_is_stolen(clinic: &mut Clinic) {
+    clinic.site.stop("jardins", Signal::KILL);
+    clinic.site.until(OFFICE, "plantao member list", 0, "");
+    clinic.site.run(OFFICE, "cp papel.txt antigo");
+    clinic.follow(page!("stolen-computer", "computador-furtado"));
+
+    let keys = &clinic.site.json(OFFICE, "plantao keys status")["keys"];
+    assert!(keys["epoch"] == 2 && keys["rotation"]["may_destroy_old_paper"] == true, "{keys}");
+    clinic.site.until(OFFICE, "plantao keys check-paper --recovery-file antigo", 6, "PLT-1764");
+    clinic.site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
+
+    // The general page has the same commands, and then the yearly check.
+    let (general, yearly) = page!("change-keys", "trocar-chaves").split_once("## Check the paper").unwrap();
+    let executed = transcript(page!("stolen-computer", "computador-furtado"));
+    assert!(transcript(general).iter().all(|step| executed.contains(step)));
+    clinic.site.follow(yearly);
+}
+
+fn an_operator_is_dismissed(clinic: &mut Clinic) {
+    let site = &clinic.site;
+    site.run(OFFICE, "plantao person invite otavio --name 'Otávio Dias' --role operator");
+    site.run("notebook", "cp -r /media/autoridade copia && cp papel.txt antigo");
+    let set_up = "plantao context setup 10.0.0.1 --dir copia --recovery-file antigo --timeout 2 --name";
+    site.run("notebook", &format!("{set_up} notebook && plantao unit list"));
+    clinic.follow(page!("dismissed-operator", "operador-desligado"));
+
+    let site = &clinic.site;
+    assert_eq!(site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 3);
+    site.run("notebook", "! plantao unit list --timeout 2");
+    site.run("notebook", &format!("! ({set_up} outro && plantao unit list --timeout 2)"));
+    site.run("centro", "! plantao unit list --timeout 2");
+}
+
+fn the_paper_and_then_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
+    clinic.site.run(OFFICE, "rm -r papel.txt /media/autoridade/*");
+    clinic.follow(page);
+    assert!(clinic.site.run(OFFICE, "plantao member list").contains("moema"));
+
+    clinic.site.run(OFFICE, "rm -r /media/autoridade/*");
+    let (until_finished, _) = page.split_once("### 4.").unwrap();
+    clinic.follow(&until_finished.replace("--paper-lost", "--stick-lost"));
+    assert_eq!(clinic.site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 5);
+    let software = program(&clinic.site, "software", "--role integration");
+    clinic.site.until(OFFICE, &format!("{software} patient find --name nunes"), 0, "Bia Nunes");
+}
+
+fn old_disks_are_disposed_of(clinic: &mut Clinic) {
+    let site = &mut clinic.site;
+    let copies = site.json(OFFICE, "plantao archive status");
+    let old = copies["copies"].as_array().unwrap().iter().find(|copy| copy["medium"] != "node").unwrap();
+    let page = page!("old-disks", "discos-antigos").replace("3f9a01c2", &old["id"].as_str().unwrap()[..8]);
+    let (disposal, check) = page.split_once("Then check the report").unwrap();
+    // Only the stolen node and the old disk may be left waiting.
+    eventually(|| {
+        let (code, text) = site.spawn(OFFICE, "plantao erasure report 1 -q -o json").end();
+        assert_eq!(code, NOT_FINISHED, "{text}");
+        let report: serde_json::Value = serde_json::from_str(&text).unwrap();
+        let waiting = report["report"]["places"].as_array().unwrap().iter().filter(|place| place["state"] == "waiting");
+        let nodes: Vec<_> = waiting.filter(|place| place["kind"] == "node").map(|place| &place["id"]).collect();
+        if nodes == ["2"] { Ok(()) } else { Err(text) }
+    });
+    site.run(OFFICE, "mkdir -p /media/novo");
+    site.follow(disposal);
+    site.follow(check);
+
+    let report = page!("erase", "eliminar");
+    if site.spawn(OFFICE, "command -v openssl").end().0 == 0 {
+        site.follow(report);
+    }
+    let extract =
+        "plantaod extract --from /media/novo --recovery-file papel.txt --out lidos && cat lidos/pacientes.csv";
+    let patients = site.run(OFFICE, extract);
+    assert!(patients.contains("Bia Nunes") && !patients.contains("Ana Prado"), "{patients}");
+}
+
+impl Clinic {
+    fn installed() -> Self {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
+        let install = include_str!("../../../docs/operations/instalar.md");
+        site.follow(
+            &install.replace("# plantao context setup 10.0.0.1", "# plantao context setup 10.0.0.1 --name escritorio"),
+        );
+        // Renata never opened her invitation, and the only manager needs no confirmation.
+        site.run(OFFICE, "plantao person end renata --yes");
+        program(&site, "gerencia", "--role manager");
+        let runtime = Runtime::new().unwrap();
+        let people = runtime.block_on(async {
+            People::hire(client(&mut site, "centro/web", "web"), &client(&mut site, OFFICE, "gerencia")).await
+        });
+        Self { site, people, runtime }
+    }
+
+    fn register(&self, name: &str) -> Id {
+        let command =
+            format!("plantao --cert gerencia.crt --key gerencia.key patient register --unit centro --name '{name}'");
+        self.site.json(OFFICE, &command)["write"]["object_id"].as_str().unwrap().parse().unwrap()
+    }
+
+    /// People use the certificate of the first unit's page, which each change of the root replaces.
+    fn reach_page(&mut self) {
+        let _inside = self.runtime.enter();
+        self.people.page = client(&mut self.site, "centro/web", "web");
+    }
+
+    /// As [`Site::follow`], with the operator's and the manager's part of each rotation.
+    fn follow(&mut self, page: &str) {
+        let steps = transcript(page);
+        for steps in steps.chunk_by(|one, next| one.1.starts_with(ROTATE) == next.1.starts_with(ROTATE)) {
+            if steps[0].1.starts_with(ROTATE) {
+                self.rotate(steps[0].1, steps.len());
+            } else {
+                let lines: Vec<String> =
+                    steps.iter().map(|(machine, command, _)| format!("{machine}# {command}")).collect();
+                self.site.follow(&format!("```console\n{}\n```", lines.join("\n")));
+            }
+        }
+    }
+
+    /// The page has the command once if it waits for the manager, and twice if three days lie in between.
+    fn rotate(&mut self, command: &str, times: usize) {
+        self.reach_page();
+        let former = if command.contains("--paper-lost") { "" } else { "--recovery-file papel.txt" };
+        let command = format!("{command} {former} --new-recovery-file nova --yes");
+        let mut first = self.site.spawn(OFFICE, &command);
+        first.word_after("/privacidade");
+        self.runtime.block_on(self.people.confirm_rotation());
+        let (code, text) = first.end();
+        assert_eq!(code, if times == 1 { 0 } else { NOT_FINISHED }, "{text}");
+        if times > 1 {
+            self.site.until(OFFICE, "plantao keys status -o json | grep -E '\"stage\": ?\"done\"'", 0, "");
+            self.site.run(OFFICE, &command);
+        }
+        fs::rename(self.site.path(OFFICE).join("nova"), self.site.path("papel.txt")).unwrap();
+    }
+}
+
+/// A client of the first node with the certificate `name` in `directory`.
+fn client(site: &mut Site, directory: &str, name: &str) -> Cluster {
+    let paths = CredentialsPaths::in_directory(&site.path(directory), name);
+    // A page replaces its files a moment after a change of the root.
+    eventually(|| match Credentials::load(&paths, SystemTime::now()).map(|own| own.root_certificates().len()) {
+        Ok(1) => Ok(()),
+        other => Err(format!("{directory}: {other:?}")),
+    });
+    let context = Context {
+        cluster: "estetica-sul".into(),
+        endpoints: vec![format!("{}:7400", site.address("centro"))],
+        ca: paths.roots,
+        cert: paths.certificate,
+        key: paths.key,
+        ..Context::default()
+    };
+    Cluster::open(&context, &ConnectOptions::default()).unwrap()
+}
