@@ -93,6 +93,8 @@ const table = [
   ["/importar", "Ver a prévia", "clinician|manager"],
   ["/import.css", ".counts", "."],
   ["/protecao", "3-2-1", "manager|dpo|auditor|operator"],
+  ["/privacidade", "Prazos de guarda", "manager|dpo"],
+  [`/privacidade/paciente?id=${patient}`, "Guardar até", "manager|dpo"],
   ["/pessoas", "finance.centro", "(manager|dpo|operator).centro"],
   [`/pessoa?id=${finance}`, "finance.centro", "(manager|dpo|operator).centro"],
   [`/pessoa?id=${finance}&ver=encerrar`, "Sim, encerrar", "(manager|operator).centro"],

@@ -106,6 +106,16 @@ fn staff_preview_import_and_undo_a_file_within_their_own_rights() {
 }
 
 #[test]
+fn the_officer_and_a_manager_erase_patients_and_confirm_a_rotation() {
+    if has_tools(&format!("{BROWSER} openssl")) {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
+        site.follow(include_str!("../../docs/operations/instalar.md"));
+        play_on(site, "privacy.js", serde_json::json!({}));
+    }
+}
+
+#[test]
 fn pages_stay_small_and_quick_for_fifty_browsers() {
     play("load.js", "node");
 }

@@ -1,6 +1,6 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
-/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number}} Beat */
+/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number, privacy?: number}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
@@ -32,8 +32,8 @@ function showStanding(tone, word) {
   document.body.classList.toggle("silent", tone === "mute");
 }
 
-/** Every page follows the banner and the count of pending items, also one with a form. @param {Beat} beat @returns {void} */
-function showFrame({ banner = "", pending }) {
+/** Every page follows the banner and the counts in the menu, also one with a form. @param {Beat} beat @returns {void} */
+function showFrame({ banner = "", pending, privacy }) {
   const fresh = new DOMParser().parseFromString(banner, "text/html").body.firstElementChild;
   if (!fresh?.isEqualNode(part("banner").firstElementChild)) part("banner").replaceChildren(...(fresh ? [fresh] : []));
   if (pending === undefined) return;
@@ -41,6 +41,10 @@ function showFrame({ banner = "", pending }) {
   link.dataset.count = String(pending);
   link.textContent = pending > 0 ? `Pendências · ${pending}` : "Pendências";
   link.hidden = pending === 0 && !link.ariaCurrent;
+  const tab = document.getElementById("privacy");
+  if (!tab) return;
+  tab.dataset.count = String(privacy);
+  tab.textContent = privacy ? `Privacidade · ${privacy}` : "Privacidade";
 }
 
 /** The value of `data-live` says what a page's content follows. @param {Beat} beat @returns {boolean} */
@@ -160,7 +164,7 @@ if (unit && address.searchParams.get("unidade") !== unit) {
   history.replaceState(null, "", address);
 }
 // A search is posted to keep names out of the history. Going back to it shows the empty form.
-if (["/pacientes", "/paciente", "/juntar"].includes(location.pathname)) history.replaceState(null, "", location.href);
+if (["/pacientes", "/paciente", "/juntar", "/privacidade/paciente"].includes(location.pathname)) history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 

@@ -17,6 +17,7 @@ mod networks;
 mod options;
 mod other_page;
 mod pages;
+mod privacy_tasks;
 mod problem;
 mod receipts;
 mod sight;
@@ -46,6 +47,7 @@ struct App {
     uploads: upload::Limits,
     imports: imports::Imports,
     receipts: receipts::Receipts,
+    privacy: privacy_tasks::Cache,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
 }
@@ -76,6 +78,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         uploads: upload::Limits::default(),
         imports: imports::Imports::default(),
         receipts: receipts::Receipts::default(),
+        privacy: privacy_tasks::Cache::default(),
         root_pem: certificate.root_pem(),
         sight,
         options,

@@ -9,6 +9,8 @@ use plantao_text::{Lang, codes, reasons};
 pub(crate) const NO_SESSION: u32 = 1803;
 pub(crate) const STALE_VERSION: u32 = 1203;
 const DENIED: u32 = 1001;
+/// Of a read and of a write.
+const ERASED: [u32; 2] = [1212, 1241];
 const NEEDS_NETWORK: u32 = 2110;
 const OUTBOX_FULL: u32 = 2111;
 const CUT_OFF_TOO_LONG: u32 = 2112;
@@ -38,6 +40,11 @@ impl Problem {
 
     pub(crate) fn not_found() -> Self {
         Self::new(StatusCode::NOT_FOUND, "Isto não foi encontrado.", "Confira o endereço.")
+    }
+
+    /// The patient is erased, or a doubted erasure hides them.
+    pub(crate) fn is_erased(&self) -> bool {
+        self.status == StatusCode::GONE
     }
 
     pub(crate) fn denied() -> Self {
@@ -80,6 +87,11 @@ impl From<Error> for Problem {
                 StatusCode::GATEWAY_TIMEOUT,
                 "A confirmação não chegou.",
                 "Pode ter sido gravado: confira antes de repetir.",
+            ),
+            _ if error.code().is_some_and(|code| ERASED.contains(&code)) => Self::new(
+                StatusCode::GONE,
+                "Os dados deste paciente foram eliminados, ou estão ocultos até uma decisão.",
+                "Nada foi alterado. Se a pessoa voltou à clínica, ou se você tem dúvida, fale com o encarregado de dados.",
             ),
             _ if error.code() == Some(NEEDS_NETWORK) => Self::needs_network(),
             _ if error.code() == Some(OUTBOX_FULL) => Self::new(

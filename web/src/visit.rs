@@ -6,6 +6,7 @@
 use crate::App;
 use crate::call::{Answer, Call, Cookie};
 use crate::fields::id_text;
+use crate::privacy_tasks;
 use crate::problem::{NO_SESSION, Problem};
 use crate::standing::Standing;
 use crate::unit_links;
@@ -25,11 +26,12 @@ const BACKGROUND: &str = "plantao-background";
 /// The same as a field, for a page that reloads itself without JavaScript.
 const RELOADED: &str = "recarga";
 
-const MENU: [(&str, &str, &[Kind]); 7] = [
+const MENU: [(&str, &str, &[Kind]); 8] = [
     ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
     ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
     ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
     ("/pessoas", "Pessoas", &[Manager, Operator, Dpo]),
+    ("/privacidade", "Privacidade", &[Manager, Dpo]),
     ("/unidade", "Unidade", &[Manager, Operator]),
     ("/importar", "Importar", &[Manager, Clinician]),
     ("/acessos", "Acessos", &[Auditor]),
@@ -45,6 +47,8 @@ pub(crate) struct Visit {
     pub(crate) cluster: Cluster,
     /// For `drafts.js`, in hexadecimal.
     pub(crate) draft_key: String,
+    /// The decisions on *Privacidade* that wait for this person.
+    pub(crate) privacy_tasks: usize,
     token: String,
     /// One of this request's writes only waits in the node's outbox.
     wrote_provisionally: AtomicBool,
@@ -97,7 +101,7 @@ impl Visit {
             .sight
             .cluster()
             .acting_for(&Acting::Session { token: &desk.token, unit: if is_everywhere { "" } else { &unit.slug } })?;
-        Ok(Some(Self {
+        let mut visit = Self {
             zone: Zone::named(&unit.time_zone),
             call,
             person,
@@ -105,9 +109,12 @@ impl Visit {
             unit,
             cluster,
             draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
+            privacy_tasks: 0,
             token: desk.token,
             wrote_provisionally: AtomicBool::new(false),
-        }))
+        };
+        visit.privacy_tasks = privacy_tasks::count(&visit).await;
+        Ok(Some(visit))
     }
 
     pub(crate) fn page(&self, title: &str, content: &impl Template) -> Answer {

@@ -48,6 +48,10 @@ impl Zone {
         self.civil(ms).strftime("%H:%M").to_string()
     }
 
+    pub(crate) fn date(&self, ms: i64) -> String {
+        self.civil(ms).strftime("%d/%m/%Y").to_string()
+    }
+
     pub(crate) fn moment(&self, ms: i64) -> String {
         self.civil(ms).strftime("%d/%m/%Y %H:%M").to_string()
     }

@@ -30,6 +30,7 @@ mod pending;
 mod people;
 mod photos;
 mod places;
+mod privacy;
 mod protection;
 mod record;
 mod registration;
@@ -65,6 +66,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
         .route("/pending.css", asset("text/css; charset=utf-8", include_str!("../../assets/pending.css")))
         .route("/import.css", asset("text/css; charset=utf-8", include_str!("../../assets/import.css")))
+        .route("/privacy.css", asset("text/css; charset=utf-8", include_str!("../../assets/privacy.css")))
         .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
 }
@@ -109,6 +111,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/unidade", get(unit::show).post(unit::change))
         .route("/acessos", get(trail::show))
         .route("/acessos.csv", get(trail::export))
+        .merge(privacy::routes())
 }
 
 fn asset(media_type: &'static str, text: &'static str) -> MethodRouter<Arc<App>> {

@@ -27,8 +27,8 @@ pub(super) struct Found {
 #[derive(Default)]
 pub(super) struct Matches {
     pub(super) found: Vec<Found>,
-    has_more: bool,
-    is_approximate: bool,
+    pub(super) has_more: bool,
+    pub(super) is_approximate: bool,
 }
 
 #[derive(Template)]

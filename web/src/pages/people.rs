@@ -10,6 +10,7 @@ use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
+use axum::body::Bytes;
 use axum::http::StatusCode;
 use column::Columns;
 use duties::DutiesForm;
@@ -32,6 +33,8 @@ struct People<'a> {
     ended: Vec<v1::Person>,
     /// Each with the patient's name.
     emergencies: Vec<(v1::Emergency, String)>,
+    /// The people whose authenticator is older than the last key rotation.
+    exposed: Vec<Bytes>,
     /// The choices of an invitation; `None` for those who cannot invite.
     invitation: Option<(DutiesForm, Columns)>,
 }
@@ -51,7 +54,8 @@ pub(super) async fn list(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
     let (ended, people): (Vec<_>, Vec<_>) =
         everybody(&visit).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
-    let mut page = People { visit: &visit, fields, people, ended, emergencies: Vec::new(), invitation: None };
+    let exposed = exposed(&visit).await;
+    let mut page = People { visit: &visit, fields, people, ended, emergencies: Vec::new(), exposed, invitation: None };
     if manages(&visit) {
         let usual = v1::Duties { roles: Vec::new(), unit_ids: vec![visit.unit.id.clone()] };
         let duties = if fields.has("usuario") { duties::typed(fields).unwrap_or(usual) } else { usual };
@@ -87,6 +91,12 @@ pub(super) async fn change(visit: Visit) -> Answer {
 
 async fn everybody(visit: &Visit) -> Result<Vec<v1::Person>, Error> {
     Ok(visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people)
+}
+
+/// The page is also of use without them, and a node of an earlier version knows none.
+async fn exposed(visit: &Visit) -> Vec<Bytes> {
+    let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await;
+    privacy.unwrap_or_default().keys.unwrap_or_default().exposed_person_ids
 }
 
 fn manages(visit: &Visit) -> bool {
@@ -168,6 +178,14 @@ impl<'a> Link<'a> {
 impl People<'_> {
     fn reviews(&self) -> bool {
         self.visit.has_any_role(&[Kind::Manager, Kind::Dpo])
+    }
+
+    fn is_exposed(&self, person: &v1::Person) -> bool {
+        self.exposed.contains(&person.id)
+    }
+
+    fn lists_exposed(&self) -> bool {
+        self.people.iter().any(|person| self.is_exposed(person))
     }
 
     fn proposer(&self, person: &v1::Person) -> &str {

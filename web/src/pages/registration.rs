@@ -62,7 +62,11 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     let patient = patients::get(&visit, visit.call.fields.id("id")?).await?;
     let mut duplicates = Vec::new();
     for id in &patient.stored.duplicate_ids {
-        duplicates.push(patients::registration(&visit, id.clone(), 0).await?);
+        match patients::registration(&visit, id.clone(), 0).await {
+            // A doubted erasure can hide one registration of a person.
+            Err(problem) if problem.is_erased() => {}
+            other => duplicates.push(other?),
+        }
     }
     let edited = duplicates.iter().find(|one| one.id == visit.call.fields.get("cadastro")).unwrap_or(&patient);
     for ((name, _), value) in FIELDS.into_iter().zip(values(&edited.own())) {

@@ -72,6 +72,7 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
         let banner = Banner::of(&visit).map(|banner| banner.render()).transpose()?.unwrap_or_default();
         beat["banner"] = unit_links::in_page(banner, &visit.unit.slug).into();
         beat["pending"] = visit.pending().into();
+        beat["privacy"] = visit.privacy_tasks.into();
     }
     Ok(json(&beat))
 }

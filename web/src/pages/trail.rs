@@ -53,7 +53,11 @@ pub(super) async fn show(visit: Visit) -> Answer {
         page.days = summary::by_day(&accesses, &visit.zone);
     }
     if visit.offers("/pacientes") {
-        page.name = patients::get(&visit, fields.id("paciente")?).await?.name;
+        page.name = match patients::get(&visit, fields.id("paciente")?).await {
+            // The trail outlives the patient's data.
+            Err(problem) if problem.is_erased() => "um paciente eliminado ou oculto".to_owned(),
+            other => other?.name,
+        };
     }
     visit.page("Acessos", &page)
 }
@@ -130,8 +134,29 @@ fn who(access: &v1::Access, entry: &v1::AuditEntry) -> String {
 
 /// "consultou: registro"
 fn deed(entry: &v1::AuditEntry) -> String {
+    if let Some(deed) = privacy_deed(entry) {
+        return deed.to_owned();
+    }
     let object = if entry.object_kind == "many" { "lista" } else { words::told(&entry.object_kind) };
     format!("{}: {object}", words::told(&entry.action))
+}
+
+/// The usual words would mislead here: a request for an erasure would read "criou: paciente".
+fn privacy_deed(entry: &v1::AuditEntry) -> Option<&'static str> {
+    if entry.module() != v1::Module::Privacy {
+        return None;
+    }
+    Some(match entry.action.as_str() {
+        "read" | "review" => "consultou o prazo de guarda ou o bloqueio legal",
+        "create" => "pediu a eliminação",
+        "confirm" => "aprovou a eliminação",
+        "discard" => "pediu o cancelamento da eliminação",
+        "erase" => "eliminou os dados",
+        "block" => "pôs sob bloqueio legal",
+        "revoke" => "concordou em retirar o bloqueio legal",
+        "restore" => "enviou uma lista de eliminações ou liberou a importação",
+        _ => return None,
+    })
 }
 
 /// A spreadsheet would run a name that starts like a formula.

@@ -14,6 +14,8 @@ pub(super) enum Weight {
     Emergency,
     Chart,
     Refused,
+    /// The term, a legal hold or an erasure.
+    Privacy,
     Registration,
     /// The patient's name was on an open agenda.
     Agenda,
@@ -63,6 +65,7 @@ pub(super) fn by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<Day> {
 impl Weight {
     fn of(entry: &v1::AuditEntry) -> Self {
         match entry.module() {
+            Module::Privacy if entry.refusal == 0 => Self::Privacy,
             _ if entry.role == "node" => Self::Copies,
             _ if entry.refusal != 0 => Self::Refused,
             _ if entry.action == "emergency" => Self::Emergency,
@@ -81,6 +84,7 @@ impl Weight {
             Self::Emergency => ("Emergência", "bad"),
             Self::Chart => ("Prontuário", "booked"),
             Self::Refused => ("Tentativa recusada", "warn"),
+            Self::Privacy => ("Privacidade", "booked"),
             Self::Registration => ("Cadastro ou agendamento", "mute"),
             Self::Agenda => ("Só a agenda", "mute"),
             Self::Copies => ("Cópias automáticas", "mute"),

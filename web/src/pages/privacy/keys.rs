@@ -1,0 +1,124 @@
+//! *Chaves*: a manager confirms or cancels the key rotation that an operator has proposed.
+
+use super::staff::Staff;
+use super::{change, check_role, check_tick, page, problem, words};
+use crate::call::Answer;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use data_encoding::HEXLOWER;
+use plantao_client::identity::Kind;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{self, RotationCause, RotationStage};
+
+pub(super) const PATH: &str = "/privacidade/chaves";
+
+#[derive(Template)]
+#[template(path = "privacy/keys.html")]
+struct Keys<'a> {
+    visit: &'a Visit,
+    keys: v1::Keys,
+    staff: Staff,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+    let staff = Staff::read(&visit).await?;
+    page(&visit, PATH, &Keys { visit: &visit, keys: privacy.keys.unwrap_or_default(), staff })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match change(&visit, write(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+/// The form names the rotation that the person saw, so it never confirms a later one.
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let rotation_id = HEXLOWER.decode(fields.get("troca").as_bytes()).map_err(|_| Problem::field("troca"))?.into();
+    match fields.get("acao") {
+        "confirmar" => {
+            check_tick(visit)?;
+            visit.cluster.confirm_rotation(v1::ConfirmRotationRequest { header: None, rotation_id }).await
+        }
+        "cancelar" => visit.cluster.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await,
+        _ => return Err(Problem::not_found()),
+    }
+    .map_err(problem)?;
+    Ok(PATH.to_owned())
+}
+
+/// Word and class.
+pub(super) fn stage(rotation: &v1::Rotation) -> (String, &'static str) {
+    match rotation.stage() {
+        RotationStage::AwaitsPaper => ("Aguarda a TI".into(), "booked"),
+        RotationStage::AwaitsManager => ("Aguarda um gestor".into(), "warn"),
+        RotationStage::Waiting if rotation.minutes_left > 0 => {
+            (format!("Confirmada, {}", words::time_left(rotation.minutes_left)), "booked")
+        }
+        RotationStage::Waiting => ("Confirmada, acontece em instantes".into(), "booked"),
+        RotationStage::Rewrapping => ("Chaves novas em uso, terminando".into(), "booked"),
+        RotationStage::Done => ("Concluída".into(), "good"),
+        RotationStage::Cancelled => ("Cancelada".into(), "mute"),
+        RotationStage::Unspecified => ("Sem informação".into(), "mute"),
+    }
+}
+
+fn id(rotation: &v1::Rotation) -> String {
+    HEXLOWER.encode(&rotation.id)
+}
+
+/// What the manager compares with the operator.
+fn code(rotation: &v1::Rotation) -> String {
+    id(rotation).chars().take(8).collect()
+}
+
+fn is_undecided(rotation: &v1::Rotation) -> bool {
+    matches!(rotation.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
+}
+
+impl Keys<'_> {
+    fn confirms(&self, rotation: &v1::Rotation) -> bool {
+        self.visit.works_fully()
+            && self.visit.has_role(Kind::Manager)
+            && rotation.stage() == RotationStage::AwaitsManager
+    }
+
+    fn facts(&self, rotation: &v1::Rotation) -> Vec<(&'static str, String)> {
+        let zone = &self.visit.zone;
+        let proposer = self.staff.find(&rotation.proposed_by).unwrap_or("TI, com um certificado de operador");
+        let cause = match rotation.cause() {
+            RotationCause::Exposed => {
+                "As chaves podem ter vazado: roubo, saída de alguém da TI ou senha de papel exposta"
+            }
+            RotationCause::PaperLost => "A senha de papel foi perdida",
+            RotationCause::StickLost => "O pendrive da autoridade certificadora foi perdido",
+            RotationCause::Unspecified => "Não informado",
+        };
+        let mut facts = vec![
+            ("Pedida por", format!("{proposer}, em {}", zone.moment(rotation.proposed_ms))),
+            ("Motivo", cause.to_owned()),
+        ];
+        if is_undecided(rotation) {
+            let units: Vec<&str> = self.keys.units.iter().map(|unit| unit.name.as_str()).collect();
+            facts.push(("Computadores que recebem a chave nova", units.join(", ")));
+        }
+        if !rotation.confirmed_by.is_empty() {
+            facts.push(("Confirmada por", self.staff.name(&rotation.confirmed_by)));
+        }
+        if rotation.ended_ms != 0 {
+            let what = if rotation.stage() == RotationStage::Cancelled { "Cancelada em" } else { "Chaves trocadas em" };
+            facts.push((what, zone.moment(rotation.ended_ms)));
+        }
+        if !rotation.unpurged_nodes.is_empty() {
+            facts.push(("Computadores que ainda guardam as chaves antigas", rotation.unpurged_nodes.join(", ")));
+        }
+        if !rotation.outdated_copies.is_empty() {
+            facts.push(("Backups que ainda dependem do papel antigo", rotation.outdated_copies.join(", ")));
+        }
+        facts
+    }
+}

@@ -1,0 +1,115 @@
+//! *Lista de eliminações*: saving the signed list, and checking it after a restore.
+
+use super::{acts_as_officer, change, check_role, check_tick, page, problem, refusal, words};
+use crate::call::Answer;
+use crate::problem::Problem;
+use crate::upload::{self, Unread, Upload};
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use axum::response::IntoResponse as _;
+use plantao_client::Error;
+use plantao_client::identity::Kind;
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_proto::public::v1;
+
+pub(super) const PATH: &str = "/privacidade/lista";
+/// As much as the node takes.
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+#[derive(Template)]
+#[template(path = "privacy/list.html")]
+struct List<'a> {
+    visit: &'a Visit,
+    privacy: v1::GetPrivacyResponse,
+    /// What the list that was just sent has done.
+    loaded: Option<v1::LoadErasureListResponse>,
+    is_officer: bool,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    show_with(visit, None).await
+}
+
+pub(super) async fn download(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    // The node of a unit that is cut off may not know the latest erasures.
+    visit.check_network()?;
+    let answer = visit
+        .cluster
+        .get_erasure_list(v1::GetErasureListRequest { read: Some(LINEARIZABLE) })
+        .await
+        .map_err(problem)?;
+    let disposition = format!("attachment; filename=\"lista-de-eliminacoes-{}.txt\"", visit.zone.today());
+    let headers = [("content-type", "text/plain; charset=utf-8".to_owned()), ("content-disposition", disposition)];
+    Ok((headers, answer.list).into_response())
+}
+
+pub(super) async fn confirm_none_is_newer(visit: Visit) -> Answer {
+    let confirm = async {
+        check_tick(&visit)?;
+        visit.cluster.load_erasure_list(v1::LoadErasureListRequest::default()).await.map_err(problem)?;
+        Ok(format!("{PATH}?salvo=1"))
+    };
+    match change(&visit, confirm).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+/// The result is the answer to the form itself, so that no link can make the page report one.
+pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {
+    match Box::pin(load(&mut visit, unread)).await {
+        Ok(loaded) => show_with(visit, Some(loaded)).await,
+        Err(problem) => show(visit.with(problem)).await,
+    }
+}
+
+async fn show_with(visit: Visit, loaded: Option<v1::LoadErasureListResponse>) -> Answer {
+    check_role(&visit)?;
+    let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+    page(&visit, PATH, &List { visit: &visit, privacy, loaded, is_officer: acts_as_officer(&visit) })
+}
+
+async fn load(visit: &mut Visit, unread: Unread) -> Result<v1::LoadErasureListResponse, Problem> {
+    if !visit.has_role(Kind::Dpo) {
+        return Err(Problem::denied());
+    }
+    visit.check_network()?;
+    // The rest of the form is a few hundred bytes.
+    if upload::announced_bytes(visit).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
+        return Err(not_a_list());
+    }
+    let files = unread.read(visit).await?;
+    check_tick(visit)?;
+    let source = match files.of("arquivo")[..] {
+        // To the node, an empty list says that no newer one exists.
+        [file] if (1..=FILE_BYTES_MAX).contains(&file.source.bytes()) => std::sync::Arc::clone(&file.source),
+        _ => return Err(not_a_list()),
+    };
+    let reading = tokio::task::spawn_blocking(move || source.read(0, source.bytes() as usize));
+    let list: Bytes = reading.await.ok().and_then(Result::ok).ok_or_else(Problem::unavailable)?;
+    let loaded =
+        visit.cluster.load_erasure_list(v1::LoadErasureListRequest { list }).await.map_err(|error| match error {
+            Error::Invalid(_) if !error.is_unknown_method() => not_a_list(),
+            // The node loads a long list in several steps.
+            Error::Unavailable(_) => {
+                Problem { fix: "Parte da lista pode ter sido aplicada. Envie-a de novo.".to_owned(), ..error.into() }
+            }
+            _ => problem(error),
+        })?;
+    visit.catch_up().await;
+    visit.call.app.privacy.clear();
+    Ok(loaded)
+}
+
+fn not_a_list() -> Problem {
+    refusal(
+        "Este arquivo não é uma lista de eliminações desta rede.",
+        "Nada foi alterado. Escolha o anexo do e-mail, ou o arquivo baixado desta página, sem editá-lo.",
+    )
+}
+
+fn registrations(loaded: &v1::LoadErasureListResponse) -> String {
+    words::counted(loaded.patients as usize, "cadastro", "cadastros")
+}

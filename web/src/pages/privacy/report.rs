@@ -1,0 +1,110 @@
+//! The report of an erasure: which nodes, disks and buckets are clean, and what is left to do.
+
+use super::staff::Staff;
+use super::{check_role, erasure, page, problem, words};
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use data_encoding::BASE64;
+use plantao_client::services::LINEARIZABLE;
+use plantao_proto::public::v1::{self, ErasureStage, PlaceKind, PlaceState};
+
+#[derive(Template)]
+#[template(path = "privacy/report.html")]
+struct Report<'a> {
+    visit: &'a Visit,
+    erasure: &'a v1::Erasure,
+    answer: &'a v1::GetErasureReportResponse,
+    facts: Vec<(&'static str, String)>,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    // Evidence must be complete, so it does not come from a node that is cut off.
+    visit.check_network()?;
+    let number = visit.call.fields.parsed("id")?;
+    if erasure::find(&visit, number).await?.stage() != ErasureStage::Erased {
+        return erasure::show(visit).await;
+    }
+    let request = v1::GetErasureReportRequest { read: Some(LINEARIZABLE), number };
+    let answer = &visit.cluster.get_erasure_report(request).await.map_err(problem)?;
+    let erasure = &answer.erasure.clone().unwrap_or_default();
+    let mut facts = erasure::facts(&visit, &Staff::read(&visit).await?, erasure);
+    facts.push(("Relatório emitido em", visit.zone.moment(when::now_ms())));
+    page(&visit, erasure::LIST_PATH, &Report { visit: &visit, erasure, answer, facts })
+}
+
+impl Report<'_> {
+    /// Caption, file name and content in base64. The node signs anew at each call, so the files are part of the page:
+    /// a signature that came with a second call would not fit the report of the first.
+    fn files(&self) -> [(&'static str, String, String); 3] {
+        let number = self.erasure.number;
+        [
+            ("Baixar o relatório", format!("eliminacao-{number}.json"), BASE64.encode(self.answer.report.as_bytes())),
+            ("Baixar a assinatura", format!("eliminacao-{number}.sig"), BASE64.encode(&self.answer.signature)),
+            (
+                "Baixar a chave pública",
+                format!("eliminacao-{number}.pem"),
+                BASE64.encode(self.answer.public_key_pem.as_bytes()),
+            ),
+        ]
+    }
+
+    fn title(&self) -> String {
+        match self.answer.places.iter().filter(|place| place.state() == PlaceState::Waiting).count() {
+            _ if self.answer.complete => "Eliminação concluída em todas as cópias".to_owned(),
+            0 => "Dados eliminados, falta descartar pendências".to_owned(),
+            waiting => format!(
+                "Dados eliminados, {}",
+                words::counted(waiting, "cópia aguarda limpeza", "cópias aguardam limpeza")
+            ),
+        }
+    }
+
+    /// Each id with its last entry.
+    fn patients(&self) -> Vec<(String, String)> {
+        let term = |one: &v1::ErasurePatient| words::last_entry(&self.visit.zone, one.has_chart, one.last_entry_ms);
+        self.erasure.patients.iter().map(|one| (id_text(&one.patient_id), term(one))).collect()
+    }
+}
+
+fn kind(place: &v1::ErasurePlace) -> &'static str {
+    match (place.kind(), place.in_use) {
+        (PlaceKind::Node, true) => "computador da rede",
+        (PlaceKind::Node, false) => "computador removido da rede",
+        (PlaceKind::Disk, true) => "disco de backup",
+        (PlaceKind::Disk, false) => "disco de backup fora de uso",
+        (PlaceKind::Bucket, true) => "backup na nuvem",
+        (PlaceKind::Bucket, false) => "backup na nuvem fora de uso",
+        (PlaceKind::Unspecified, _) => "outra cópia",
+    }
+}
+
+/// Word and class.
+fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
+    match place.state() {
+        PlaceState::Clean => ("Limpo", "good"),
+        PlaceState::Destroyed => ("Destruído", "good"),
+        PlaceState::Waiting => ("Aguardando", "warn"),
+        PlaceState::Unspecified => ("Sem informação", "mute"),
+    }
+}
+
+/// Since when the place is in order, or else what to do.
+fn advice(visit: &Visit, place: &v1::ErasurePlace) -> String {
+    let since = visit.zone.moment(place.since_ms);
+    match (place.state(), place.kind()) {
+        (PlaceState::Clean, _) if place.chunks_left > 0 => {
+            return format!("Desde {since}. Restam partes de fotos ou documentos, que nenhuma chave abre e que o computador apaga sozinho.");
+        }
+        (PlaceState::Clean, _) => return format!("Desde {since}."),
+        (PlaceState::Destroyed, _) => return format!("A TI declarou a destruição em {since}."),
+        _ if !place.in_use => "Peça à TI que destrua esta cópia e declare a destruição.",
+        (_, PlaceKind::Node) => "Ele se limpa sozinho quando está ligado e conectado. Se passar de 24 horas, avise a TI.",
+        (_, PlaceKind::Disk) => "Conecte o disco para um backup agora, e de novo 31 dias depois da eliminação.",
+        _ => "Os backups automáticos o limpam cerca de 31 dias depois da eliminação. Se passar disso, avise a TI.",
+    }
+    .to_owned()
+}

@@ -1,0 +1,128 @@
+//! The officer reviews the chosen people and asks for their erasure.
+
+use super::expired::{self, Line};
+use super::{change, check_role, erasure, page, patient, problem, refusal, words};
+use crate::call::Answer;
+use crate::pages::patient_list::READS_AT_ONCE;
+use crate::pages::patients;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use futures_util::future::try_join_all;
+use plantao_client::identity::Kind;
+use plantao_client::{Error, Id};
+use plantao_proto::public::v1::{self, ErasureBasis};
+use std::collections::BTreeSet;
+
+/// As many as the node takes in one erasure.
+pub(super) const PEOPLE_MAX: usize = 100;
+const STILL_BOOKED: u32 = 1231;
+const STILL_KEPT: u32 = 1242;
+const ON_HOLD: u32 = 1243;
+const ALREADY_REQUESTED: u32 = 1244;
+const HAS_PENDING_ITEM: u32 = 1245;
+
+#[derive(Template)]
+#[template(path = "privacy/request.html")]
+struct Review {
+    lines: Vec<Line>,
+    /// The value of the field `motivo`.
+    reason: &'static str,
+    basis: &'static str,
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    if !visit.has_role(Kind::Dpo) {
+        return Err(Problem::denied());
+    }
+    let ids = match chosen(&visit) {
+        Ok(ids) => ids,
+        Err(problem) => return expired::show(visit.with(problem)).await,
+    };
+    if visit.call.fields.get("acao") != "pedir" {
+        return review(visit, &ids).await;
+    }
+    match change(&visit, request(&visit, &ids)).await {
+        Err(problem) => review(visit.with(problem), &ids).await,
+        done => done,
+    }
+}
+
+fn chosen(visit: &Visit) -> Result<Vec<Bytes>, Problem> {
+    let fields = &visit.call.fields;
+    let field = if fields.get("acao") == "todos" { "listado" } else { "escolhido" };
+    let ids: Result<BTreeSet<Bytes>, _> = fields.all(field).map(|id| id.parse().map(Id::to_wire)).collect();
+    let ids = ids.map_err(|_| Problem::field("paciente"))?;
+    if !(1..=PEOPLE_MAX).contains(&ids.len()) {
+        return Err(Problem::invalid(&format!("Marque de 1 a {PEOPLE_MAX} pessoas.")));
+    }
+    Ok(ids.into_iter().collect())
+}
+
+/// The value of the field `motivo`, and its meaning.
+fn basis(visit: &Visit) -> (&'static str, ErasureBasis) {
+    match visit.call.fields.get("motivo") {
+        "pedido" => ("pedido", ErasureBasis::Request),
+        _ => ("prazo", ErasureBasis::Expired),
+    }
+}
+
+async fn review(visit: Visit, ids: &[Bytes]) -> Answer {
+    let mut terms = Vec::new();
+    for some in ids.chunks(READS_AT_ONCE) {
+        let answers = try_join_all(some.iter().map(|id| patient::retention(&visit, id.clone()))).await?;
+        terms.extend(answers.into_iter().filter_map(|answer| answer.retention));
+    }
+    let mut lines = expired::lines(&visit, &terms).await?;
+    lines.sort_by_cached_key(|line| plantao_client::words::fold(&line.name));
+    let (reason, basis) = basis(&visit);
+    let tab = if basis == ErasureBasis::Request { patient::PATH } else { expired::PATH };
+    page(&visit, tab, &Review { lines, reason, basis: words::basis(basis) })
+}
+
+async fn request(visit: &Visit, ids: &[Bytes]) -> Result<String, Problem> {
+    let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis(visit).1.into() };
+    let error = match visit.cluster.request_erasure(request).await {
+        Ok(written) => return Ok(erasure::href(written.version)),
+        Err(error) => error,
+    };
+    if error.code() == Some(ALREADY_REQUESTED)
+        && let Some(number) = same_request(visit, ids).await
+    {
+        return Ok(erasure::href(number));
+    }
+    Err(explain(visit, error).await)
+}
+
+/// A form that is sent twice leads to the erasure that it opened the first time.
+async fn same_request(visit: &Visit, ids: &[Bytes]) -> Option<u32> {
+    visit.catch_up().await;
+    let number = patient::retention(visit, ids.first()?.clone()).await.ok()?.retention?.erasure;
+    let open = erasure::find(visit, number).await.ok()?;
+    let has_all = ids.iter().all(|id| open.patients.iter().any(|one| one.patient_id == id));
+    (has_all && open.requested_by == visit.person.id).then_some(number)
+}
+
+/// Names the person whom the refusal concerns.
+async fn explain(visit: &Visit, error: Error) -> Problem {
+    let (what, fix) = match error.code() {
+        Some(STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),
+        Some(ON_HOLD) => ("Há um bloqueio legal", "Desmarque essa pessoa, ou retire antes o bloqueio."),
+        Some(ALREADY_REQUESTED) => ("Já existe outro pedido de eliminação", "Desmarque essa pessoa."),
+        Some(HAS_PENDING_ITEM) => {
+            ("Há uma pendência em aberto", "Desmarque essa pessoa, ou peça à unidade que resolva a pendência.")
+        }
+        Some(STILL_BOOKED) => ("Ainda há um agendamento por vir", "Peça à recepção que o cancele, e repita."),
+        _ => return problem(error),
+    };
+    let mut what = what.to_owned();
+    if let Error::Refused(refused) = &error
+        && let Some(id) = refused.existing_patient
+        && let Ok(found) = patients::get(visit, id.to_wire()).await
+    {
+        what = format!("{what} para {}", found.name);
+    }
+    Problem { code: error.code(), ..refusal(&what, &format!("Nada foi pedido. {fix}")) }
+}

@@ -1,0 +1,26 @@
+//! The names of the people who asked, confirmed or cancelled.
+
+use crate::fields::id_text;
+use crate::visit::Visit;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+pub(super) struct Staff(Vec<v1::Person>);
+
+impl Staff {
+    pub(super) async fn read(visit: &Visit) -> Result<Self, Error> {
+        Ok(Self(visit.in_whole_network()?.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people))
+    }
+
+    pub(super) fn find(&self, id: &[u8]) -> Option<&str> {
+        self.0.iter().find(|one| one.id == id).map(|one| one.name.as_str())
+    }
+
+    /// The list lacks operators' certificates, and for the reader of one unit also the people of other units or of
+    /// the whole network.
+    pub(super) fn name(&self, id: &[u8]) -> String {
+        self.find(id)
+            .map_or_else(|| format!("a TI ou alguém de fora da sua unidade (código {})", id_text(id)), str::to_owned)
+    }
+}

@@ -1,0 +1,96 @@
+//! Terms, erasures and waits in the words of the officer.
+
+use crate::when::Zone;
+use plantao_proto::public::v1::{self, ErasureBasis, ErasureInterruption, ErasureStage};
+
+const DAY_MINUTES: u64 = 24 * 60;
+
+/// "1 cadastro", "3 cadastros"
+pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
+/// "faltam 7 dias". A part of a day or an hour counts as a whole one.
+pub(super) fn time_left(minutes: u64) -> String {
+    match (minutes.div_ceil(DAY_MINUTES), minutes.div_ceil(60)) {
+        (days @ 2.., _) => format!("faltam {days} dias"),
+        (_, hours @ 2..) => format!("faltam {hours} horas"),
+        _ => "falta menos de 1 hora".to_owned(),
+    }
+}
+
+/// "Com prontuário · último registro em 04/03/2005"
+pub(super) fn last_entry(zone: &Zone, has_chart: bool, ms: i64) -> String {
+    let what = if has_chart {
+        "Com prontuário · último registro"
+    } else {
+        "Sem prontuário · último agendamento ou cadastro"
+    };
+    format!("{what} em {}", zone.date(ms))
+}
+
+pub(super) const fn basis(basis: ErasureBasis) -> &'static str {
+    match basis {
+        ErasureBasis::Expired => "Fim do prazo de guarda",
+        ErasureBasis::Request => "Pedido do paciente (LGPD, art. 18)",
+        ErasureBasis::Listed => "Consta da lista de eliminações assinada pela rede",
+        ErasureBasis::Doubted => "Consta de uma lista de eliminações que a rede não conseguiu verificar",
+        ErasureBasis::Unspecified => "Outro motivo",
+    }
+}
+
+/// Word and class.
+pub(super) fn stage(erasure: &v1::Erasure) -> (String, &'static str) {
+    match erasure.stage() {
+        ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => {
+            ("Em dúvida, aguarda o encarregado".into(), "warn")
+        }
+        ErasureStage::AwaitsOfficer => ("Em dúvida, aguarda a segunda pessoa".into(), "warn"),
+        ErasureStage::AwaitsManager => ("Aguarda um gestor".into(), "warn"),
+        ErasureStage::Waiting if erasure.minutes_left > 0 => {
+            (format!("Confirmada, {}", time_left(erasure.minutes_left)), "booked")
+        }
+        ErasureStage::Waiting if erasure.awaited_units.is_empty() => {
+            ("Confirmada, acontece em instantes".into(), "booked")
+        }
+        ErasureStage::Waiting => (format!("Aguarda contato de {}", erasure.awaited_units.join(", ")), "warn"),
+        ErasureStage::Erased => ("Dados eliminados".into(), "good"),
+        ErasureStage::Cancelled => ("Cancelada".into(), "mute"),
+        ErasureStage::Unspecified => ("Sem informação".into(), "mute"),
+    }
+}
+
+/// "3 cadastros · Fim do prazo de guarda · aberta em 22/12/2026"
+pub(super) fn summary(zone: &Zone, erasure: &v1::Erasure) -> String {
+    let patients = counted(erasure.patients.len(), "cadastro", "cadastros");
+    format!("{patients} · {} · aberta em {}", basis(erasure.basis()), zone.date(erasure.opened_ms))
+}
+
+/// `person` is the one who cancelled it, if a person did.
+pub(super) fn why_cancelled(cause: ErasureInterruption, person: &str) -> String {
+    match cause {
+        ErasureInterruption::Person => return format!("Quem cancelou foi {person}."),
+        ErasureInterruption::Hold => "Um dos pacientes foi posto sob bloqueio legal.",
+        ErasureInterruption::PatientChanged => {
+            "O cadastro, a agenda ou o prontuário de um dos pacientes mudou depois do pedido."
+        }
+        ErasureInterruption::AccessChanged => {
+            "O acesso de quem pediu ou de quem confirmou foi redefinido ou encerrado."
+        }
+        ErasureInterruption::Restore => "A TI restaurou ou recuperou a rede durante a espera.",
+        ErasureInterruption::Unspecified => "A rede não informou o motivo.",
+    }
+    .to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_time_left_is_rounded_up() {
+        let told = [7 * 1_440, 6 * 1_440 + 10, 1_440, 61, 10].map(super::time_left);
+        assert_eq!(
+            told,
+            ["faltam 7 dias", "faltam 7 dias", "faltam 24 horas", "faltam 2 horas", "falta menos de 1 hora"]
+        );
+    }
+}

@@ -1,0 +1,110 @@
+//! The decisions on *Privacidade* that wait for an officer or a manager. The menu of every page counts them.
+//!
+//! A legal hold that one person has agreed to lift is not counted, because each read of the holds enters the audit trail.
+
+use crate::visit::Visit;
+use plantao_client::Error;
+use plantao_client::identity::Kind;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{self, ErasureStage, RotationStage};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The newest erasures that are searched for open ones: twice as many as can be open.
+const SEARCHED: u32 = 100;
+/// Each open page asks for the count every two seconds.
+const LIFETIME: Duration = Duration::from_secs(5);
+/// The count is not worth a slow page.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// The same for all officers and managers, because their rights here hold in the whole network.
+#[derive(Default)]
+pub(crate) struct OpenMatters {
+    pub(crate) privacy: v1::GetPrivacyResponse,
+    /// Those that are neither carried out nor cancelled, the newest first.
+    pub(crate) erasures: Vec<v1::Erasure>,
+}
+
+#[derive(Default)]
+pub(crate) struct Cache(Mutex<Option<(Instant, Arc<OpenMatters>)>>);
+
+impl OpenMatters {
+    /// Reads them from the node, and renews the cache.
+    pub(crate) async fn read(visit: &Visit) -> Result<Arc<Self>, Error> {
+        let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await?;
+        let page = Some(v1::Page { size: SEARCHED, ..Default::default() });
+        let mut erasures =
+            visit.cluster.list_erasures(v1::ListErasuresRequest { read: Some(LOCAL), page }).await?.erasures;
+        erasures.retain(is_open);
+        Ok(visit.call.app.privacy.keep(Self { privacy, erasures }))
+    }
+
+    pub(crate) fn rotation(&self) -> Option<&v1::Rotation> {
+        self.privacy.keys.as_ref()?.rotation.as_ref()
+    }
+
+    pub(crate) fn rotation_awaits(&self, visit: &Visit) -> bool {
+        visit.has_role(Kind::Manager) && self.rotation().is_some_and(|one| one.stage() == RotationStage::AwaitsManager)
+    }
+
+    pub(crate) fn list_awaits(&self, visit: &Visit) -> bool {
+        visit.has_role(Kind::Dpo) && self.privacy.list_unchecked
+    }
+
+    pub(crate) fn count_for(&self, visit: &Visit) -> usize {
+        let erasures = self.erasures.iter().filter(|one| erasure_awaits(visit, one)).count();
+        erasures + usize::from(self.rotation_awaits(visit)) + usize::from(self.list_awaits(visit))
+    }
+}
+
+impl Cache {
+    /// After a change, the next page reads the node again.
+    pub(crate) fn clear(&self) {
+        *self.slot() = None;
+    }
+
+    fn fresh(&self) -> Option<Arc<OpenMatters>> {
+        self.slot().as_ref().filter(|(since, _)| since.elapsed() < LIFETIME).map(|(_, open)| Arc::clone(open))
+    }
+
+    fn keep(&self, open: OpenMatters) -> Arc<OpenMatters> {
+        let open = Arc::new(open);
+        *self.slot() = Some((Instant::now(), Arc::clone(&open)));
+        open
+    }
+
+    fn slot(&self) -> MutexGuard<'_, Option<(Instant, Arc<OpenMatters>)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// For the menu. It is 0 while the unit is cut off, because nobody can decide anything there.
+pub(crate) async fn count(visit: &Visit) -> usize {
+    if !visit.offers("/privacidade") || !visit.works_fully() {
+        return 0;
+    }
+    let cache = &visit.call.app.privacy;
+    let open = match cache.fresh() {
+        Some(open) => open,
+        None => match tokio::time::timeout(PATIENCE, Box::pin(OpenMatters::read(visit))).await {
+            Ok(Ok(open)) => open,
+            // An older or a slow node is not asked again for each page.
+            _ => cache.keep(OpenMatters::default()),
+        },
+    };
+    open.count_for(visit)
+}
+
+pub(crate) fn is_open(erasure: &v1::Erasure) -> bool {
+    !matches!(erasure.stage(), ErasureStage::Erased | ErasureStage::Cancelled)
+}
+
+/// Whether this person can take the next step.
+pub(crate) fn erasure_awaits(visit: &Visit, erasure: &v1::Erasure) -> bool {
+    match erasure.stage() {
+        ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => visit.has_role(Kind::Dpo),
+        ErasureStage::AwaitsOfficer => erasure.cancelled_by != visit.person.id,
+        ErasureStage::AwaitsManager => visit.has_role(Kind::Manager) && erasure.requested_by != visit.person.id,
+        _ => false,
+    }
+}
