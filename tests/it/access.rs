@@ -44,7 +44,7 @@ struct Things {
 
 /// One deed of each kind that the table tells apart on the public plane. Each is made to fail harmlessly after the right was
 /// looked at, or to do something that is in nobody's way.
-const DEEDS: [(Module, Action); 13] = [
+const DEEDS: [(Module, Action); 19] = [
     (Module::Directory, Action::Create),
     (Module::Patients, Action::Read),
     (Module::Patients, Action::Create),
@@ -58,7 +58,16 @@ const DEEDS: [(Module, Action); 13] = [
     (Module::Consents, Action::Create),
     (Module::Audit, Action::Read),
     (Module::Pending, Action::Confirm),
+    (Module::Privacy, Action::Read),
+    (Module::Privacy, Action::Review),
+    (Module::Privacy, Action::Amend),
+    (Module::Privacy, Action::Discard),
+    (Module::Privacy, Action::Restore),
+    (Module::Keys, Action::Discard),
 ];
+
+const UNKNOWN: u32 = 1201;
+const NOT_THIS_STEP: u32 = 1840;
 
 fn some_demographics() -> wire::Demographics {
     wire::Demographics { name: "Pessoa de Teste".to_owned(), ..wire::Demographics::default() }
@@ -134,8 +143,29 @@ async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> 
         (Module::Pending, _) => {
             who.list_pending(wire::ListPendingRequest { unit_id, ..Default::default() }).await.map(drop)
         }
+        (Module::Privacy, Action::Read) => who.list_erasures(wire::ListErasuresRequest::default()).await.map(drop),
+        (Module::Privacy, Action::Review) => who.list_holds(wire::ListHoldsRequest::default()).await.map(drop),
+        (Module::Privacy, Action::Amend) => {
+            who.set_retention(wire::SetRetentionRequest { header: None, chart_years: 20 }).await.map(drop)
+        }
+        (Module::Privacy, Action::Discard) => {
+            refused_with(UNKNOWN, who.cancel_erasure(wire::CancelErasureRequest { header: None, number: 9_999 }).await)
+        }
+        (Module::Privacy, _) => {
+            let request = wire::ReleasePatientRequest { header: None, patient_id: on.patient.to_wire() };
+            refused_with(NOT_THIS_STEP, who.release_patient(request).await)
+        }
+        (Module::Keys, _) => {
+            let request = wire::CancelRotationRequest { header: None, rotation_id: id().to_wire() };
+            refused_with(NOT_THIS_STEP, who.cancel_rotation(request).await)
+        }
         other => unreachable!("no deed for {other:?}"),
     }
+}
+
+/// A refusal by the rule itself shows that the right was there.
+fn refused_with<T>(code: u32, answer: Result<T, Error>) -> Result<(), Error> {
+    answer.map(drop).or_else(|error| if error.code() == Some(code) { Ok(()) } else { Err(error) })
 }
 
 fn a_record(patient: Id, unit: Id, record: Id) -> wire::AddRecordRequest {

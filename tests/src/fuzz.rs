@@ -58,7 +58,7 @@ macro_rules! targets {
 targets! {
     replicated: envelope 4096, outcome 512, row 4096, apply 1024;
     snapshots: snapshot 4096;
-    archive: archive_text 256;
+    archive: archive_text 256, erasure_list 2048;
     disk: identity_file 1024, mark_file 2048, double_file 2048, watermark 8192, checkpoint 4096, meta_row 512, log_value 1024, log_file 64,
         log_payload 2048, journal_of_reads 256, chunk_directory 1024;
     outbox: outbox_request 2048;

@@ -71,7 +71,8 @@ fn report(n: u8, event: CopyEvent, is_unattended: bool) -> Command {
 fn attached(volume: &str, connection: u64) -> CopyEvent {
     let content = CopyContent { place: "/media/cofre".into(), period: hours(0, 1), bytes: 7, missing_chunks: 0 };
     let (mount_point, volume, folder) = ("/media/cofre".into(), volume.into(), "/".into());
-    CopyEvent::Attached(content, CopyMedium { kind: CopyKind::Disk, mount_point, volume, folder, connection })
+    let medium = CopyMedium { kind: CopyKind::Disk, mount_point, volume, folder, connection, keys_from: None };
+    CopyEvent::Attached(content, medium)
 }
 
 fn at_level(level: u32) -> World {

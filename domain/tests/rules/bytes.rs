@@ -204,6 +204,21 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::IMPORT_MARK => check::<rows::ImportMark>(value),
         prefix::IMPORT_ITEM => check::<rows::ImportItem>(value),
         prefix::IMPORT_SOURCE => check::<rows::StoredSource>(value),
+        prefix::IMPORT_LABEL => check::<ImportId>(value),
+        prefix::HOLD => check::<privacy::HoldRow>(value),
+        prefix::ERASURE => check::<privacy::ErasureRow>(value),
+        prefix::ERASURE_OF_PATIENT => check::<u32>(value),
+        prefix::PRIVACY_HEAD => check::<rows::PrivacyHead>(value),
+        prefix::DRAINED => check::<rows::Drained>(value),
+        prefix::ERASED_KEY | prefix::DESTROYED | prefix::PAPER_CHECKED => check::<ClusterTime>(value),
+        prefix::FORGOTTEN_COPY => check::<CopyRow>(value),
+        prefix::REWRAP_CURSOR => check::<minicbor::bytes::ByteVec>(value),
+        prefix::NETWORK_KEYS => check::<rows::NetworkKeys>(value),
+        prefix::ROTATION => check::<rotation::RotationRow>(value),
+        prefix::ROOT_HELD => check::<KeyId>(value),
+        prefix::PURGE => check::<purge::PurgeRow>(value),
+        prefix::PURGED => check::<purge::Purged>(value),
+        prefix::WAIT_CLOCK => check::<u64>(value),
         prefix::UPLOAD_LEASE
         | prefix::IMPORT_BY_TIME
         | prefix::PENDING_BY_UNIT

@@ -7,7 +7,8 @@ use plantao_domain::command::AppointmentState::{self, Arrived, Booked, Cancelled
 use plantao_domain::command::{Overlap, Slot};
 use plantao_domain::consents::NoteObjection;
 use plantao_domain::imports::{
-    BeginUndo, Deed, Fate, Left, NoteImport, Subject, Undo, WithdrawPatient, current_subject, standing,
+    BeginUndo, Deed, Fate, Left, NoteImport, NoteLabel, Subject, Undo, WithdrawPatient, current_subject, named,
+    standing,
 };
 use plantao_domain::outcome::{Field, Resource, What};
 use plantao_domain::patients::Merge;
@@ -193,7 +194,46 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::BeginUndo(BeginUndo(import(1))),
         Command::WithdrawPatient(WithdrawPatient(patient(9))),
         Command::WithdrawPatient(WithdrawPatient(patient(9))).for_import(import(1), Deed::Undo),
+        Command::NoteImport(note(2)),
+        noting_label(2, 7, 1),
     ]
+}
+
+fn noting_label(of: u8, label: u8, whom: u8) -> Command {
+    Command::NoteLabel(NoteLabel { import: import(of), label: patient(label), patient: patient(whom) })
+}
+
+#[test]
+fn a_label_knows_whom_it_has_named_until_the_import_is_undone() {
+    let mut world = importing();
+    let is_shared = |world: &World, label| named(&world.rows, patient(label)).unwrap().is_shared;
+    assert_eq!(world.send(noting_label(4, 1, 2)), rejected(Rejection::ImportClosed));
+    assert_eq!(world.send_as(signed_in(2, Role::Reception), noting_label(1, 1, 2)), rejected(Rejection::Denied));
+    assert_eq!(world.send(noting_label(1, 1, 1)), rejected(Rejection::Invalid { field: Field::Patients }));
+    assert_eq!(world.send(noting_label(1, 1, 9)), rejected(Rejection::Unknown { what: What::Patient }));
+    all_done(&mut world, [register_patient(8, 1, vec![]), merge(8, 3)]);
+    all_done(&mut world, [noting_label(1, 1, 2), noting_label(1, 3, 8), noting_label(1, 7, 2)]);
+    assert_eq!([1, 3, 7].map(|label| is_shared(&world, label)), [true, false, false]);
+    assert_eq!(world.send(noting_label(2, 1, 2)), confirmed(0, false));
+    all_done(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
+    assert!(!is_shared(&world, 1));
+    all_done(&mut world, [noting_label(2, 1, 2)]);
+    assert!(is_shared(&world, 1));
+}
+
+#[test]
+fn a_label_that_led_to_an_erased_patient_stays_closed_after_a_restore_and_until_its_release() {
+    let mut world = crate::erasure::clinic();
+    let mut restored = world.clone();
+    let is_erased = |view: &dyn View| named(view, patient(7)).unwrap().is_erased;
+    all_done(&mut world, [Command::NoteImport(note(1)), register_patient(8, 1, vec![]), noting_label(1, 7, 8)]);
+    let release = Command::ReleasePatient(privacy::Release(patient(7)));
+    assert_eq!(world.send_as(crate::erasure::officer(), release.clone()), rejected(Rejection::NotThisStep));
+    crate::erasure::destroy(&mut world, &[8]);
+    restored.rows.write(&privacy::carry_over(&restored.rows, &world.rows, time(world.now)).unwrap());
+    assert!(is_erased(&world.rows) && is_erased(&restored.rows));
+    assert_eq!(world.send_as(crate::erasure::officer(), release), confirmed(0, true));
+    assert!(!is_erased(&world.rows));
 }
 
 #[test]

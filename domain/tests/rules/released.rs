@@ -104,6 +104,8 @@ fn items() -> BTreeSet<String> {
         (World::begun_at(5), crate::upkeep::samples()),
         (World::begun_at(5), crate::provisional::samples()),
         (crate::documents::network(), crate::imports::samples()),
+        (crate::erasure::clinic(), crate::erasure::samples()),
+        (crate::erasure::clinic(), crate::rotation::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -160,6 +162,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::imports::REFUSALS);
     refusals.extend([Rejection::Unknown { what: Import }, Rejection::Invalid { field: Field::Source }]);
     refusals.extend(crate::certificates::REFUSALS);
+    refusals.extend(crate::erasure::refusals());
     refusals.extend(crate::upkeep::refusals());
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));

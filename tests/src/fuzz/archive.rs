@@ -1,6 +1,7 @@
 //! The text files of an archive, which come from any disk that somebody plugs in.
 
-use plantao_client::archive::{FileName, Fork, Head, parse_chunk_path};
+use plantao_client::Id;
+use plantao_client::archive::{ErasedKey, ErasureList, FileName, Fork, Head, Signer, parse_chunk_path};
 
 /// A name in a series, or a line of a head: each has one meaning.
 pub(super) mod archive_text {
@@ -25,5 +26,32 @@ pub(super) mod archive_text {
             assert_eq!((Head::until_ms_of(text), parse_chunk_path(text)), (None, None));
         }
         let _ = Head::until_ms_of(text);
+    }
+}
+
+/// The erasure list as a file, which comes back from somebody's mailbox. No change of its content keeps its signature.
+pub(super) mod erasure_list {
+    use super::*;
+
+    fn signed(count: u8) -> ErasureList {
+        let signer = Signer::from_seed(&[7; 32]);
+        let keys = (0..count).map(|n| ErasedKey { key: [n; 16], at_ms: 1_797_000_000_250 + i64::from(n) }).collect();
+        let (network_id, network_key) = (Id::from_bytes([3; 16]), signer.public());
+        let list = ErasureList { network_id, network_key, until_ms: 1_798_000_000_000, keys, signature: Vec::new() };
+        ErasureList { signature: signer.sign(list.signed_text().as_bytes()), ..list }
+    }
+
+    pub(crate) fn seeds() -> Vec<Vec<u8>> {
+        let windows = format!("\u{feff}{}", signed(3).text().replace('\n', "\r\n"));
+        let wide = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        vec![signed(0).text().into_bytes(), signed(3).text().into_bytes(), windows.into_bytes(), wide]
+    }
+
+    pub(crate) fn run(data: &[u8]) {
+        let Some(list) = ErasureList::parse(data) else { return };
+        assert_eq!(ErasureList::parse(list.text().as_bytes()).as_ref(), Some(&list), "another list is read back");
+        assert_eq!(ErasureList::parse(list.signed_text().as_bytes()), None, "a list without its end");
+        let genuine = [signed(0), signed(3)];
+        assert_eq!(list.is_signed_by(&genuine[0].network_key), genuine.contains(&list), "{list:?}");
     }
 }

@@ -15,6 +15,7 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../domain/tests/members.golden"),
         include_str!("../../../domain/tests/upgrade.golden"),
         include_str!("../../../domain/tests/archive.golden"),
+        include_str!("../../../domain/tests/privacy.golden"),
     ];
     let bytes = |text: &str| -> Vec<u8> {
         let digit = |c: &u8| char::from(*c).to_digit(16).and_then(|digit| u8::try_from(digit).ok()).unwrap_or(0);
@@ -150,6 +151,21 @@ pub(super) mod row {
             prefix::PENDING => check!(rows::PendingRow),
             prefix::PENDING_STEP => check!(rows::StepRow),
             prefix::SERVED_UNIT => check!(UnitId),
+            prefix::IMPORT_LABEL => check!(ImportId),
+            prefix::HOLD => check!(privacy::HoldRow),
+            prefix::ERASURE => check!(privacy::ErasureRow),
+            prefix::ERASURE_OF_PATIENT => check!(u32),
+            prefix::PRIVACY_HEAD => check!(rows::PrivacyHead),
+            prefix::DRAINED => check!(rows::Drained),
+            prefix::ERASED_KEY | prefix::DESTROYED | prefix::PAPER_CHECKED => check!(ClusterTime),
+            prefix::FORGOTTEN_COPY => check!(rows::CopyRow),
+            prefix::REWRAP_CURSOR => check!(Sealed),
+            prefix::NETWORK_KEYS => check!(rows::NetworkKeys),
+            prefix::ROTATION => check!(rotation::RotationRow),
+            prefix::ROOT_HELD => check!(KeyId),
+            prefix::PURGE => check!(purge::PurgeRow),
+            prefix::PURGED => check!(purge::Purged),
+            prefix::WAIT_CLOCK => check!(u64),
             _ => check!(command::ReadNote),
         }
     }

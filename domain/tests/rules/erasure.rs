@@ -1,0 +1,520 @@
+//! Retention, holds and erasure: who may erase whom and when, and what cancels it.
+
+mod lists;
+mod rows_left;
+
+use crate::bytes::{check_row, print_rows, printed};
+use crate::world::*;
+use plantao_domain::archive::{CopyContent, NoteCopy};
+use plantao_domain::command::{AppointmentState, KeyOwner, Overlap, Through};
+use plantao_domain::layout::{MemberChange, Standing};
+use plantao_domain::outcome::{Field, What};
+use plantao_domain::people::{Amend, Change, Column, Duties, Invite, Manage, Settle};
+use plantao_domain::privacy::*;
+use plantao_domain::provisional::{Held, NoteDelivery, Origin, Topic, Verdict};
+use plantao_domain::waits::{DAY_MINUTES, STEP_MINUTES};
+use plantao_domain::*;
+
+const DAY: i64 = 24 * HOUR;
+/// From 23 November 2026 to the same date of 2046.
+const TWENTY_YEARS: i64 = (20 * 365 + 5) * DAY;
+const UNITS: [u64; 3] = [1, 2, 4];
+
+pub(crate) fn manager() -> Actor {
+    signed_in(1, Role::Manager)
+}
+
+pub(crate) fn officer() -> Actor {
+    signed_in(2, Role::Dpo)
+}
+
+/// The network of [`with_stores`] with a manager (1), an officer (2), and a person who is both (3).
+pub(crate) fn clinic() -> World {
+    let mut world = crate::documents::network();
+    for (n, role, other_roles) in
+        [(1, Role::Manager, None), (2, Role::Dpo, None), (3, Role::Manager, Some(vec![Role::Dpo]))]
+    {
+        let invite =
+            Invite { id: person(n), role, units: vec![], profile: sealed("nome"), invitation: tag(n), other_roles };
+        done(&mut world, [Command::InvitePerson(invite)]);
+    }
+    world
+}
+
+#[track_caller]
+pub(crate) fn done(world: &mut World, commands: impl IntoIterator<Item = Command>) {
+    for command in commands {
+        let outcome = world.send(command.clone());
+        assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
+    }
+}
+
+pub(crate) fn send_via(world: &mut World, node: u64, command: Command) -> Outcome {
+    let envelope = Envelope { via: NodeId(node), ..world.envelope(command) };
+    world.apply(&envelope).outcome
+}
+
+/// The leader counts these minutes.
+pub(crate) fn count(world: &mut World, mut minutes: u64) {
+    while minutes > 0 {
+        let step = CountMinutes { seen: waits::minute(&world.rows).unwrap(), minutes: minutes.min(DAY_MINUTES) };
+        done(world, [Command::CountMinutes(step)]);
+        minutes -= step.minutes;
+    }
+}
+
+fn drain(world: &mut World, units: &[u64]) {
+    let minute = waits::minute(&world.rows).unwrap();
+    for unit in units {
+        assert_eq!(send_via(world, *unit, Command::NoteDrained(NoteDrained(minute))), confirmed(0, true));
+    }
+}
+
+fn wait_out(world: &mut World) {
+    count(world, WAIT_DAYS * DAY_MINUTES + STEP_MINUTES);
+    drain(world, &UNITS);
+}
+
+fn ask(patients: &[u8], basis: Basis) -> Command {
+    Command::RequestErasure(Request { patients: patients.iter().copied().map(patient).collect(), basis })
+}
+
+fn confirm(number: u32) -> Command {
+    Command::ConfirmErasure(Confirm(number))
+}
+
+fn cancel(number: u32) -> Command {
+    Command::CancelErasure(Cancel(number))
+}
+
+fn erase(number: u32) -> Command {
+    Command::Erase(Erase(number))
+}
+
+fn hold(n: u8) -> Command {
+    Command::SetHold(SetHold(patient(n), sealed("processo")))
+}
+
+fn merge(duplicate: u8, main: u8, undo: bool) -> Command {
+    Command::MergePatients(patients::Merge { duplicate: patient(duplicate), main: patient(main), undo })
+}
+
+/// Asks and confirms. Gives the erasure's number.
+fn begin(world: &mut World, patients: &[u8], basis: Basis) -> u32 {
+    done(world, [ask(patients, basis)]);
+    let number = rows::privacy_head(&world.rows).unwrap().last;
+    done(world, [confirm(number)]);
+    number
+}
+
+/// Everything up to the destruction of the keys.
+pub(crate) fn destroy(world: &mut World, patients: &[u8]) -> u32 {
+    let number = begin(world, patients, Basis::Request);
+    wait_out(world);
+    done(world, [erase(number)]);
+    number
+}
+
+/// Gives the number of entries that it took.
+fn sweep(world: &mut World, number: u32) -> usize {
+    let mut entries = 0;
+    while matches!(stage(world, number), Stage::Erased { purge: None, .. }) {
+        done(world, [Command::Sweep(Sweep(number))]);
+        entries += 1;
+        assert!(entries < 100, "the sweep does not end");
+    }
+    entries
+}
+
+fn stage(world: &World, number: u32) -> Stage {
+    rows::erasure(&world.rows, number).unwrap().unwrap().stage
+}
+
+fn interruption(world: &World, number: u32) -> Option<Interruption> {
+    if let Stage::Cancelled(_, cause) = stage(world, number) { Some(cause) } else { None }
+}
+
+fn has_key(view: &MemView, n: u8) -> bool {
+    !rows::data_key(view, KeyOwner::Patient(patient(n))).unwrap().unwrap().is_erased()
+}
+
+fn until(world: &World, n: u8) -> i64 {
+    retention(&world.rows, patient(n)).unwrap().unwrap().until.millis()
+}
+
+fn booking(n: u8, whom: u8, hour: i64) -> Command {
+    book(n, whom, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse)
+}
+
+fn remove_node(node: u64) -> Command {
+    let changes = vec![MemberChange { node: NodeId(node), to: Standing::Removed }];
+    Command::ChangeMembers { changes, version: 0, reason: "roubado".into(), allow_fewer_voters: true }
+}
+
+#[test]
+fn a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
+    let mut world = clinic();
+    done(&mut world, [add_record(1, 4, 1)]);
+    let end = START + HOUR + TWENTY_YEARS;
+    for early in [DAY, 1_001] {
+        for basis in [Basis::Expired, Basis::Request] {
+            let mut world = World { now: end - early, ..world.clone() };
+            let kept = Rejection::StillKept { patient: patient(4), until: time(end) };
+            assert_eq!(world.send(ask(&[4], basis)), rejected(kept));
+            assert_eq!(expired(&world.rows, patient(4), time(world.now)).unwrap(), None);
+        }
+    }
+    world.now = end - 1_000;
+    assert!(expired(&world.rows, patient(4), time(end)).unwrap().is_some());
+    assert_eq!(world.send(ask(&[4], Basis::Expired)), confirmed(1, true));
+}
+
+#[test]
+fn the_term_counts_from_the_last_entry_of_any_registration() {
+    let mut world = clinic();
+    done(&mut world, [register_patient(5, 1, vec![]), booking(1, 4, 9)]);
+    assert_eq!(until(&world, 4), START + 9 * HOUR + (5 * 365 + 1) * DAY, "five years without a chart");
+    done(&mut world, [state(1, 1, AppointmentState::Arrived)]);
+    assert_eq!(until(&world, 4), START + 9 * HOUR + TWENTY_YEARS);
+    done(&mut world, [add_record(20, 5, 1), merge(5, 4, false)]);
+    assert_eq!([4, 5].map(|n| until(&world, n)), [START + 20 * HOUR + TWENTY_YEARS; 2]);
+    world.now += 10 * DAY;
+    let (reason, content) = (sealed("why"), sealed("new"));
+    done(&mut world, [Command::AmendRecord { record: record(20), seen_version: 1, reason, content }]);
+    assert_eq!(until(&world, 4), world.now + TWENTY_YEARS, "an amendment counts when it was written");
+
+    let years = |years| Command::SetRetention(SetRetention(years));
+    assert_eq!(world.send(years(19)), rejected(Rejection::Invalid { field: Field::Years }));
+    let before = until(&world, 4);
+    done(&mut world, [years(21)]);
+    assert_eq!(until(&world, 4), before + 365 * DAY);
+}
+
+#[test]
+fn a_request_shortens_the_term_only_without_a_coming_booking_or_a_pending_item() {
+    let mut world = clinic();
+    done(&mut world, [booking(1, 4, 9)]);
+    assert_eq!(world.send(ask(&[4], Basis::Request)), rejected(Rejection::StillBooked { first: appointment(1) }));
+    done(&mut world, [state(1, 1, AppointmentState::Cancelled)]);
+    assert!(matches!(world.send(ask(&[4], Basis::Expired)), Outcome::Rejected(Rejection::StillKept { .. })));
+    done(&mut world, [ask(&[4], Basis::Request), pending_item(3)]);
+    assert_eq!(world.send(ask(&[2, 4], Basis::Request)), rejected(Rejection::AlreadyRequested { patient: patient(4) }));
+    assert_eq!(world.send(ask(&[3], Basis::Request)), rejected(Rejection::HasPendingItem { patient: patient(3) }));
+    assert_eq!(world.send(ask(&[77], Basis::Request)), rejected(Rejection::Unknown { what: What::Patient }));
+    assert_eq!(world.send(ask(&[2], Basis::Listed)), rejected(Rejection::Invalid { field: Field::Kind }));
+}
+
+#[test]
+fn open_erasures_and_their_patients_are_bounded() {
+    let mut world = clinic();
+    done(&mut world, (10..60).flat_map(|n| [register_patient(n, 1, vec![]), ask(&[n], Basis::Request)]));
+    assert_eq!(world.send(ask(&[4], Basis::Request)), rejected(Rejection::TooManyErasures));
+    done(&mut world, [cancel(1)]);
+    let too_many = rejected(Rejection::Invalid { field: Field::Patients });
+    assert_eq!(world.send(ask(&[4; PATIENTS_MAX + 1], Basis::Request)), too_many);
+    done(&mut world, [ask(&[4; PATIENTS_MAX], Basis::Request)]);
+}
+
+fn pending_item(n: u8) -> Command {
+    let origin =
+        Origin { request: request(9_000), tag: tag(7), unit: unit(1), made_at: time(START), certificate: "0a".into() };
+    let held = Held {
+        topic: Topic::Chart,
+        code: 1203,
+        author: who(Role::Clinician, Some(1)),
+        patient: Some(patient(n)),
+        object: audit::Object::Record(record(1)),
+        joins: None,
+        owner: KeyOwner::Patient(patient(n)),
+        content: sealed("request"),
+    };
+    Command::NoteDelivery(NoteDelivery { origin, verdict: Verdict::Held(Box::new(held)), is_after_approval: false })
+}
+
+#[test]
+fn a_hold_covers_the_whole_person_until_two_people_lift_it() {
+    let (mut world, lift) = (clinic(), Command::LiftHold(LiftHold(patient(5))));
+    done(&mut world, [register_patient(5, 1, vec![]), hold(5), merge(5, 4, false), lift.clone()]);
+    assert_eq!(world.send(lift.clone()), rejected(Rejection::NeedsSecondPerson));
+    assert_eq!(world.send_as(who(Role::Manager, None), lift.clone()), rejected(Rejection::NeedsOwnSession));
+    assert_eq!(world.send(ask(&[4], Basis::Request)), rejected(Rejection::OnHold { patient: patient(4) }));
+    assert_eq!(world.send_as(manager(), lift), confirmed(2, true));
+    destroy(&mut world, &[4]);
+    assert_eq!([3, 4, 5].map(|n| has_key(&world.rows, n)), [true, false, false]);
+}
+
+#[test]
+fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
+    let mut world = clinic();
+    let asserted = |actor| Actor { through: Some(Through { program: person(0), is_asserted: true }), ..actor };
+    let request = ask(&[4], Basis::Request);
+    for (actor, command, refusal) in [
+        (who(Role::Dpo, None), request.clone(), Some(Rejection::NeedsOwnSession)),
+        (asserted(officer()), request.clone(), Some(Rejection::NeedsOwnSession)),
+        (manager(), request.clone(), Some(Rejection::Denied)),
+        (signed_in(1, Role::Dpo), request.clone(), Some(Rejection::Denied)),
+        (signed_in(3, Role::Dpo), request, None),
+        (signed_in(3, Role::Manager), confirm(1), Some(Rejection::NeedsSecondPerson)),
+        (who(Role::Manager, None), confirm(1), Some(Rejection::NeedsOwnSession)),
+        (asserted(manager()), confirm(1), Some(Rejection::NeedsOwnSession)),
+        (officer(), confirm(1), Some(Rejection::NeedsSecondPerson)),
+        (who(Role::Operator, None), confirm(1), Some(Rejection::Denied)),
+        (manager(), erase(1), Some(Rejection::Denied)),
+    ] {
+        assert_eq!(
+            world.send_as(actor, command.clone()),
+            refusal.map_or(confirmed(1, true), rejected),
+            "{actor:?} {command:?}"
+        );
+    }
+    wait_out(&mut world);
+    assert_eq!(world.send(erase(1)), rejected(Rejection::NotThisStep));
+    assert!(has_key(&world.rows, 4));
+}
+
+#[test]
+fn six_days_are_too_few_also_with_clocks_a_year_ahead() {
+    let mut world = clinic();
+    count(&mut world, 30 * DAY_MINUTES);
+    let number = begin(&mut world, &[4], Basis::Request);
+    world.now += 365 * DAY;
+    for minutes in [0, 6 * DAY_MINUTES, DAY_MINUTES + STEP_MINUTES - 1] {
+        count(&mut world, minutes);
+        drain(&mut world, &UNITS);
+        assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
+        assert!(is_waiting(&world.rows).unwrap());
+    }
+    let late = Command::CountMinutes(CountMinutes { seen: 30 * DAY_MINUTES, minutes: DAY_MINUTES });
+    assert_eq!(world.send(late), confirmed(0, false), "a former leader's count");
+    let changes = rows::sensitive_changes(&world.rows, 100).unwrap();
+    assert_eq!(changes.iter().filter(|change| change.kind == notices::Sensitive::ErasureWaits).count(), 7);
+    count(&mut world, 1);
+    drain(&mut world, &UNITS);
+    done(&mut world, [erase(number)]);
+    assert!(!has_key(&world.rows, 4) && !is_waiting(&world.rows).unwrap());
+}
+
+#[test]
+fn it_waits_for_a_recent_word_of_each_unit_that_was_not_removed() {
+    let mut world = clinic();
+    let number = begin(&mut world, &[4], Basis::Request);
+    let due = WAIT_DAYS * DAY_MINUTES + STEP_MINUTES;
+    let awaited = |world: &World| undrained_units(&world.rows, due, time(world.now)).unwrap();
+    drain(&mut world, &UNITS);
+    assert_eq!(
+        world.send(Command::NoteDrained(NoteDrained(due))),
+        rejected(Rejection::Invalid { field: Field::Content })
+    );
+    count(&mut world, due);
+    assert_eq!(awaited(&world), UNITS.map(NodeId), "their words are older than the end of the wait");
+    drain(&mut world, &[4]);
+    world.now += DRAINED_MS_MAX + 1;
+    drain(&mut world, &[1, 2]);
+    assert_eq!(awaited(&world), [NodeId(4)]);
+    assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
+    done(&mut world, [remove_node(4), erase(number)]);
+}
+
+#[test]
+fn a_person_a_hold_a_change_of_the_patient_or_of_a_login_cancels() {
+    use Interruption::{AccessChanged, Hold, PatientChanged, Person};
+    let manage = |n, change| Command::ManagePerson(Manage(person(n), change));
+    let amend = Command::AmendPatient {
+        patient: patient(3),
+        seen_version: 1,
+        tokens: vec![],
+        content: sealed("new"),
+        reason: None,
+    };
+    let origin =
+        Origin { request: request(9_000), tag: tag(7), unit: unit(1), made_at: time(START), certificate: "0a".into() };
+    let mut waiting = clinic();
+    done(&mut waiting, [register_patient(5, 1, vec![])]);
+    let number = begin(&mut waiting, &[3, 4], Basis::Request);
+    for (actor, command, cause) in [
+        (Some(officer()), cancel(number), Some(Person)),
+        (Some(manager()), cancel(number), Some(Person)),
+        (Some(who(Role::Operator, None)), cancel(number), Some(Person)),
+        (None, hold(3), Some(Hold)),
+        (None, add_record(1, 3, 1), Some(PatientChanged)),
+        (None, Command::Deliver { origin, command: Box::new(add_record(1, 3, 1)) }, Some(PatientChanged)),
+        (None, booking(1, 3, 9), Some(PatientChanged)),
+        (None, grant(9, 3, 1), Some(PatientChanged)),
+        (None, open_upload(1, 1, 3), Some(PatientChanged)),
+        (None, amend, Some(PatientChanged)),
+        (None, merge(5, 3, false), Some(PatientChanged)),
+        (None, merge(3, 5, false), Some(PatientChanged)),
+        (None, manage(1, Change::Reset(tag(9))), Some(AccessChanged)),
+        (None, manage(2, Change::Reset(tag(9))), Some(AccessChanged)),
+        (None, manage(2, Change::End), Some(AccessChanged)),
+        (None, manage(3, Change::End), None),
+        (None, add_record(1, 2, 1), None),
+        (None, Command::RevokeConsent { consent: consent(3), seen_version: 1, reason: sealed("") }, None),
+    ] {
+        let mut world = waiting.clone();
+        let outcome = world.send_as(actor.unwrap_or(entitled(&command)), command.clone());
+        assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
+        assert_eq!(interruption(&world, number), cause, "{command:?}");
+        wait_out(&mut world);
+        world.send(erase(number));
+        assert_eq!([3, 4].map(|n| has_key(&world.rows, n)), [cause.is_some(); 2], "{command:?}");
+        assert_eq!(rows::undecided_erasure_of(&world.rows, patient(4)).unwrap(), None);
+    }
+}
+
+#[test]
+fn the_entry_that_destroys_the_keys_checks_every_rule_again() {
+    let mut waiting = clinic();
+    done(&mut waiting, [add_record(1, 4, 1)]);
+    waiting.now += TWENTY_YEARS + DAY;
+    let number = begin(&mut waiting, &[4], Basis::Expired);
+    let duties = Duties::new(&[Role::Auditor], vec![]).unwrap();
+    let demotion = vec![
+        Command::AmendPerson(Amend {
+            id: person(2),
+            profile: None,
+            duties: Some(duties.clone()),
+            invitation: tag(9),
+            column: Some(Column::None),
+        }),
+        Command::SettleDuties(Settle { id: person(2), duties, decline: false }),
+    ];
+    for (commands, cause) in [
+        (vec![Command::SetRetention(SetRetention(21))], Interruption::PatientChanged),
+        (vec![pending_item(4)], Interruption::PatientChanged),
+        (demotion, Interruption::AccessChanged),
+    ] {
+        let mut world = waiting.clone();
+        for command in commands {
+            let actor = if matches!(command, Command::SettleDuties(_)) { manager() } else { entitled(&command) };
+            assert!(matches!(world.send_as(actor, command), Outcome::Confirmed { .. }));
+        }
+        wait_out(&mut world);
+        assert_eq!(world.send(erase(number)), rejected(Rejection::NotThisStep));
+        assert_eq!((interruption(&world, number), has_key(&world.rows, 4)), (Some(cause), true));
+    }
+}
+
+#[test]
+fn an_erased_id_takes_no_write_and_its_cpf_is_free() {
+    let mut world = clinic();
+    let number = destroy(&mut world, &[3]);
+    for is_swept in [false, true] {
+        let writes =
+            [register_patient(3, 2, vec![tag(3), tag(200)]), add_record(1, 3, 1), booking(1, 3, 9), grant(9, 3, 1)];
+        for command in
+            writes.into_iter().chain([open_upload(1, 1, 3), merge(3, 4, false), hold(3), ask(&[3], Basis::Request)])
+        {
+            assert_eq!(world.send(command.clone()), rejected(Rejection::PatientErased), "{command:?} {is_swept}");
+        }
+        assert_eq!(world.send(cancel(number)), rejected(Rejection::NotThisStep));
+        sweep(&mut world, number);
+    }
+    done(&mut world, [register_patient(9, 1, vec![tag(3)])]);
+}
+
+#[test]
+fn a_node_reports_only_purges_that_were_asked_for_and_only_what_is_out_of_use_is_destroyed() {
+    let (mut world, purged) = (clinic(), Command::NotePurged(purge::NotePurged(1)));
+    let number = destroy(&mut world, &[4]);
+    assert_eq!(world.send(purged.clone()), rejected(Rejection::NotThisStep));
+    sweep(&mut world, number);
+    send_via(&mut world, 2, purged);
+    assert_eq!([1, 2].map(|node| purge::purged(&world.rows, NodeId(node)).unwrap().number), [0, 1]);
+
+    done(&mut world, [note_copy(true)]);
+    for (holder, leaves) in [(Holder::Node(NodeId(4)), remove_node(4)), (Holder::Copy(copy()), note_copy(false))] {
+        let declare = Command::DeclareDestroyed(DeclareDestroyed(holder));
+        assert_eq!(world.send(declare.clone()), rejected(Rejection::StillAMember));
+        done(&mut world, [leaves, declare]);
+        assert_eq!(rows::destroyed_at(&world.rows, holder).unwrap(), Some(time(world.now)));
+    }
+}
+
+fn copy() -> CopyId {
+    CopyId::from_bytes(id(0x1c, 1))
+}
+
+fn note_copy(is_used: bool) -> Command {
+    let content = is_used.then(|| CopyContent { place: "/d".into(), period: hours(0, 1), bytes: 7, missing_chunks: 0 });
+    Command::NoteCopy(NoteCopy { copy: copy(), content })
+}
+
+/// One of every command, in an order in which each is done, after [`clinic`]. Only node 1 sends them.
+pub(crate) fn samples() -> Vec<Command> {
+    let changes = [2, 4].map(|node| MemberChange { node: NodeId(node), to: Standing::Removed }).into();
+    let signature = rows::ListSignature { listed: 1, until: time(START), network_key: tag(5), signature: [6; 64] };
+    let line = |n| Listed { key: key(n), at: time(START), patient: Some(patient(n)) };
+    let days = (0..=WAIT_DAYS)
+        .map(|day| Command::CountMinutes(CountMinutes { seen: day * DAY_MINUTES, minutes: DAY_MINUTES }));
+    let mut commands = vec![
+        Command::ChangeMembers { changes, version: 0, reason: "roubados".into(), allow_fewer_voters: true },
+        Command::SetRetention(SetRetention(25)),
+        hold(1),
+        Command::LiftHold(LiftHold(patient(1))),
+        ask(&[3], Basis::Request),
+        cancel(1),
+        ask(&[4], Basis::Request),
+        confirm(2),
+    ];
+    commands.extend(days);
+    commands.extend([
+        Command::NoteDrained(NoteDrained(8 * DAY_MINUTES)),
+        erase(2),
+        Command::Sweep(Sweep(2)),
+        Command::NotePurged(purge::NotePurged(1)),
+        Command::SignErasureList(SignList(signature)),
+        Command::ReleasePatient(Release(patient(4))),
+        Command::LoadErasureList(LoadList { lines: vec![line(2)], is_verified: false }),
+        note_copy(true),
+        note_copy(false),
+        Command::DeclareDestroyed(DeclareDestroyed(Holder::Copy(copy()))),
+        Command::DeclareDestroyed(DeclareDestroyed(Holder::Node(NodeId(4)))),
+    ]);
+    commands
+}
+
+/// The refusals of erasures and of rotations.
+pub(crate) fn refusals() -> Vec<Rejection> {
+    use Rejection::*;
+    let patient = patient(4);
+    vec![
+        PatientErased,
+        StillKept { patient, until: time(START) },
+        OnHold { patient },
+        AlreadyRequested { patient },
+        HasPendingItem { patient },
+        TooManyErasures,
+        NeedsOwnSession,
+        NotThisStep,
+        StillWaiting,
+        RotationUnderWay,
+        OtherUnits,
+        StillAMember,
+        Unknown { what: What::Erasure },
+        Unknown { what: What::Copy },
+        Invalid { field: Field::Patients },
+        Invalid { field: Field::Years },
+    ]
+}
+
+/// To accept an addition: the failing test prints the file as it is now.
+#[test]
+fn formats_of_erasures_and_rotations_are_total_and_the_golden_ones() {
+    let commands = [samples(), crate::rotation::samples()].concat();
+    for command in commands.iter().filter(|command| crate::released::number(&crate::released::cbor(command)) >= 110) {
+        assert_eq!(World::newest().send(command.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    }
+    let (mut text, mut world) = (printed(commands, refusals()), clinic());
+    done(&mut world, crate::rotation::samples());
+    let mut erased = clinic();
+    done(&mut erased, samples());
+    let mut kinds = std::collections::BTreeSet::new();
+    for world in [erased, world] {
+        print_rows(&mut text, &world, |first| first >= rows::prefix::HOLD || first == rows::prefix::DATA_KEY);
+        world.rows.rows().iter().for_each(|(key, value)| check_row(key[0], value));
+        kinds.extend(world.rows.rows().keys().map(|key| key[0]).filter(|first| *first >= rows::prefix::HOLD));
+    }
+    assert_eq!(kinds.len(), 16, "every kind was tried");
+    assert_eq!(text, include_str!("../privacy.golden"), "the file now:\n{text}");
+}

@@ -1,0 +1,127 @@
+//! The erasure list: what a restore does with it, and what a running network does with a list that it cannot verify.
+
+use super::*;
+use std::collections::BTreeMap;
+
+fn list(patients: &[u8]) -> BTreeMap<KeyId, ClusterTime> {
+    patients.iter().map(|n| (key(*n), time(START))).collect()
+}
+
+fn load(world: &World, patients: &[u8], is_verified: bool) -> Command {
+    Command::LoadErasureList(LoadList { lines: holders(&world.rows, &list(patients)).unwrap(), is_verified })
+}
+
+fn is_hidden(world: &World, n: u8) -> bool {
+    rows::is_hidden(&world.rows, patient(n)).unwrap()
+}
+
+/// What a restore to the rows of `then` does, if the archive's newest rows are those of `newest`.
+fn restored(then: &World, newest: &World) -> (World, u64) {
+    let (mut world, at) = (World { rows: then.rows.clone(), ..newest.clone() }, time(newest.now));
+    world.rows.write(&carry_over(&world.rows, &newest.rows, at).unwrap());
+    let list = rows::erased_keys(&newest.rows).unwrap().into_iter().collect();
+    let (changes, erased) = erase_listed(&world.rows, &list).unwrap();
+    world.rows.write(&changes);
+    world.rows.write(&stop_waiting(&world.rows, at).unwrap());
+    (world, erased)
+}
+
+#[test]
+fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
+    let mut world = clinic();
+    let mut moments = vec![(world.clone(), 0)];
+    done(&mut world, [register_patient(5, 1, vec![tag(5)]), grant(5, 5, 1)]);
+    moments.push((world.clone(), 1));
+    let number = begin(&mut world, &[5], Basis::Request);
+    moments.push((world.clone(), 1));
+    wait_out(&mut world);
+    done(&mut world, [erase(number)]);
+    moments.push((world.clone(), 0));
+    sweep(&mut world, number);
+    moments.push((world.clone(), 0));
+    for (nth, (then, count)) in moments.iter().enumerate() {
+        let (mut after, erased) = restored(then, &world);
+        assert_eq!((erased, has_key(&after.rows, 5)), (*count, false), "moment {nth}");
+        assert_eq!(rows::consent(&after.rows, consent(5)).unwrap(), None, "moment {nth}");
+        assert_eq!(rows::patient_version(&after.rows, patient(5), 1).unwrap(), None, "moment {nth}");
+        assert_eq!(rows::erased_keys(&after.rows).unwrap(), rows::erased_keys(&world.rows).unwrap());
+        assert_eq!(rows::privacy_head(&after.rows).unwrap(), rows::privacy_head(&world.rows).unwrap());
+        assert_eq!(after.send(register_patient(5, 1, vec![tag(5)])), rejected(Rejection::PatientErased));
+    }
+}
+
+#[test]
+fn a_restore_cancels_what_waits_and_keeps_later_holds_and_terms() {
+    let mut world = clinic();
+    let number = begin(&mut world, &[4], Basis::Request);
+    let then = world.clone();
+    done(&mut world, [hold(3), register_patient(5, 1, vec![]), hold(5), Command::SetRetention(SetRetention(30))]);
+    let (after, _) = restored(&then, &world);
+    assert_eq!(interruption(&after, number), Some(Interruption::Restore));
+    assert_eq!([3, 5].map(|n| rows::hold(&after.rows, patient(n)).unwrap().is_some()), [true, false]);
+    assert_eq!(rows::privacy_head(&after.rows).unwrap().chart_years(), 30);
+    assert!(carry_over(&clinic().rows, &clinic().rows, time(START)).unwrap().is_empty());
+}
+
+#[test]
+fn a_listed_registration_leaves_the_person_with_whom_it_was_merged_then() {
+    let mut world = World::newest();
+    done(&mut world, [register_patient(5, 1, vec![]), merge(5, 4, false), add_record(1, 5, 1)]);
+    world.rows.write(&erase_listed(&world.rows, &list(&[4])).unwrap().0);
+    assert_eq!(rows::same_person(&world.rows, patient(5)).unwrap(), [patient(5)]);
+    assert!(has_key(&world.rows, 5) && rows::record(&world.rows, record(1)).unwrap().is_some());
+    assert_eq!(upgrade::level(&world.rows).unwrap(), 5, "an older program could not read the stub");
+}
+
+#[test]
+fn a_verified_list_erases_at_once_and_only_the_holders_of_its_keys() {
+    let mut world = clinic();
+    let wrong = Listed { key: key(88), at: time(START), patient: Some(patient(3)) };
+    let wrong = Command::LoadErasureList(LoadList { lines: vec![wrong], is_verified: true });
+    assert_eq!(world.send(wrong), confirmed(0, true));
+    let command = load(&world, &[4, 99], true);
+    assert_eq!(world.send_as(manager(), command.clone()), rejected(Rejection::Denied));
+    assert_eq!([command.clone(), command].map(|command| world.send(command)), [confirmed(1, true), confirmed(0, true)]);
+    assert_eq!([3, 4].map(|n| has_key(&world.rows, n)), [true, false]);
+    assert_eq!(rows::privacy_head(&world.rows).unwrap().listed, 3);
+}
+
+#[test]
+fn a_doubted_list_hides_its_patients_until_two_people_decide() {
+    let mut doubted = clinic();
+    let (changes, hidden) = hide(&doubted.rows, &list(&[4, 99]), time(START)).unwrap();
+    doubted.rows.write(&changes);
+    assert_eq!((hidden, is_hidden(&doubted, 4), has_key(&doubted.rows, 4)), (1, true, true));
+    assert_eq!(doubted.send(load(&doubted, &[4], false)), confirmed(0, true), "it is hidden already");
+    assert_eq!(rows::erased_keys(&doubted.rows).unwrap(), []);
+
+    let mut world = doubted.clone();
+    assert_eq!(world.send(confirm(1)), rejected(Rejection::NeedsSecondPerson), "the officer comes first");
+    world.send_as(officer(), confirm(1));
+    done(&mut world, [confirm(1), add_record(1, 4, 1)]);
+    assert_eq!((stage(&world, 1), is_hidden(&world, 4)), (Stage::Requested, true), "a change brings nobody back");
+    world.send_as(officer(), confirm(1));
+    done(&mut world, [confirm(1)]);
+    wait_out(&mut world);
+    done(&mut world, [erase(1)]);
+    assert!(!has_key(&world.rows, 4) && !is_hidden(&world, 4));
+
+    let mut world = doubted;
+    assert_eq!(world.send_as(who(Role::Operator, None), cancel(1)), rejected(Rejection::NeedsOwnSession));
+    world.send_as(officer(), cancel(1));
+    assert_eq!(world.send_as(officer(), cancel(1)), rejected(Rejection::NeedsSecondPerson));
+    world.send_as(officer(), confirm(1));
+    done(&mut world, [cancel(1)]);
+    assert!(is_hidden(&world, 4), "the officer had changed their mind");
+    world.send_as(officer(), cancel(1));
+    assert!(!is_hidden(&world, 4) && has_key(&world.rows, 4));
+}
+
+#[test]
+fn an_older_erasure_does_not_end_the_hiding() {
+    let mut world = clinic();
+    done(&mut world, [ask(&[4], Basis::Request)]);
+    assert_eq!(world.send(load(&world, &[4], false)), confirmed(2, true));
+    assert_eq!(world.send(confirm(1)), rejected(Rejection::NotThisStep));
+    assert!(is_hidden(&world, 4));
+}

@@ -1,0 +1,150 @@
+//! After an erasure the rows are those of a network that never had the patient, but for a stub and the records of the erasure.
+
+use super::*;
+use plantao_domain::consents::NoteObjection;
+use plantao_domain::images::{MediaType, Withdraw};
+use plantao_domain::imports::{NoteImport, Subject};
+use plantao_domain::rows::prefix;
+use proptest::prelude::*;
+use std::collections::BTreeMap;
+
+/// Two registrations of the person who is erased.
+const LEAVING: [u8; 2] = [3, 5];
+/// What stays of them. Tombstones go once the nodes have deleted the chunks, and kept answers after some minutes.
+const LASTING: [u8; 8] = [
+    prefix::OUTCOME,
+    prefix::PATIENT,
+    prefix::DATA_KEY,
+    prefix::IMPORT_MARK,
+    prefix::ERASURE,
+    prefix::AUDIT,
+    prefix::AUDIT_BY_PATIENT,
+    prefix::TOMBSTONE,
+];
+
+fn import() -> ImportId {
+    ImportId::from_bytes(id(17, 1))
+}
+
+/// Some commands about one patient. The ids of objects and chunks say whose they are: `whom * 16 + n`.
+fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
+    let whom = [1, 2, 3, 3, 5][usize::from(whom % 5)];
+    let (n, seen_version) = (whom * 16 + n % 4, 1 + u32::from(b % 2));
+    let (reason, content) = (sealed("why"), sealed("new"));
+    let start = i64::from(a % 40) * 30;
+    let slot = slot(1, 1 + b % 2, 1, hours(start, start + [1, 5, 24][usize::from(b % 3)]));
+    let mut open = open_upload(n, n, whom);
+    if let Command::OpenUpload { image, .. } = &mut open
+        && a % 2 == 0
+    {
+        (image.media_type, image.consent, image.kind) = (MediaType::Document, None, "report".into());
+    }
+    let chunks = two_chunks(n, n + 8);
+    let commit = commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)]);
+    let commands = match kind % 16 {
+        0 | 1 => vec![book(n, whom, slot, encaixe())],
+        2 => vec![Command::MoveAppointment { appointment: appointment(n), seen_version, slot, overlap: encaixe() }],
+        3 => vec![state(n, seen_version, [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)])],
+        4 | 5 => vec![add_record(n, whom, 1)],
+        6 => vec![Command::AmendRecord { record: record(n), seen_version, reason, content }],
+        7 => vec![grant(n, whom, 1)],
+        8 => vec![Command::RevokeConsent { consent: consent(n), seen_version, reason }],
+        9 => vec![Command::AmendPatient {
+            patient: patient(whom),
+            seen_version,
+            tokens: vec![tag(whom.min(3)), tag(n)],
+            content,
+            reason: None,
+        }],
+        10 | 11 => vec![open, commit],
+        12 => vec![open, put_part(n, chunks.clone()), put_receipts(&[receipt(n, &chunks, 1, 1, 0)])],
+        13 => vec![Command::WithdrawFile(Withdraw { image: image(n), reason: Some(reason) })],
+        14 => vec![Command::AbandonUpload { upload: upload(n) }],
+        _ if a % 4 == 0 => vec![Command::NoteObjection(NoteObjection { patient: patient(whom), unit: unit(1) })],
+        _ => vec![book(n, whom, slot, encaixe()).within(Some(import())), add_record(n, whom, 1).within(Some(import()))],
+    };
+    (whom, commands)
+}
+
+/// The rows of objects and their counters, without those that count entries.
+fn objects(world: &World) -> BTreeMap<Vec<u8>, Vec<u8>> {
+    let is_compared = |first: u8| {
+        let counts = [prefix::IMAGES_HEAD, prefix::TOMBSTONE, prefix::SENSITIVE_CHANGE, prefix::IMPORT];
+        first < prefix::HOLD && !counts.contains(&first)
+    };
+    world.objects().into_iter().filter(|(key, _)| is_compared(key[0])).collect()
+}
+
+fn mentions(row: (&Vec<u8>, &Vec<u8>), id: &[u8; 16]) -> bool {
+    [row.0, row.1].iter().any(|bytes| bytes.windows(16).any(|window| window == id))
+}
+
+fn drop_parts(world: &mut World) {
+    for (id, row) in rows::closed_uploads(&world.rows, 100).unwrap() {
+        if LEAVING.iter().any(|n| row.patient == Some(patient(*n))) {
+            done(world, [Command::DropPart { upload: id, part: 0 }]);
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn an_erasure_deletes_all_rows_of_its_person_and_no_other(steps in prop::collection::vec(any::<[u8; 5]>(), 0..80)) {
+        let mut world = clinic();
+        let (import, source) = (import(), "antigo".to_owned());
+        let note = NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 };
+        done(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).within(Some(import)), grant(5, 5, 1), merge(5, 3, false)]);
+        let mut without = world.clone();
+        for (whom, commands) in steps.into_iter().map(commands_of) {
+            for command in commands {
+                (without.now, without.next_request) = (world.now, world.next_request);
+                world.send(command.clone());
+                if !LEAVING.contains(&whom) {
+                    without.send(command);
+                }
+            }
+        }
+        world.now += TWENTY_YEARS + 100 * DAY;
+        let before = objects(&world);
+        let number = destroy(&mut world, &[5]);
+        sweep(&mut world, number);
+        drop_parts(&mut world);
+
+        let objects_of = |n: u8| (0..4).map(move |k| n * 16 + k).chain([n]).flat_map(|k| [5, 6, 7, 13, 14].map(|kind| id(kind, k)));
+        let gone: Vec<[u8; 16]> = LEAVING.into_iter().flat_map(|n| objects_of(n).chain([id(4, n)])).collect();
+        let is_theirs = |row: (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| mentions(row, id));
+        for row in world.rows.rows().iter().filter(|row| is_theirs(*row)) {
+            prop_assert!(LASTING.contains(&row.0[0]), "a row {:#04x} is left", row.0[0]);
+        }
+        prop_assert!(rows::import_mark(&world.rows, Subject::Patient(patient(5))).unwrap().is_some());
+        prop_assert_eq!(&rows::erasure(&world.rows, number).unwrap().unwrap().sources, &["antigo"]);
+
+        // The others' rows are untouched, and the counters are those of the network in which only the others were treated.
+        let (after, expected) = (objects(&world), objects(&without));
+        let is_counter = |key: &[u8]| [prefix::STORE, prefix::LONG_BOOKINGS].contains(&key[0]);
+        let others = |rows: &BTreeMap<Vec<u8>, Vec<u8>>| -> BTreeMap<Vec<u8>, Vec<u8>> {
+            rows.iter().filter(|row| !is_theirs(*row) && !is_counter(row.0)).map(|(key, value)| (key.clone(), value.clone())).collect()
+        };
+        prop_assert_eq!(others(&after), others(&before));
+        let counters = |rows: BTreeMap<Vec<u8>, Vec<u8>>| rows.into_iter().filter(|(key, _)| is_counter(key)).collect::<Vec<_>>();
+        prop_assert_eq!(counters(after), counters(expected));
+        let sums = |world: &World| rows::images_head(&world.rows).map(|head| (head.open_uploads, head.images, head.image_bytes)).unwrap();
+        prop_assert_eq!(sums(&world), sums(&without));
+    }
+}
+
+#[test]
+fn a_large_chart_takes_several_entries_and_the_purge_comes_after_the_last() {
+    let mut world = clinic();
+    done(&mut world, (1..=250).map(|n| add_record(n, 3 + n % 2, 1)));
+    done(&mut world, (1..=10).map(|n| booking(n, 4, n.into())));
+    world.now += TWENTY_YEARS + 100 * DAY;
+    let number = destroy(&mut world, &[3, 4]);
+    done(&mut world, [Command::Sweep(Sweep(number))]);
+    assert_eq!(purge::wanted(&world.rows).unwrap().wanted, 0);
+    assert_eq!(sweep(&mut world, number), 2);
+    assert_eq!(purge::wanted(&world.rows).unwrap().wanted, 1);
+    assert!(!world.rows.rows().keys().any(|key| [prefix::RECORD, prefix::APPOINTMENT].contains(&key[0])));
+}

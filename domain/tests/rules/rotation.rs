@@ -1,0 +1,275 @@
+//! Key rotation: who agrees to it, what the switch changes, and that the former epoch stays while any key needs it.
+
+use crate::erasure::{clinic, count, destroy, done, manager, officer, send_via};
+use crate::world::*;
+use plantao_domain::command::{KeyOwner, Tag, WrappedKey};
+use plantao_domain::outcome::Field;
+use plantao_domain::people::{Authenticate, Factor, Step};
+use plantao_domain::rotation::*;
+use plantao_domain::waits::{DAY_MINUTES, STEP_MINUTES};
+use plantao_domain::*;
+use proptest::prelude::*;
+
+/// The root key of the rotation to an epoch.
+fn root(epoch: u8) -> KeyId {
+    key(200 + epoch)
+}
+
+fn propose(epoch: u8, cause: Cause) -> Command {
+    let units = [1, 2, 4].map(NodeId).into();
+    Command::ProposeRotation(Propose { root: root(epoch), recovery_slot: sealed("new slot"), cause, units })
+}
+
+fn type_paper(epoch: u8) -> Command {
+    Command::NotePaper(NotePaper { proposed: Some(root(epoch)) })
+}
+
+fn confirm(epoch: u8) -> Command {
+    Command::ConfirmRotation(Confirm(root(epoch)))
+}
+
+fn cancel(epoch: u8) -> Command {
+    Command::CancelRotation(Cancel(root(epoch)))
+}
+
+fn note_root(epoch: u8) -> Command {
+    Command::NoteRoot(NoteRoot(root(epoch)))
+}
+
+fn switch(epoch: u8) -> Command {
+    let under_it = |n| WrappedKey { epoch: epoch.into(), ..wrapped(n) };
+    Command::SwitchKeys(Box::new(Switch {
+        root: root(epoch),
+        epoch_key: sealed("new epoch"),
+        former_epoch: under_it(210),
+        generation: under_it(211),
+        archive: under_it(212),
+        network_keys: rows::NetworkKeys { before: tag(epoch - 1), after: tag(epoch) },
+    }))
+}
+
+fn switch_to(world: &mut World, epoch: u8) {
+    done(world, [propose(epoch, Cause::Exposed), type_paper(epoch), note_root(epoch), confirm(epoch), switch(epoch)]);
+}
+
+fn epoch(world: &World) -> u32 {
+    rows::cluster(&world.rows).unwrap().unwrap().epoch
+}
+
+/// What a unit would send now.
+fn batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
+    let anew = |(owner, key)| (owner, WrappedKey { epoch: epoch(world), frame: sealed("anew"), ..key });
+    Some(keys_to_rewrap(&world.rows).unwrap()?.into_iter().map(anew).collect())
+}
+
+/// Gives the number of entries that it took.
+fn rewrap_all(world: &mut World) -> usize {
+    let mut entries = 0;
+    while let Some(keys) = batch(world) {
+        done(world, [Command::RewrapKeys(Rewrap(keys))]);
+        assert_no_key_is_lost(world);
+        entries += 1;
+        assert!(entries < 100, "the rewrapping does not end");
+    }
+    entries
+}
+
+fn data_keys(world: &World) -> impl Iterator<Item = (KeyOwner, WrappedKey)> {
+    world
+        .rows
+        .rows()
+        .iter()
+        .filter_map(|(key, value)| Some((KeyOwner::of_row(key)?, codec::decode_row(value).unwrap())))
+}
+
+fn has_former_epoch(world: &World) -> bool {
+    rows::data_key(&world.rows, KeyOwner::FormerEpoch).unwrap().is_some()
+}
+
+#[track_caller]
+fn assert_no_key_is_lost(world: &World) {
+    let (epoch, has_former) = (epoch(world), has_former_epoch(world));
+    for (owner, key) in data_keys(world) {
+        assert!(key.is_erased() || key.epoch == epoch || has_former && key.epoch + 1 == epoch, "{owner:?} {key:?}");
+    }
+}
+
+/// Registers a patient whose id sorts by `n`, with a key under this epoch.
+fn register(n: u16, epoch: u32) -> Command {
+    let mut bytes = id(4, 0);
+    bytes[8..10].copy_from_slice(&n.to_be_bytes());
+    let key = WrappedKey { key_id: KeyId::from_bytes(bytes), epoch, frame: sealed("frame") };
+    Command::RegisterPatient {
+        patient: PatientId::from_bytes(bytes),
+        unit: unit(1),
+        key,
+        tokens: vec![],
+        content: sealed("who"),
+    }
+}
+
+/// One of every command, in an order in which each is done, after [`clinic`]. The rewrapping has only begun.
+pub(crate) fn samples() -> Vec<Command> {
+    let first = (KeyOwner::Patient(patient(1)), WrappedKey { epoch: 2, ..wrapped(1) });
+    let check = Command::NotePaper(NotePaper { proposed: None });
+    let cancelled = [check, propose(9, Cause::PaperLost), cancel(9), propose(8, Cause::StickLost), cancel(8)];
+    let switched = [propose(2, Cause::Exposed), type_paper(2), note_root(2), confirm(2), switch(2)];
+    cancelled.into_iter().chain(switched).chain([Command::RewrapKeys(Rewrap(vec![first]))]).collect()
+}
+
+#[test]
+fn the_switch_needs_the_typed_paper_a_managers_session_and_a_unit_with_the_key() {
+    let (mut world, operator, node) = (clinic(), who(Role::Operator, None), who(Role::Node, None));
+    let mut two_units = propose(2, Cause::Exposed);
+    if let Command::ProposeRotation(proposal) = &mut two_units {
+        proposal.units.pop();
+    }
+    for (actor, command, refusal) in [
+        (manager(), propose(2, Cause::Exposed), Some(Rejection::Denied)),
+        (operator, two_units, Some(Rejection::OtherUnits)),
+        (operator, propose(2, Cause::Exposed), None),
+        (operator, propose(3, Cause::Exposed), Some(Rejection::RotationUnderWay)),
+        (manager(), confirm(2), Some(Rejection::NotThisStep)),
+        (operator, type_paper(3), Some(Rejection::NotThisStep)),
+        (operator, type_paper(2), None),
+        (node, switch(2), Some(Rejection::NotThisStep)),
+        (operator, confirm(2), Some(Rejection::Denied)),
+        (officer(), confirm(2), Some(Rejection::Denied)),
+        (who(Role::Manager, None), confirm(2), Some(Rejection::NeedsOwnSession)),
+        (manager(), confirm(3), Some(Rejection::NotThisStep)),
+        (manager(), confirm(2), None),
+        (node, switch(2), Some(Rejection::Invalid { field: Field::Node })),
+        (node, note_root(2), None),
+        (operator, switch(2), Some(Rejection::Denied)),
+        (node, switch(2), None),
+        (node, switch(2), Some(Rejection::NotThisStep)),
+        (operator, cancel(2), Some(Rejection::NotThisStep)),
+        (operator, propose(3, Cause::Exposed), Some(Rejection::RotationUnderWay)),
+    ] {
+        let outcome = world.send_as(actor, command.clone());
+        assert_eq!(
+            if let Outcome::Rejected(rejection) = outcome { Some(rejection) } else { None },
+            refusal,
+            "{command:?}"
+        );
+    }
+    assert_eq!((epoch(&world), rows::recovery_slot(&world.rows).unwrap()), (2, Some(sealed("new slot"))));
+    assert_eq!([1, 2].map(|n| rows::epoch_key(&world.rows, n).unwrap()), [None, Some(sealed("new epoch"))]);
+}
+
+#[test]
+fn a_loss_waits_three_counted_days_in_which_three_roles_can_cancel() {
+    for cause in [Cause::PaperLost, Cause::StickLost] {
+        let mut world = clinic();
+        done(&mut world, [propose(2, cause), type_paper(2), note_root(2)]);
+        count(&mut world, 9 * DAY_MINUTES);
+        done(&mut world, [confirm(2)]);
+        world.now += 365 * 24 * HOUR;
+        count(&mut world, WAIT_DAYS * DAY_MINUTES + STEP_MINUTES - 1);
+        assert_eq!(world.send(switch(2)), rejected(Rejection::StillWaiting));
+        count(&mut world, 1);
+        for actor in [who(Role::Operator, None), manager(), officer()] {
+            let mut world = world.clone();
+            assert_eq!(world.send_as(actor, cancel(2)), confirmed(2, true));
+            assert_eq!(world.send(switch(2)), rejected(Rejection::NotThisStep));
+        }
+        assert_eq!(send_via(&mut world, 2, switch(2)), rejected(Rejection::Invalid { field: Field::Node }));
+        done(&mut world, [switch(2)]);
+    }
+}
+
+#[test]
+fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticators() {
+    let mut world = clinic();
+    let step = |step| Command::Authenticate(Authenticate(person(1), step));
+    let checked = Tag(digest::of_bytes(&sealed("hash").0));
+    let sign_in = |code| step(Step::SignIn { checked, factor: Factor::Code(code), session: tag(60) });
+    let enrol = step(Step::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 });
+    let token = Command::CreateJoinToken { token: tag(9), not_after: time(START + HOUR), keyed: true, voter: false };
+    done(&mut world, [enrol, sign_in(6), token]);
+    let access = |world: &World, n| rows::person(&world.rows, person(n)).unwrap().unwrap().access;
+    assert!(access(&world, 1).sessions[0].has_second_factor && access(&world, 2).invitation.is_some());
+    switch_to(&mut world, 2);
+    assert!(access(&world, 1).sessions.is_empty() && access(&world, 2).invitation.is_none());
+    let redeem = Command::RedeemJoinToken { token: tag(9), node: node_description("novo"), level: Some(5) };
+    assert_eq!(world.send(redeem), rejected(Rejection::TokenRefused));
+    done(&mut world, [sign_in(7)]);
+    assert!(!access(&world, 1).sessions[0].has_second_factor);
+}
+
+#[test]
+fn the_rule_finds_a_late_key_behind_its_cursor_among_more_than_a_page_of_keys() {
+    let mut world = clinic();
+    done(&mut world, (2..2_200).map(|n| register(n, 1)));
+    switch_to(&mut world, 2);
+    for _ in 0..8 {
+        let keys = batch(&world).unwrap();
+        done(&mut world, [Command::RewrapKeys(Rewrap(keys))]);
+    }
+    done(&mut world, [register(1, 1)]);
+    assert_eq!(purge::wanted(&world.rows).unwrap().wanted, 0);
+    assert!(rewrap_all(&mut world) > 2);
+    assert!(!has_former_epoch(&world) && purge::wanted(&world.rows).unwrap().wanted == 1);
+    assert_eq!(world.send(register(3_000, 1)), rejected(Rejection::Invalid { field: Field::Content }));
+    assert_eq!(world.send(Command::RewrapKeys(Rewrap(vec![]))), rejected(Rejection::NotThisStep));
+}
+
+#[test]
+fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotation() {
+    let mut world = clinic();
+    done(&mut world, [propose(2, Cause::Exposed), type_paper(2), note_root(2), confirm(2)]);
+    let (then, at) = (world.clone(), time(world.now));
+    let mut same = then.clone();
+    same.rows.write(&rotation::restore(&same.rows, 1, at).unwrap());
+    assert_eq!(rows::rotation(&same.rows).unwrap().unwrap().stage, Stage::Cancelled(at));
+
+    // The rows of before the switch, with the newest keys.
+    done(&mut world, [switch(2)]);
+    let keys = rows::key_rows(&world.rows).unwrap().into_iter().map(|(key, value)| (key, Some(value)));
+    world.rows = then.rows;
+    world.rows.write(&keys.chain([(rows::epoch_key_key(1), None)]).collect());
+    world.rows.write(&rotation::restore(&world.rows, 2, at).unwrap());
+    assert_no_key_is_lost(&world);
+    assert_eq!(world.send(propose(3, Cause::Exposed)), rejected(Rejection::RotationUnderWay));
+    rewrap_all(&mut world);
+    switch_to(&mut world, 3);
+    rewrap_all(&mut world);
+    assert!(data_keys(&world).all(|(_, key)| key.epoch == 3));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+
+    /// Batches come late, twice, in part and from the rotation before, among late registrations and erasures.
+    #[test]
+    fn the_former_epoch_stays_while_a_key_needs_it(steps in prop::collection::vec(any::<(u8, u8)>(), 0..60)) {
+        let (mut world, mut batches, mut erased) = (clinic(), vec![Vec::new()], Vec::new());
+        switch_to(&mut world, 2);
+        for (kind, n) in steps {
+            let now = epoch(&world);
+            match kind % 8 {
+                0 | 1 => batches.extend(batch(&world)),
+                2..=4 => {
+                    let mut keys = batches[batches.len() - 1 - usize::from(n % 3).min(batches.len() - 1)].clone();
+                    if kind % 8 == 2 {
+                        keys.retain(|(_, key)| key.key_id.as_bytes()[15] % 3 != n % 3);
+                    }
+                    world.send(Command::RewrapKeys(Rewrap(keys)));
+                }
+                5 => drop(world.send(register(n.into(), now - u32::from(n % 4 != 0)))),
+                6 if !erased.contains(&(1 + n % 4)) => {
+                    destroy(&mut world, &[1 + n % 4]);
+                    erased.push(1 + n % 4);
+                }
+                _ if !has_former_epoch(&world) => switch_to(&mut world, u8::try_from(now + 1).unwrap()),
+                _ => {}
+            }
+            assert_no_key_is_lost(&world);
+        }
+        rewrap_all(&mut world);
+        prop_assert!(!has_former_epoch(&world) && !rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
+        for (owner, key) in data_keys(&world) {
+            prop_assert_eq!(key.is_erased(), erased.iter().any(|n| owner == KeyOwner::Patient(patient(*n))));
+        }
+    }
+}
