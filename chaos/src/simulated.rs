@@ -16,8 +16,9 @@ use tokio::task::JoinSet;
 pub(crate) const SEED_TIME_MAX: Duration = Duration::from_secs(900);
 /// And so much longer for each node above ten: what all of them say to each other, and look at, grows faster than their number.
 const NODE_TIME_MAX: Duration = Duration::from_secs(180);
-/// So many seeds with all kinds of fault cut a unit off many times. If they have no provisional work, they prove nothing about it.
-const SEEDS_WITH_PROVISIONAL_WORK: u64 = 10;
+/// So many seeds with all kinds of fault cut a unit off many times. If they have no provisional work, no rotation or no
+/// erasure, they prove nothing about it.
+const SEEDS_WITH_ALL_WORK: u64 = 10;
 /// Violations that a line for people shows.
 const SHOWN_MAX: usize = 8;
 
@@ -94,13 +95,21 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     let count = |verdict: &str| told.iter().filter(|it| it.verdict == verdict).count();
     let (passes, violations) = (count("pass"), count("violation"));
     let provisional: u64 = told.iter().map(|it| it.provisional("requests")).sum();
-    let lacks_work = provisional == 0 && arguments.faults.is_empty() && arguments.seeds >= SEEDS_WITH_PROVISIONAL_WORK;
+    let is_broad = arguments.faults.is_empty() && arguments.seeds >= SEEDS_WITH_ALL_WORK;
+    let lacks_work = provisional == 0 && is_broad;
     if lacks_work {
         say("harness failure: no seed had provisional work; check that the nodes have a home unit and format level 5");
     }
-    let failures = harness_failures + count("harness-failure") + differing.len() + usize::from(lacks_work);
+    let [rotations, erasures] =
+        ["rotations", "erasures"].map(|name| told.iter().filter_map(|it| it.report[name].as_u64()).sum::<u64>());
+    let lacks_privacy = rotations.min(erasures) == 0 && is_broad;
+    if lacks_privacy {
+        say("harness failure: no seed rotated the keys, or none erased a patient; run one with `chaos-sim --logs`");
+    }
+    let lacks = usize::from(lacks_work) + usize::from(lacks_privacy);
+    let failures = harness_failures + count("harness-failure") + differing.len() + lacks;
     say(&format!(
-        "{passes} pass, {violations} violations, {failures} harness failures; {} run twice; {} simulated minutes; {provisional} provisional requests",
+        "{passes} pass, {violations} violations, {failures} harness failures; {} run twice; {} simulated minutes; {provisional} provisional requests; {rotations} key rotations, {erasures} erasures",
         again.len(),
         seconds / 60
     ));
@@ -200,6 +209,7 @@ impl Told {
         let names = ["requests", "confirmed", "pending", "lost", "decided_before", "imported", "files"];
         let counts = names.map(|name| format!("{} {}", self.provisional(name), name.replace('_', " ")));
         say(&format!("  provisional: {}", counts.join(", ")));
+        say(&format!("  privacy: {} key rotations, {} erasures", it["rotations"], it["erasures"]));
         if let Some(why) = it["why"].as_str() {
             say(&format!("  {why}"));
         }

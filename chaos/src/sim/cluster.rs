@@ -135,6 +135,7 @@ impl Machine {
             network,
             storage: Storage::Foreign(machine.clone()),
             thumbnailer: plantao_node::chunks::thumbnail::Thumbnailer::none(),
+            is_trial: true,
         }
     }
 
@@ -340,7 +341,7 @@ impl Cluster {
             name,
             joined: Rc::default(),
         };
-        for kind in [Kind::Integration, Kind::Operator, Kind::Auditor] {
+        for kind in [Kind::Integration, Kind::Operator, Kind::Auditor, Kind::Web] {
             let file: Slug = kind.as_str().parse()?;
             let (unit, name) = (Scope::Network, file.clone());
             cluster.issue(Identity::Unit { cluster: cluster.name.clone(), unit, kind, name }, "identities", &file)?;
@@ -405,7 +406,7 @@ impl Cluster {
              peer_address = {:?}\n[listen]\npublic = \"{any}:{PUBLIC}\"\nadmin = \"{any}:{ADMIN}\"\npeer = \"{any}:{PEER}\"\n\
              [tls]\ncertificate = {:?}\nkey = {:?}\nroots = {:?}\n[slots]\nstorage = {{ key_file = {:?} }}\n\
              root = {{ key_file = {:?} }}\n[storage]\nreserve = \"0 B\"\n[archive]\nenabled = false\n\
-             [outbox]\nunit = {:?}\nafter = \"1s\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
+             [privacy]\nminute = \"{}ms\"\n[outbox]\nunit = {:?}\nafter = \"1s\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
             at("data"),
             self.address(place, PEER),
             at("node.crt"),
@@ -413,6 +414,8 @@ impl Cluster {
             at("ca.crt"),
             at("storage.key"),
             at("root.key"),
+            // Seven days last ten seconds.
+            self.options.pace,
             clinic.slug(clinic.home_of(usize::try_from(id).unwrap_or(0))),
             chunks(self.options.pace),
             if self.options.lan { "lan" } else { "wan" },

@@ -94,6 +94,8 @@ impl EngineDisk {
     fn open(&self, directory: &Path) -> Result<SimulatedEngine, EngineError> {
         let mark = directory.join(MARK);
         let mut directories = self.directories();
+        // Each purge leaves the rows of a deleted directory behind.
+        directories.retain(|directory, _| directory.exists());
         if !mark.exists() {
             std::fs::write(&mark, b"").map_err(EngineError::fault)?;
             directories.insert(directory.to_owned(), Shared::default());

@@ -18,6 +18,7 @@ mod invariants;
 mod log;
 mod operator;
 mod outboxes;
+mod privacy;
 pub(crate) mod program;
 pub(crate) mod run;
 mod sockets;

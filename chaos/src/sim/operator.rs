@@ -70,6 +70,11 @@ impl Desk {
         self.0.borrow_mut().is_watching = is_watching;
     }
 
+    /// Whether a node may have to join anew.
+    pub(super) fn is_mending(&self) -> bool {
+        self.0.borrow().is_watching
+    }
+
     /// Whether everything is done.
     pub(crate) fn is_clear(&self) -> bool {
         let waiting = self.0.borrow();
@@ -111,13 +116,17 @@ impl Desk {
 }
 
 impl Cluster {
+    /// Where `init` writes the first paper passphrase.
+    pub(super) fn paper_file(&self) -> PathBuf {
+        self.options.directory.join("recovery.txt")
+    }
+
     /// What an operator does once: `init` on the first node, a token and `join` on each further one.
     pub(super) async fn join(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
         if id == 1 {
             let cluster = self.name.clone();
             self.issue(Identity::Node { cluster, id }, &host(id), &"node".parse()?)?;
-            let recovery = self.options.directory.join("recovery.txt");
-            init::begin(config, self.name.as_str(), &recovery, platform).await.context("init")?;
+            init::begin(config, self.name.as_str(), &self.paper_file(), platform).await.context("init")?;
         } else {
             while self.joined.get() + 1 < id || !self.is_settled(id - 1) {
                 tokio::time::sleep(AGAIN).await;

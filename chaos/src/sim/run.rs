@@ -5,6 +5,7 @@ use super::cluster::{Cluster, Options, simulation};
 use super::faults::Injector;
 use super::invariants::Invariants;
 use super::operator::Desk;
+use super::privacy::{KeyWatch, Privacy, Tally};
 use super::time::SteadyTime;
 use super::trace::Trace;
 use crate::checks::end::{self, End};
@@ -19,7 +20,7 @@ use crate::rot;
 use crate::run::Course;
 use crate::workload::{Album, Clerk, Clinic, NEEDLE, Photographer, Program, Shape, World, clerk_at};
 use anyhow::Context;
-use futures_util::future::join_all;
+use futures_util::future::{join_all, select};
 use plantao_chaos_common::ground::nanos;
 use plantao_client::Cluster as Way;
 use plantao_client::identity::Kind;
@@ -86,6 +87,8 @@ pub(crate) struct Report {
     caught_up_ms: Option<u64>,
     /// How often chunks that no image names were condemned.
     burials: u64,
+    #[serde(flatten)]
+    privacy: Tally,
     faults: BTreeMap<&'static str, u64>,
     findings: Findings,
     /// Equal for equal seeds.
@@ -136,6 +139,8 @@ struct Run {
     cluster: Cluster,
     recorder: Recorder,
     ready: Rc<Cell<bool>>,
+    /// The last fault is over.
+    is_healed: Rc<Cell<bool>>,
     stop: Arc<AtomicBool>,
     desk: Desk,
     /// What the network itself said at the end.
@@ -151,6 +156,7 @@ struct Run {
     invariants: Invariants,
     two_sites: TwoSites,
     steady_time: SteadyTime,
+    keys: KeyWatch,
     album: Album,
     trace: Trace,
     findings: Findings,
@@ -164,6 +170,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         sim,
         recorder: Recorder::default(),
         ready: Rc::default(),
+        is_healed: Rc::default(),
         stop: Arc::default(),
         desk: Desk::default(),
         end: Rc::default(),
@@ -176,6 +183,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         invariants: Invariants::default(),
         two_sites: TwoSites::default(),
         steady_time: SteadyTime::default(),
+        keys: KeyWatch::default(),
         album: Album::default(),
         trace: Trace::new(plan.trace.as_deref())?,
         findings: Findings::default(),
@@ -215,6 +223,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         leaderships: run.invariants.leaderships(),
         caught_up_ms: run.caught_up.and_then(|after| u64::try_from(after.as_millis()).ok()),
         burials: run.cluster.burials(),
+        privacy: run.keys.tally(),
         faults: counted(&faults.spans),
         findings: run.findings,
         trace: format!("{:016x}", run.trace.hash()),
@@ -281,18 +290,25 @@ impl Run {
             (shape.programs + photographers(&self.cluster.options) + 1, Rc::clone(&ended), shape.write_life);
         let settled = Rc::clone(&self.settled);
         let (album, holders) = (self.album.clone(), nodes_of(&self.cluster.options));
+        let (keys, is_healed) = (self.keys.clone(), Rc::clone(&self.is_healed));
         self.sim.client("desk", async move {
             while !world.0.is_whole() {
                 tokio::time::sleep(Duration::from_millis(200)).await;
             }
             Box::pin(furniture.prepare(&world, &recorder)).await?;
             Box::pin(Photographer::prepare(&world, &furniture)).await?;
+            let mut privacy = Box::pin(Privacy::prepare(&world.0, furniture.units()[0], keys)).await?;
             ready.set(true);
             let operator = world.0.way(Kind::Operator, 0)?;
-            while !stop.load(Ordering::Relaxed) {
-                Box::pin(desk.work(&world.0, &operator, &end)).await;
-                tokio::time::sleep(Duration::from_millis(100)).await;
-            }
+            let errands = async {
+                while !stop.load(Ordering::Relaxed) {
+                    Box::pin(desk.work(&world.0, &operator, &end)).await;
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+            };
+            // Nothing new begins after the last fault, so that the waits end while the network heals.
+            let work = select(Box::pin(privacy.work(&desk, &end)), Box::pin(until(&is_healed)));
+            tokio::join!(errands, async { drop(work.await) });
             while all_ended.get() < programs {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
@@ -306,6 +322,7 @@ impl Run {
             let closed = Box::pin(outboxes.close(&recorder, &album, || world.now_ns(), &mut found)).await;
             absorb(&mut end.borrow_mut(), found);
             closed.map_err(|error| format!("{error:#}"))?;
+            Box::pin(privacy.finish(&end)).await.map_err(|error| format!("{error:#}"))?;
             let calls = recorder.calls();
             let names = (1..).map(super::cluster::host);
             let nodes = names.zip(programs.addresses()).map(|(name, at)| (name, at.to_owned())).collect();
@@ -393,6 +410,7 @@ impl Run {
         if self.sim.elapsed().as_millis().is_multiple_of((LOOKS_EVERY * self.cluster.options.pace).as_millis()) {
             self.two_sites.look(&self.cluster, &mut self.findings);
             self.cluster.search_outboxes(&mut self.findings).context("an outbox cannot be read")?;
+            self.keys.look(&self.cluster, &mut self.findings).context("the keys cannot be read")?;
             self.steady_time.look(&self.cluster, self.sim.elapsed(), &mut self.findings);
         }
         self.trace.tick(self.sim.elapsed(), self.invariants.nodes()).context("the trace cannot be written")?;
@@ -418,6 +436,7 @@ impl Run {
             self.step()?;
         }
         faults.heal(&mut self.sim);
+        self.is_healed.set(true);
         let (healed, committed) = (self.sim.elapsed(), self.invariants.committed_index());
         while self.sim.elapsed() < healed + plan.healing || !faults.is_done() {
             faults.mend(&mut self.sim);

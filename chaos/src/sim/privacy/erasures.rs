@@ -1,0 +1,174 @@
+//! The officer's and the manager's part of an erasure, and what every node must show of the patients afterwards.
+
+use super::{KeyWatch, Office, now};
+use crate::checks::Findings;
+use crate::workload::NEEDLE;
+use anyhow::{Context, ensure};
+use bytes::Bytes;
+use futures_util::future::join_all;
+use plantao_chaos_common::seed::Chance;
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::{Cluster as Way, Error, Id};
+use plantao_proto::public::v1::{self, ErasureStage};
+use std::cell::RefCell;
+use std::time::Duration;
+
+/// 1940. The simulation begins in 1970, so a chart of that year has expired.
+const LONG_AGO_MS: i64 = -946_771_200_000;
+/// Of the requests, so many are left unconfirmed, and so many are cancelled during their wait.
+const UNCONFIRMED_PERCENT: u64 = 15;
+const CANCELLED_PERCENT: u64 = 15;
+/// Older unconfirmed requests are cancelled, because a network keeps only fifty open.
+const UNCONFIRMED_MAX: usize = 3;
+/// The patient was erased.
+const ERASED: u32 = 1212;
+
+/// A patient whose registration and record were both confirmed.
+#[derive(Clone, Copy)]
+struct Chart {
+    patient: Id,
+    record: Id,
+    /// The erasure that the officer asked for.
+    erasure: Option<u32>,
+    /// The network has said that this erasure was carried out.
+    is_erased: bool,
+}
+
+pub(super) struct Erasures {
+    chance: Chance,
+    unit: Id,
+    watch: KeyWatch,
+    charts: Vec<Chart>,
+    due: Duration,
+}
+
+impl Erasures {
+    pub(super) fn new(office: &Office, mut chance: Chance, unit: Id, watch: KeyWatch) -> Self {
+        Self { due: office.later(&mut chance, 0, 10), chance, unit, watch, charts: Vec::new() }
+    }
+
+    /// When it is due, reads the patients of the erasures that were carried out, and begins another.
+    pub(super) async fn step(&mut self, office: &mut Office, findings: &RefCell<Findings>) -> anyhow::Result<()> {
+        if now() < self.due {
+            return Ok(());
+        }
+        let erasures = self.look(office).await?;
+        let mut unconfirmed = erasures.iter().filter(|erasure| erasure.stage() == ErasureStage::AwaitsManager);
+        if let Some(v1::Erasure { number, .. }) = unconfirmed.nth(UNCONFIRMED_MAX) {
+            office.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number: *number }).await?;
+        }
+        if let Some(chart) = self.charts.iter().rfind(|chart| chart.is_erased) {
+            let is_shown = read(&office.programs, chart).await.iter().any(Result::is_ok);
+            findings.borrow_mut().require(!is_shown, "erased", || format!("patient {} was shown", chart.patient));
+        }
+        let officer = office.people.officer().await?;
+        self.register(office).await?;
+        let patient = self.register(office).await?;
+        let (patient_ids, basis) = (vec![patient.to_wire()], v1::ErasureBasis::Expired.into());
+        let number =
+            officer.request_erasure(v1::RequestErasureRequest { header: None, patient_ids, basis }).await?.version;
+        self.charts.last_mut().context("the patient has a chart")?.erasure = Some(number);
+        if self.chance.percent(UNCONFIRMED_PERCENT) {
+            return Ok(());
+        }
+        let manager = office.people.manager().await?;
+        self.watch.allow(patient);
+        manager.confirm_erasure(v1::ConfirmErasureRequest { header: None, number }).await?;
+        if self.chance.percent(CANCELLED_PERCENT) {
+            office.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await?;
+            self.watch.forbid(patient);
+            return Ok(());
+        }
+        self.due = office.later(&mut self.chance, 10, 30);
+        Ok(())
+    }
+
+    /// Fails until each confirmed erasure is carried out, and every member has purged after the newest.
+    pub(super) async fn finish(&mut self, office: &Office) -> anyhow::Result<()> {
+        let erasures = self.look(office).await?;
+        if let Some(open) = erasures.iter().find(|erasure| erasure.stage() == ErasureStage::Waiting) {
+            let v1::Erasure { number, minutes_left, awaited_units, .. } = open;
+            anyhow::bail!("erasure {number} waits for {minutes_left} minutes and for {awaited_units:?}");
+        }
+        let Some(newest) = erasures.iter().find(|erasure| erasure.stage() == ErasureStage::Erased) else {
+            return Ok(());
+        };
+        let request = v1::GetErasureReportRequest { read: Some(LINEARIZABLE), number: newest.number };
+        for place in office.operator.get_erasure_report(request).await?.places {
+            let is_clean = !place.in_use || place.state() == v1::PlaceState::Clean;
+            ensure!(is_clean, "{} has not purged after erasure {}", place.name, newest.number);
+        }
+        Ok(())
+    }
+
+    /// Each node opens every chart that was not erased, and no other.
+    pub(super) async fn check_nodes(&self, office: &Office, findings: &RefCell<Findings>) -> anyhow::Result<()> {
+        let mut nodes = Vec::new();
+        for address in office.programs.addresses() {
+            nodes.push((address, office.programs.only(address).context("a node is not among the endpoints")?));
+        }
+        let pairs = || nodes.iter().flat_map(|node| self.charts.iter().map(move |chart| (node, chart)));
+        let answers = join_all(pairs().map(|((_, way), chart)| read(way, chart))).await;
+        for (((address, _), chart), answers) in pairs().zip(answers) {
+            let (check, is_right) = match &answers {
+                [Err(patient), Err(record)] if chart.is_erased => {
+                    let is_gone = |error: &Error| error.code() == Some(ERASED) || matches!(error, Error::NotFound(_));
+                    ("erased", is_gone(patient) && is_gone(record))
+                }
+                _ if chart.is_erased => ("erased", false),
+                _ => ("kept", matches!(answers, [Ok(true), Ok(true)])),
+            };
+            let what = || format!("{address} answers {answers:?} for patient {} and their record", chart.patient);
+            findings.borrow_mut().require(is_right, check, what);
+        }
+        Ok(())
+    }
+
+    /// The newest erasures. Notes which of them were carried out.
+    async fn look(&mut self, office: &Office) -> anyhow::Result<Vec<v1::Erasure>> {
+        let request = v1::ListErasuresRequest { read: Some(LINEARIZABLE), page: None };
+        let erasures = office.operator.list_erasures(request).await?.erasures;
+        for erasure in erasures.iter().filter(|erasure| erasure.stage() == ErasureStage::Erased) {
+            self.charts.iter_mut().for_each(|chart| chart.is_erased |= chart.erasure == Some(erasure.number));
+        }
+        Ok(erasures)
+    }
+
+    /// Registers a patient with an expired chart.
+    async fn register(&mut self, office: &Office) -> anyhow::Result<Id> {
+        let (patient, record) = (self.chance.id(), self.chance.id());
+        let (patient_id, unit_id) = (patient.to_wire(), self.unit.to_wire());
+        let registration = v1::RegisterPatientRequest {
+            header: None,
+            patient_id: patient_id.clone(),
+            unit_id: unit_id.clone(),
+            demographics: Some(v1::Demographics { name: NEEDLE.to_owned(), ..Default::default() }),
+        };
+        office.programs.register_patient(registration).await?;
+        let note = v1::AddRecordRequest {
+            header: None,
+            record_id: record.to_wire(),
+            patient_id,
+            unit_id,
+            kind: "Observation".to_owned(),
+            authored_ms: LONG_AGO_MS,
+            document: document(record),
+        };
+        office.programs.add_record(note).await?;
+        self.charts.push(Chart { patient, record, erasure: None, is_erased: false });
+        Ok(patient)
+    }
+}
+
+/// Whether the patient and the record read back as they were written.
+async fn read(way: &Way, chart: &Chart) -> [Result<bool, Error>; 2] {
+    let (read, patient_id, record_id) = (Some(LINEARIZABLE), chart.patient.to_wire(), chart.record.to_wire());
+    let patient = way.get_patient(v1::GetPatientRequest { read, patient_id, version: 0 }).await;
+    let record = way.get_record(v1::GetRecordRequest { read, record_id, version: 0 }).await;
+    let name = patient.map(|answer| answer.patient.and_then(|patient| patient.demographics).unwrap_or_default().name);
+    [name.map(|name| name == NEEDLE), record.map(|answer| answer.document == document(chart.record))]
+}
+
+fn document(record: Id) -> Bytes {
+    format!("{{\"resourceType\":\"Observation\",\"id\":\"{record}\",\"note\":\"{NEEDLE}\"}}").into()
+}

@@ -1,0 +1,102 @@
+//! Key rotations and erasures while faults come. The world plays the operator, the officer and the manager, and the nodes take
+//! every later step by themselves.
+//!
+//! ```text
+//! people.rs      the officer and the manager, who sign in again after each switch of keys
+//! rotations.rs   propose, type the paper back, confirm or cancel
+//! erasures.rs    register two patients, ask to erase one of them, confirm or cancel
+//! keys.rs        looks at the key rows while the run goes on
+//! ```
+
+mod erasures;
+mod keys;
+mod people;
+mod rotations;
+
+pub(super) use keys::{KeyWatch, Tally};
+
+use super::cluster::Cluster;
+use super::operator::Desk;
+use crate::checks::Findings;
+use erasures::Erasures;
+use people::People;
+use plantao_chaos_common::seed::Chance;
+use plantao_client::identity::Kind;
+use plantao_client::{Cluster as Way, Id};
+use rotations::Rotations;
+use std::cell::RefCell;
+use std::time::Duration;
+
+/// Between two steps of the people.
+const PAUSE: Duration = Duration::from_millis(500);
+/// Once programs have stopped, everything that was confirmed is carried out and purged within this.
+const FINISHED_MAX: Duration = Duration::from_secs(90);
+/// The streams of the seed from which rotations and erasures draw.
+const STREAMS: u64 = 1 << 40;
+
+/// What all steps work with.
+struct Office {
+    cluster: Cluster,
+    operator: Way,
+    programs: Way,
+    people: People,
+}
+
+impl Office {
+    /// A time between `least` and `most` seconds from now, at the pace of the run.
+    fn later(&self, chance: &mut Chance, least: u64, most: u64) -> Duration {
+        now() + chance.between(Duration::from_secs(least), Duration::from_secs(most)) * self.cluster.options.pace
+    }
+}
+
+/// The rotations and erasures of one run. On a host.
+pub(super) struct Privacy {
+    office: Office,
+    rotations: Rotations,
+    erasures: Erasures,
+}
+
+impl Privacy {
+    /// Hires the people, before faults come. The patients are registered in `unit`.
+    pub(super) async fn prepare(cluster: &Cluster, unit: Id, watch: KeyWatch) -> anyhow::Result<Self> {
+        let (operator, programs) = (cluster.way(Kind::Operator, 1)?, cluster.way(Kind::Integration, 2)?);
+        let people = People::hire(cluster.way(Kind::Web, 0)?, &operator).await?;
+        let office = Office { cluster: cluster.clone(), operator, programs, people };
+        let chance = |stream| Chance::of(cluster.options.seed, STREAMS + stream);
+        let rotations = Rotations::new(&office, chance(0))?;
+        Ok(Self { rotations, erasures: Erasures::new(&office, chance(1), unit, watch), office })
+    }
+
+    /// Works until the caller drops it. A step that a fault has stopped is tried again or given up, as a person would.
+    pub(super) async fn work(&mut self, desk: &Desk, findings: &RefCell<Findings>) {
+        loop {
+            let _ = self.rotations.step(&mut self.office, desk).await;
+            let _ = self.erasures.step(&mut self.office, findings).await;
+            tokio::time::sleep(PAUSE * self.office.cluster.options.pace).await;
+        }
+    }
+
+    /// Waits until the network has finished what was confirmed, and then asks every node for the patients.
+    pub(super) async fn finish(&mut self, findings: &RefCell<Findings>) -> anyhow::Result<()> {
+        let finished_max = FINISHED_MAX * self.office.cluster.options.pace;
+        let until = now() + finished_max;
+        loop {
+            let rotation = self.rotations.finish(&self.office).await;
+            match rotation.and(self.erasures.finish(&self.office).await) {
+                Ok(()) => break,
+                Err(error) if now() > until => {
+                    findings.borrow_mut().add("privacy stuck", format!("{finished_max:?} after the end: {error:#}"));
+                    break;
+                }
+                Err(_) => tokio::time::sleep(PAUSE * self.office.cluster.options.pace).await,
+            }
+        }
+        self.rotations.check_paper(&self.office, findings).await;
+        self.erasures.check_nodes(&self.office, findings).await
+    }
+}
+
+/// The world's time since 1970.
+fn now() -> Duration {
+    turmoil::sim_elapsed().unwrap_or_default()
+}

@@ -1,0 +1,109 @@
+//! The officer and the manager. Erasures and rotations need their own sessions, and each switch of keys ends those.
+
+use super::now;
+use anyhow::ensure;
+use bytes::Bytes;
+use plantao_client::Cluster as Way;
+use plantao_client::services::{Acting, LINEARIZABLE};
+use plantao_node::crypto::factors;
+use plantao_proto::public::v1;
+use std::time::Duration;
+
+const PASSWORD: &str = "cavalo azul na ponte";
+const AUTHENTICATOR: &[u8] = b"12345678901234567890";
+/// People use these first: the authenticator gives one code in [`CODE_EVERY`], and none that a wrong clock accepts.
+const RECOVERY_CODES: usize = 16;
+const CODE_EVERY: Duration = Duration::from_secs(30);
+/// The session has ended.
+const NO_SESSION: u32 = 1803;
+
+pub(super) struct People {
+    page: Way,
+    officer: Login,
+    manager: Login,
+}
+
+struct Login {
+    name: &'static str,
+    token: Option<String>,
+    used_codes: usize,
+    /// The authenticator shows a new code by then.
+    next_code: Duration,
+}
+
+impl People {
+    /// The operator invites both, and the manager confirms the officer.
+    pub(super) async fn hire(page: Way, operator: &Way) -> anyhow::Result<Self> {
+        let login = |name| Login { name, token: None, used_codes: 0, next_code: now() + CODE_EVERY };
+        let mut people = Self { page, officer: login("encarregada"), manager: login("gerente") };
+        for (login, role) in [(people.manager.name, "manager"), (people.officer.name, "dpo")] {
+            let (login, name) = (login.to_owned(), format!("Ana {login}"));
+            let request = v1::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
+            let invited = Box::pin(operator.invite(request)).await?;
+            if role == "dpo" {
+                let (person_id, change) = (invited.person.id, v1::PersonChange::Confirm.into());
+                let request = v1::ManagePersonRequest { person_id, change, ..Default::default() };
+                people.manager().await?.manage_person(request).await?;
+            }
+            let request = v1::EnrolRequest {
+                header: None,
+                token: invited.token,
+                password: PASSWORD.into(),
+                code: current_code(),
+                authenticator_key: Bytes::from_static(AUTHENTICATOR),
+                recovery_codes: (0..RECOVERY_CODES).map(recovery_code).collect(),
+            };
+            people.page.enrol(request).await?;
+        }
+        Ok(people)
+    }
+
+    pub(super) async fn officer(&mut self) -> anyhow::Result<Way> {
+        self.officer.session(&self.page).await
+    }
+
+    pub(super) async fn manager(&mut self) -> anyhow::Result<Way> {
+        self.manager.session(&self.page).await
+    }
+}
+
+impl Login {
+    /// Signs in unless the last session still runs.
+    async fn session(&mut self, page: &Way) -> anyhow::Result<Way> {
+        if let Some(token) = self.token.clone() {
+            match page.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token }).await {
+                Err(error) if error.code() == Some(NO_SESSION) => self.token = None,
+                answer => drop(answer?),
+            }
+        }
+        let token = match self.token.clone() {
+            Some(token) => token,
+            None => {
+                let (login, password, code) = (self.name.into(), PASSWORD.into(), self.code()?);
+                page.sign_in(v1::SignInRequest { login, password, code, ..Default::default() }).await?
+            }
+        };
+        let way = page.acting_for(&Acting::Session { token: &token, unit: "" })?;
+        self.token = Some(token);
+        Ok(way)
+    }
+
+    /// A code that was never sent.
+    fn code(&mut self) -> anyhow::Result<String> {
+        if self.used_codes < RECOVERY_CODES {
+            self.used_codes += 1;
+            return Ok(recovery_code(self.used_codes - 1));
+        }
+        ensure!(now() >= self.next_code, "the authenticator shows a code that was used");
+        self.next_code = now() + CODE_EVERY;
+        Ok(current_code())
+    }
+}
+
+fn current_code() -> String {
+    factors::code(AUTHENTICATOR, i64::try_from(now().as_millis()).unwrap_or(i64::MAX))
+}
+
+fn recovery_code(nth: usize) -> String {
+    format!("RESERVA{nth:03}")
+}
