@@ -120,6 +120,15 @@ pub(crate) enum Command {
     /// People who sign in to the page
     #[command(subcommand)]
     Person(cmd::person::PersonCommand),
+    /// How long patients' data is kept, and legal holds
+    #[command(subcommand)]
+    Retention(cmd::retention::RetentionCommand),
+    /// Erasures of patients: their state, their proof and the erasure list
+    #[command(subcommand)]
+    Erasure(cmd::erasure::ErasureCommand),
+    /// The network's keys and the paper passphrase
+    #[command(subcommand)]
+    Keys(cmd::keys::KeysCommand),
     /// Certificates of the built-in authority
     #[command(subcommand)]
     Pki(cmd::pki::PkiCommand),
@@ -160,7 +169,9 @@ impl Command {
         use Command::*;
         match self {
             Watch(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_) | Unit(_)
-            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) => Needs::PublicPort,
+            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) | Retention(_) | Erasure(_) => {
+                Needs::PublicPort
+            }
             Import(args) => args.needs(),
             Outbox(args) => args.needs(),
             Pending(args) => args.needs(session),
@@ -218,6 +229,9 @@ impl Command {
             Self::Archive(command) => Box::pin(cmd::archive::run(command, session)),
             Self::Drill(command) => Box::pin(cmd::drill::run(command, session)),
             Self::Audit(command) => Box::pin(cmd::audit::run(command, session)),
+            Self::Retention(command) => Box::pin(cmd::retention::run(command, session)),
+            Self::Erasure(command) => Box::pin(cmd::erasure::run(command, session)),
+            Self::Keys(command) => Box::pin(cmd::keys::run(command, session)),
             Self::Pki(command) => Box::pin(cmd::pki::run(command, session)),
             Self::Member(command) => Box::pin(cmd::member::run(command, session)),
             Self::Token(command) => Box::pin(cmd::token::run(command, session)),

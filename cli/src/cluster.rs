@@ -109,6 +109,12 @@ lists! {
         -> File in files;
     /// A patient's consents, without documents.
     consents(patient: Id): list_consents(ListConsentsRequest { patient_id: patient.to_wire() }) -> Consent in consents;
+    /// All erasures, the newest first.
+    erasures(): list_erasures(ListErasuresRequest {}) -> Erasure in erasures;
+    /// The people whose term is over.
+    expired(): list_expired(ListExpiredRequest {}) -> Retention in expired;
+    /// All legal holds; audited.
+    holds(): list_holds(ListHoldsRequest {}) -> Hold in holds;
 }
 
 macro_rules! writes {
@@ -127,6 +133,18 @@ macro_rules! writes {
 }
 
 writes! {
+    /// Sets how long charts are kept.
+    set_retention(SetRetentionRequest);
+    /// Puts a patient on legal hold.
+    set_hold(SetHoldRequest);
+    /// Cancels an erasure.
+    cancel_erasure(CancelErasureRequest);
+    /// Lets imports bring an erased patient again.
+    release_patient(ReleasePatientRequest);
+    /// Records that a node's disks or a copy no longer exist.
+    declare_destroyed(DeclareDestroyedRequest);
+    /// Cancels a key rotation.
+    cancel_rotation(CancelRotationRequest);
     /// Adds a unit.
     register_unit(RegisterUnitRequest);
     /// Adds a professional.
@@ -344,6 +362,33 @@ impl ClusterCalls {
     /// The chain of the audit trail, recomputed by the node.
     pub(crate) async fn verify_trail(&self) -> Result<v1::VerifyTrailResponse, Failure> {
         Ok(self.cluster.verify_trail(v1::VerifyTrailRequest { read: Some(self.read) }).await?)
+    }
+
+    /// The term of charts, the erasure list's size and the state of the keys.
+    pub(crate) async fn privacy(&self) -> Result<v1::GetPrivacyResponse, Failure> {
+        Ok(self.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(self.read) }).await?)
+    }
+
+    /// The term and the holds of one person; audited.
+    pub(crate) async fn retention(&self, patient: Id) -> Result<v1::GetRetentionResponse, Failure> {
+        let request = v1::GetRetentionRequest { read: Some(self.read), patient_id: patient.to_wire() };
+        Ok(self.cluster.get_retention(request).await?)
+    }
+
+    /// The signed report of an erasure that was carried out.
+    pub(crate) async fn erasure_report(&self, number: u32) -> Result<v1::GetErasureReportResponse, Failure> {
+        let request = v1::GetErasureReportRequest { read: Some(self.read), number };
+        Ok(self.cluster.get_erasure_report(request).await?)
+    }
+
+    /// The signed list of destroyed keys.
+    pub(crate) async fn erasure_list(&self) -> Result<String, Failure> {
+        Ok(self.cluster.get_erasure_list(v1::GetErasureListRequest { read: Some(self.read) }).await?.list)
+    }
+
+    /// Gives the network a saved erasure list; an empty one says that no newer list exists.
+    pub(crate) async fn load_erasure_list(&self, list: Vec<u8>) -> Result<v1::LoadErasureListResponse, Failure> {
+        Ok(self.cluster.load_erasure_list(v1::LoadErasureListRequest { list: list.into() }).await?)
     }
 }
 

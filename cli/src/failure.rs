@@ -338,6 +338,18 @@ pub(crate) enum Failure {
         /// What is missing.
         why: String,
     },
+    /// Member units that do not answer, and for which the operator has not vouched.
+    #[error("a unit that would get the new root key does not answer")]
+    UnitAbsent { names: String },
+    /// Somebody cancelled the key rotation that this command waited for.
+    #[error("the key rotation was cancelled")]
+    RotationCancelled,
+    /// No key rotation is before its switch.
+    #[error("there is no key rotation to cancel")]
+    NoRotation,
+    /// The file for the new paper passphrase is empty, and the rotation of this id has its passphrase already.
+    #[error("a key rotation with another new paper is under way")]
+    OtherRotation { id: String },
     /// `explain` was asked for a code that nobody uses.
     #[error("no such code")]
     UnknownCode {
@@ -452,6 +464,10 @@ impl Failure {
             Self::NoArchive => 9085,
             Self::NoDisk { .. } => 9101,
             Self::NoOutbox { .. } => 9130,
+            Self::UnitAbsent { .. } => 9140,
+            Self::RotationCancelled => 9141,
+            Self::NoRotation => 9142,
+            Self::OtherRotation { .. } => 9143,
         }
     }
 }

@@ -108,6 +108,16 @@ fn reports_are_as_in_their_files() {
     check("drill-list.txt", &every_format(cmd::drill::view::samples::all));
     check("drill-list-overdue.txt", &every_format(cmd::drill::view::samples::due));
     check("drill-report.txt", &every_format(cmd::drill::view::samples::report));
+    check("keys-awaits-manager.txt", &every_format(cmd::keys::view::samples::awaits_manager));
+    check("keys-done.txt", &every_format(cmd::keys::view::samples::done));
+    check("erasure-list.txt", &every_format(cmd::erasure::view::samples::all));
+    check("erasure-report.txt", &every_format(cmd::erasure::view::samples::waiting));
+    check("erasure-save-list.txt", &every_format(cmd::erasure::view::samples::list_saved));
+    check("erasure-load-list.txt", &every_format(cmd::erasure::view::samples::list_doubted));
+    check("erasure-cancel.txt", &every_format(cmd::erasure::view::samples::cancelled));
+    check("retention-expired.txt", &every_format(cmd::retention::samples::over));
+    check("retention-show.txt", &every_format(cmd::retention::samples::one));
+    check("retention-holds.txt", &every_format(cmd::retention::samples::held));
     check("patient-get.txt", &every_format(cmd::patient::samples::get));
     check("patient-find.txt", &every_format(cmd::patient::samples::find));
     check("image-list.txt", &every_format(cmd::image::samples::list));
@@ -176,6 +186,7 @@ fn no_report_moves_the_cursor() {
         cmd::agenda::history::samples::some,
         cmd::restore::view::samples::plan,
         cmd::archive::view::samples::status,
+        cmd::retention::samples::held,
         cmd::outbox::samples::imported,
         cmd::pending::samples::show,
     ] {
@@ -204,6 +215,8 @@ fn json_is_the_same_in_every_language() {
         cmd::upgrade::samples::under_way,
         cmd::restore::view::samples::plan,
         cmd::restore::view::samples::applied,
+        cmd::keys::view::samples::done,
+        cmd::erasure::view::samples::waiting,
         cmd::outbox::samples::nodes,
         cmd::outbox::samples::imported,
         cmd::pending::samples::show,

@@ -69,8 +69,20 @@ impl Session {
 
     /// As [`Self::cluster`], for a command that knows no provisional work and so ignores `--provisional`.
     pub(crate) fn decided_cluster(&self) -> Result<ClusterCalls, Failure> {
-        let settings = context::resolve(&self.global)?;
-        let cluster = open(&settings, &self.options())?;
+        self.calls(&context::resolve(&self.global)?)
+    }
+
+    /// As [`Self::decided_cluster`], with the identity of the admin plane if the context has one for it.
+    pub(crate) fn operator_cluster(&self) -> Result<ClusterCalls, Failure> {
+        let mut settings = context::resolve(&self.global)?;
+        if let (Some(cert), Some(key)) = (settings.context.admin_cert.clone(), settings.context.admin_key.clone()) {
+            (settings.context.cert, settings.context.key) = (cert, key);
+        }
+        self.calls(&settings)
+    }
+
+    fn calls(&self, settings: &context::Settings) -> Result<ClusterCalls, Failure> {
+        let cluster = open(settings, &self.options())?;
         let staleness_ms_max = self.global.staleness_max.map_or(0, |seconds| seconds.saturating_mul(1_000));
         let read = if self.global.stale {
             ReadOptions { consistency: Consistency::Local.into(), staleness_ms_max }

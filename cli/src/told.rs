@@ -77,6 +77,7 @@ impl Told {
             Failure::SeveralPatients { one, other } => why = Some(format!("{} ≠ {}", one.display(), other.display())),
             Failure::ImportNotBegun { detail, .. } if detail.is_empty() => {}
             Failure::ImportNotBegun { detail, .. } => what = format!("{what}: {detail}"),
+            Failure::UnitAbsent { names: text } | Failure::OtherRotation { id: text } => why = Some(text.clone()),
             Failure::RequestOver { request_id } => what = format!("{what}: {request_id}"),
             Failure::Unknown { request_id, not_after_ms, why: clause } => {
                 why = Some(clause.clone());
@@ -121,6 +122,8 @@ impl Told {
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
             Failure::NoArchive
             | Failure::InvitationOver
+            | Failure::RotationCancelled
+            | Failure::NoRotation
             | Failure::Declined
             | Failure::NeedsReason
             | Failure::RecoveryUnderWay

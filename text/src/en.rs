@@ -7,6 +7,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
     match word {
         Word::Archive(word) => word.say(super::Lang::En),
         Word::Import(word) => word.say(super::Lang::En),
+        Word::Erasure(word) => word.say(super::Lang::En),
         Word::Outbox(word) => word.say(super::Lang::En),
         Word::See(word) => super::see::word(super::Lang::En, word),
         Word::Lead(word) => word.text(Lang::En),

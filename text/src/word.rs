@@ -2,6 +2,7 @@
 
 use crate::LeadWord;
 use crate::archive::ArchiveWord;
+use crate::erasure::ErasureWord;
 use crate::import::ImportWord;
 use crate::outbox::OutboxWord;
 use crate::see::SeeWord;
@@ -201,6 +202,13 @@ pub enum Word {
     Lead(LeadWord),
     Outbox(OutboxWord),
     Import(ImportWord),
+    Erasure(ErasureWord),
+}
+
+impl From<ErasureWord> for Word {
+    fn from(word: ErasureWord) -> Self {
+        Self::Erasure(word)
+    }
 }
 
 impl From<ArchiveWord> for Word {

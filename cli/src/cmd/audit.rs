@@ -48,6 +48,7 @@ pub(crate) enum ModuleArg {
     UnitDocuments,
     People,
     Pending,
+    Privacy,
 }
 
 impl From<ModuleArg> for Module {
@@ -66,6 +67,7 @@ impl From<ModuleArg> for Module {
             ModuleArg::UnitDocuments => Self::UnitDocuments,
             ModuleArg::People => Self::People,
             ModuleArg::Pending => Self::Pending,
+            ModuleArg::Privacy => Self::Privacy,
         }
     }
 }
@@ -87,6 +89,7 @@ pub(crate) fn module_name(module: Module) -> &'static str {
         Module::UnitDocuments => "unit_documents",
         Module::People => "people",
         Module::Pending => "pending",
+        Module::Privacy => "privacy",
     }
 }
 

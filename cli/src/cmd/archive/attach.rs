@@ -150,6 +150,7 @@ async fn write(
         // The earlier of two clocks, so that neither can make young files look old.
         copy.prune(catalog, when::now_ms().min(catalog.head.until_ms)).await?;
     }
+    let keys_from_ms = copy.keys_from_ms().await?;
     let holding = fed.check(place, session.out.lang).await?;
 
     let mut held = v1::ArchiveCopy {
@@ -158,6 +159,7 @@ async fn write(
         bytes: progress.held_bytes,
         missing_chunks: progress.missing_chunks,
         seen_ms: when::now_ms(),
+        keys_from_ms: keys_from_ms.unwrap_or_default(),
         ..job.target.clone()
     };
     // A network without a majority, or in the middle of an upgrade, needs its copy most.

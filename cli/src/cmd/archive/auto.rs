@@ -238,8 +238,10 @@ impl Service<'_> {
                 continue;
             }
             let catalogs = Survey::of(&place).await?.catalogs;
-            let mut keys = catalogs.iter().map(|catalog| catalog.head.grant.network_key.to_string());
-            if !catalogs.is_empty() && keys.all(|key| key == network.network_key) {
+            // A rotation changes the network's key, so the first one names the network. An older node knows only one.
+            let ours =
+                if network.first_network_key.is_empty() { &network.network_key } else { &network.first_network_key };
+            if !catalogs.is_empty() && catalogs.iter().all(|catalog| catalog.head.first_key().to_string() == *ours) {
                 return Ok((copy.clone(), folder));
             }
         }

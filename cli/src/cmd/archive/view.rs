@@ -307,6 +307,8 @@ pub(crate) mod samples {
             recovery_slot: Vec::new(),
             incarnation: 1,
             lineage: Vec::new(),
+            former_keys: Vec::new(),
+            erased: Vec::new(),
             images: 0,
             sequence: 1,
             until_ms: MOMENT,

@@ -133,16 +133,21 @@ pub(super) fn overdue(reader: &Reader<'_>, overdue: &[DrillDue]) -> Report {
     }
 }
 
-pub(super) fn written(lang: Lang, paths: &[String; 3]) -> Report {
+/// How to check a signed report, given the paths of the report, its signature and the key.
+pub(crate) fn verify_with(lang: Lang, paths: &[String; 3]) -> String {
     let [report, signature, key] = paths.each_ref().map(|path| shell_word(path));
     let command = &format!("openssl pkeyutl -verify -pubin -inkey {key} -rawin -in {report} -sigfile {signature}");
+    ArchiveSay::VerifyWith { command }.say(lang)
+}
+
+pub(super) fn written(lang: Lang, paths: &[String; 3]) -> Report {
     let [report, signature, key] = paths;
     let table = Table::pairs(lang, vec![(Word::File, report.into()), (Word::PublicKey, key.into())]);
     Report {
         kind: "drill_report",
         head: Map::new(),
         items: Items::One("files", json!({ "report": report, "signature": signature, "public_key": key })),
-        table: Table { footer: vec![ArchiveSay::VerifyWith { command }.say(lang)], ..table },
+        table: Table { footer: vec![verify_with(lang, paths)], ..table },
     }
 }
 

@@ -115,6 +115,13 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let left = left(session, &nodes, &authority, &root).await?;
     name_left(session, &left);
     session.out.note(&Say::Certificates(CertificateSay::Switched { others: left.len() }));
+    // Only a successor has records without a fingerprint, and `pki renew` finds a certificate by that.
+    let is_adopted = |record: &IssuedRecord| {
+        record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
+    };
+    if authority.list()?.iter().any(is_adopted) {
+        session.out.remark(&plantao_text::keys::issue_anew(session.out.lang));
+    }
     Ok(exit)
 }
 
@@ -172,7 +179,8 @@ async fn lists(authority: &Authority, nodes: &Nodes) -> Result<Vec<Done>, Failur
         return Ok(Vec::new());
     }
     let lists = authority.sign_lists(LIST_LIFETIME, SystemTime::now())?;
-    Ok(nodes.push_lists(&lists.pem).await)
+    // A successor cannot sign for the lost root, and nodes keep that root's list while they trust it.
+    Ok(if lists.without_key.is_empty() { nodes.push_lists(&lists.pem).await } else { Vec::new() })
 }
 
 /// This tool has to reach the nodes under their new certificates.

@@ -1,0 +1,230 @@
+//! `plantao erasure`: the state and the proof of erasures, and the erasure list (docs/decisions/erasure.md). Asking for an
+//! erasure and confirming it need a person's session, so only the page does that.
+
+pub(crate) mod view;
+
+use super::archive::view::Reader;
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::options::Write;
+use crate::output::pages::{self, Page};
+use crate::session::Session;
+use crate::{ids, input};
+use clap::{Args, Subcommand};
+use plantao_client::id::Id;
+use plantao_proto::public::v1::declare_destroyed_request::Place;
+use plantao_proto::public::v1::{self, ErasurePlace, ErasureStage, PlaceKind, PlaceState};
+use plantao_text::{Word, erasure as say};
+use std::path::{Path, PathBuf};
+
+/// As much as a node takes.
+const LIST_BYTES_MAX: u64 = 1 << 20;
+/// How many reports are searched for the name of a place. Its number or id needs no search.
+const REPORTS_MAX: usize = 50;
+
+/// The commands about erasures.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ErasureCommand {
+    /// List the erasures, newest first
+    List,
+    /// Show which nodes and copies are clean; exit code 10 while one waits
+    Report {
+        /// The number of the erasure
+        number: u32,
+        /// Write the report, its signature and the network's key into this directory
+        #[arg(long, value_name = "DIR")]
+        out: Option<PathBuf>,
+    },
+    /// Cancel an erasure that was not carried out
+    Cancel {
+        /// The number of the erasure
+        number: u32,
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Save the signed list of destroyed keys, which a restore needs
+    SaveList {
+        /// The file to write; an older list there is replaced
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+    },
+    /// After a restore, erase the patients of a saved list again
+    LoadList {
+        /// The newest list that the clinic has
+        #[arg(required_unless_present = "none")]
+        file: Option<PathBuf>,
+        /// Declare that no newer list exists
+        #[arg(long, conflicts_with = "file")]
+        none: bool,
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Declare that a removed node's disks, or a forgotten copy, no longer exist
+    Destroyed(DestroyedArgs),
+    /// Let imports bring an erased patient again
+    Release {
+        /// Patient
+        patient: String,
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+/// Which place.
+#[derive(Debug, Args)]
+pub(crate) struct DestroyedArgs {
+    /// The removed node: its name or number
+    #[arg(long, value_name = "NODE", required_unless_present = "copy", conflicts_with = "copy")]
+    node: Option<String>,
+    /// The forgotten copy: its name or id, as the report shows them
+    #[arg(long, value_name = "NAME")]
+    copy: Option<String>,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+}
+
+/// Runs one of them.
+pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.decided_cluster()?, session.out.lang);
+    match command {
+        ErasureCommand::List => {
+            let (privacy, (at, erasures)) = (cluster.privacy().await?, cluster.erasures().await?);
+            session.list(&view::list(&Reader::of(session), at.as_ref(), &privacy, &erasures))
+        }
+        ErasureCommand::Report { number, out } => report(number, out.as_deref(), &cluster, session).await,
+        ErasureCommand::Cancel { number, yes } => {
+            session.confirm_text(yes, &say::ask_cancel(lang, number))?;
+            let request = v1::CancelErasureRequest { header: None, number };
+            let written = cluster.cancel_erasure(&session.header(&Write::default())?, request).await?;
+            session.list(&view::changed(lang, "erasure.cancel", written.changed))
+        }
+        ErasureCommand::SaveList { out } => {
+            save(&out, cluster.erasure_list().await?)?;
+            session.list(&view::saved(lang, &out.display().to_string()))
+        }
+        ErasureCommand::LoadList { file, yes, .. } => load(file.as_deref(), yes, &cluster, session).await,
+        ErasureCommand::Destroyed(args) => destroyed(args, session).await,
+        ErasureCommand::Release { patient, yes } => {
+            let patient_id = ids::patient_label(&cluster, &patient).await?.to_wire();
+            session.confirm_text(yes, &say::ask_release(lang, patient))?;
+            let request = v1::ReleasePatientRequest { header: None, patient_id };
+            let written = cluster.release_patient(&session.header(&Write::default())?, request).await?;
+            session.list(&view::changed(lang, "erasure.release", written.changed))
+        }
+    }
+}
+
+async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let signed = cluster.erasure_report(number).await?;
+    let mut files = None;
+    if let Some(directory) = out {
+        std::fs::create_dir_all(directory).map_err(|source| Failure::WriteFile { path: directory.into(), source })?;
+        let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("erasure-{number}.json{ending}")));
+        let contents = [signed.report.as_bytes(), &signed.signature, signed.public_key_pem.as_bytes()];
+        for (path, bytes) in paths.iter().zip(contents) {
+            std::fs::write(path, bytes).map_err(|source| Failure::WriteFile { path: path.clone(), source })?;
+        }
+        files = Some(paths.map(|path| path.display().to_string()));
+    }
+    session.out.report(&view::report(&Reader::of(session), &signed, files.as_ref()))?;
+    Ok(if signed.complete { Exit::Done } else { Exit::GoalNotMet })
+}
+
+/// The file is replaced whole, so that a crash leaves the older list.
+fn save(path: &Path, text: String) -> Result<(), Failure> {
+    let named = path.file_name().and_then(|name| name.to_str()).zip(path.parent());
+    let (file, directory) = named
+        .ok_or_else(|| Failure::WriteFile { path: path.into(), source: std::io::ErrorKind::InvalidInput.into() })?;
+    pages::write("erasure_list", directory, &[Page { file: file.into(), title: String::new(), text }], true).map(drop)
+}
+
+async fn load(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let lang = session.out.lang;
+    let list = file.map(|file| input::file(file, LIST_BYTES_MAX)).transpose()?;
+    // A node takes no bytes as the word that no list exists.
+    if list.as_ref().is_some_and(Vec::is_empty) {
+        return Err(Failure::BadValue { field: "FILE", why: "the erasure list is empty".to_owned() });
+    }
+    session
+        .confirm_text(yes, &file.map_or_else(|| say::ask_no_list(lang), |file| say::ask_load(lang, file.display())))?;
+    let loaded = cluster.load_erasure_list(list.unwrap_or_default()).await?;
+    session.list(&view::loaded(&Reader::of(session), &loaded))
+}
+
+async fn destroyed(args: DestroyedArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
+    let (what, text) = match args.node {
+        Some(node) => (Word::Node, node),
+        None => (Word::Disk, args.copy.unwrap_or_default()),
+    };
+    let place = match (what, text.parse::<u64>(), text.parse::<Id>()) {
+        (Word::Node, Ok(number), _) => Place::NodeId(number),
+        (Word::Disk, _, Ok(id)) => Place::CopyId(id.to_wire()),
+        _ => pick(what, &text, &reported_places(&cluster).await?)?,
+    };
+    session.confirm_text(args.yes, &say::ask_destroyed(lang, text))?;
+    let request = v1::DeclareDestroyedRequest { header: None, place: Some(place) };
+    let written = cluster.declare_destroyed(&session.header(&Write::default())?, request).await?;
+    session.list(&view::changed(lang, "erasure.destroyed", written.changed))
+}
+
+/// Only reports name the nodes and copies that are out of use.
+async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
+    let (erasures, mut places) = (cluster.erasures().await?.1, Vec::<ErasurePlace>::new());
+    for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
+        for place in cluster.erasure_report(erasure.number).await?.places {
+            if places.iter().all(|known| view::place_id(known) != view::place_id(&place)) {
+                places.push(place);
+            }
+        }
+    }
+    Ok(places)
+}
+
+/// A replacement often has the name of the machine or the disk that it replaced. Then the one that still waits is meant.
+fn pick(what: Word, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
+    let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
+    let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
+    // `archive status` shows the first eight digits of a copy's id.
+    let is_named =
+        |place: &ErasurePlace| place.name == text || text.len() >= 8 && view::place_id(place).starts_with(text);
+    let mut named: Vec<&ErasurePlace> =
+        places.iter().filter(|place| is_node(place) == (what == Word::Node) && is_named(place)).collect();
+    let best = named.iter().map(|place| rank(place)).max();
+    named.retain(|place| Some(rank(place)) == best);
+    match named[..] {
+        [] => Err(Failure::NotFound { what, text: text.to_owned() }),
+        [place] if is_node(place) => Ok(Place::NodeId(place.node_id)),
+        [place] => Ok(Place::CopyId(place.copy_id.clone())),
+        _ => {
+            let matches = named.into_iter().map(view::place_id).collect();
+            Err(Failure::AmbiguousId { what, text: text.to_owned(), matches })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_means_the_removed_node_and_never_one_of_two() {
+        let node = |node_id, in_use| ErasurePlace {
+            kind: PlaceKind::Node.into(),
+            state: PlaceState::Waiting.into(),
+            name: "centro".into(),
+            node_id,
+            in_use,
+            ..ErasurePlace::default()
+        };
+        let places = [node(1, false), node(4, true), node(2, false)];
+        assert!(matches!(pick(Word::Node, "centro", &places[..2]), Ok(Place::NodeId(1))));
+        assert!(matches!(pick(Word::Node, "centro", &places), Err(Failure::AmbiguousId { .. })));
+        assert!(matches!(pick(Word::Disk, "centro", &places), Err(Failure::NotFound { .. })));
+    }
+}

@@ -1,0 +1,304 @@
+//! Erasures, their reports and the erasure list as tables and as JSON.
+
+use crate::cmd::archive::view::Reader;
+use crate::cmd::drill::view::verify_with;
+use crate::ids;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::when::rfc3339_if_set;
+use plantao_proto::public::v1::{
+    AsOf, Erasure, ErasureBasis, ErasureInterruption, ErasurePlace, ErasureStage, GetErasureReportResponse,
+    GetPrivacyResponse, LoadErasureListResponse, PlaceKind, PlaceState,
+};
+use plantao_text::archive::ArchiveWord;
+use plantao_text::erasure::{self as say, ErasureWord};
+use plantao_text::{Lang, Word, span};
+use serde_json::{Map, Value, json};
+
+fn basis(erasure: &Erasure) -> (&'static str, ErasureWord) {
+    match erasure.basis() {
+        ErasureBasis::Expired => ("expired", ErasureWord::Expired),
+        ErasureBasis::Request => ("request", ErasureWord::Requested),
+        ErasureBasis::Listed => ("listed", ErasureWord::Listed),
+        ErasureBasis::Doubted => ("doubted", ErasureWord::Doubted),
+        ErasureBasis::Unspecified => ("unknown", ErasureWord::Erasure),
+    }
+}
+
+fn stage(erasure: &Erasure) -> (&'static str, ErasureWord) {
+    match erasure.stage() {
+        ErasureStage::AwaitsOfficer => ("awaits_officer", ErasureWord::AwaitsOfficer),
+        ErasureStage::AwaitsManager => ("awaits_manager", ErasureWord::AwaitsManager),
+        ErasureStage::Waiting => ("waiting", ErasureWord::Waiting),
+        ErasureStage::Erased => ("erased", ErasureWord::Erased),
+        ErasureStage::Cancelled => ("cancelled", ErasureWord::Cancelled),
+        ErasureStage::Unspecified => ("unknown", ErasureWord::Waiting),
+    }
+}
+
+fn interruption(erasure: &Erasure) -> Option<(&'static str, ErasureWord)> {
+    Some(match erasure.interruption() {
+        ErasureInterruption::Unspecified => return None,
+        ErasureInterruption::Person => ("person", ErasureWord::ByPerson),
+        ErasureInterruption::Hold => ("hold", ErasureWord::ByHold),
+        ErasureInterruption::PatientChanged => ("patient_changed", ErasureWord::PatientChanged),
+        ErasureInterruption::AccessChanged => ("access_changed", ErasureWord::AccessChanged),
+        ErasureInterruption::Restore => ("restore", ErasureWord::ByRestore),
+    })
+}
+
+fn place_kind(place: &ErasurePlace) -> (&'static str, Word) {
+    match place.kind() {
+        PlaceKind::Node => ("node", Word::Node),
+        PlaceKind::Bucket => ("bucket", ErasureWord::Bucket.into()),
+        PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Word::Disk),
+    }
+}
+
+fn place_state(place: &ErasurePlace) -> (&'static str, ErasureWord, Tone) {
+    match place.state() {
+        PlaceState::Clean => ("clean", ErasureWord::Clean, Tone::Good),
+        PlaceState::Destroyed => ("destroyed", ErasureWord::Destroyed, Tone::Plain),
+        PlaceState::Waiting | PlaceState::Unspecified => ("waiting", ErasureWord::Waiting, Tone::Warn),
+    }
+}
+
+/// As `erasure destroyed` takes it.
+pub(super) fn place_id(place: &ErasurePlace) -> String {
+    if place.kind() == PlaceKind::Node { place.node_id.to_string() } else { ids::text(&place.copy_id) }
+}
+
+pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
+    lang.word(if yes { Word::Yes } else { Word::No }).into()
+}
+
+/// Days are rounded to the nearest, so that a wait of seven days does not show as six in its first minute.
+pub(crate) fn wait(minutes: u64) -> String {
+    let rounded = if minutes > 2 * 24 * 60 { minutes.saturating_add(12 * 60) } else { minutes };
+    span(rounded.saturating_mul(60_000))
+}
+
+fn value(erasure: &Erasure) -> Value {
+    json!({
+        "number": erasure.number,
+        "basis": basis(erasure).0,
+        "stage": stage(erasure).0,
+        "patient_ids": erasure.patients.iter().map(|one| ids::text(&one.patient_id)).collect::<Vec<_>>(),
+        "opened_at": rfc3339_if_set(erasure.opened_ms),
+        "confirmed_at": rfc3339_if_set(erasure.confirmed_ms),
+        "minutes_left": erasure.minutes_left,
+        "awaited_units": erasure.awaited_units,
+        "ended_at": rfc3339_if_set(erasure.ended_ms),
+        "interruption": interruption(erasure).map(|(key, _)| key),
+        "sources": erasure.sources,
+    })
+}
+
+pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, privacy: &GetPrivacyResponse, all: &[Erasure]) -> Report {
+    let lang = reader.lang;
+    let row = |erasure: &Erasure| {
+        let state = match (stage(erasure).1.say(lang), interruption(erasure)) {
+            (state, Some((_, why))) => format!("{state}: {}", why.say(lang)),
+            (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
+                format!("{state}: {}", wait(erasure.minutes_left))
+            }
+            (state, None) => state.to_owned(),
+        };
+        let [opened, ended] = [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.minute_if_set(ms, lang));
+        let (number, count) = (erasure.number.to_string(), erasure.patients.len().to_string());
+        [number, opened, basis(erasure).1.say(lang).to_owned(), count, state, ended].map(Cell::from).into()
+    };
+    let columns = vec![
+        Column::number(ErasureWord::Erasure.into()),
+        Column::of(Word::Start),
+        Column::of(ErasureWord::Basis.into()),
+        Column::number(ErasureWord::Registrations.into()),
+        Column::of(Word::State),
+        Column::of(Word::End),
+    ];
+    let held_up = all.iter().filter(|one| !one.awaited_units.is_empty());
+    let held_up = held_up.map(|one| say::awaits_units(lang, one.number, one.awaited_units.join(", ")));
+    let footer = held_up.chain(privacy.list_unchecked.then(|| say::list_unchecked(lang))).collect();
+    let mut head = list_head(at);
+    head.insert("erased_keys".to_owned(), privacy.erased_keys.into());
+    head.insert("list_unchecked".to_owned(), privacy.list_unchecked.into());
+    Report {
+        kind: "erasures",
+        head,
+        items: Items::Many("erasures", all.iter().map(value).collect()),
+        table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
+    }
+}
+
+pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, files: Option<&[String; 3]>) -> Report {
+    let lang = reader.lang;
+    let row = |place: &ErasurePlace| {
+        let (_, state, tone) = place_state(place);
+        vec![
+            lang.word(place_kind(place).1).into(),
+            place.name.as_str().into(),
+            place_id(place).into(),
+            yes_or_no(lang, place.in_use),
+            Cell { text: state.say(lang).to_owned(), tone },
+            reader.zone.minute_if_set(place.since_ms, lang).into(),
+        ]
+    };
+    let columns = vec![
+        Column::of(Word::Kind),
+        Column::of(Word::Name),
+        Column::of(Word::Id).wide(),
+        Column::of(ErasureWord::InUse.into()),
+        Column::of(Word::State),
+        Column::of(ArchiveWord::Since.into()),
+    ];
+    let place = |place: &ErasurePlace| {
+        json!({
+            "kind": place_kind(place).0, "id": place_id(place), "name": place.name, "state": place_state(place).0,
+            "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use, "chunks_left": place.chunks_left,
+        })
+    };
+    let written =
+        |[report, signature, key]: &[String; 3]| json!({ "report": report, "signature": signature, "public_key": key });
+    let document = json!({
+        "erasure": value(&signed.erasure.clone().unwrap_or_default()),
+        "complete": signed.complete,
+        "pending_items": signed.pending_items,
+        "places": signed.places.iter().map(place).collect::<Vec<_>>(),
+        "files": files.map(written),
+    });
+    let footer = next_steps(lang, signed).into_iter().chain(files.map(|files| verify_with(lang, files))).collect();
+    Report {
+        kind: "erasure_report",
+        head: list_head(signed.as_of.as_ref()),
+        items: Items::One("report", document),
+        table: Table { footer, ..Table::new(columns, signed.places.iter().map(row).collect()) },
+    }
+}
+
+fn next_steps(lang: Lang, signed: &GetErasureReportResponse) -> Vec<String> {
+    let Erasure { number, sources, .. } = signed.erasure.clone().unwrap_or_default();
+    let mut lines = vec![if signed.complete { say::complete(lang, number) } else { say::incomplete(lang, number) }];
+    for place in signed.places.iter().filter(|place| place.state() == PlaceState::Waiting) {
+        let is_node = place.kind() == PlaceKind::Node;
+        lines.push(match (place.in_use, is_node) {
+            (true, true) => say::node_waits(lang, &place.name),
+            (true, false) => say::copy_waits(lang, &place.name),
+            (false, _) => {
+                let flag = if is_node { "--node" } else { "--copy" };
+                say::unused_waits(lang, &place.name, format!("plantao erasure destroyed {flag} {}", place_id(place)))
+            }
+        });
+    }
+    lines.extend((signed.pending_items > 0).then(|| say::pending_items(lang, signed.pending_items)));
+    let name = |source: String| if source.is_empty() { say::unnamed_source(lang) } else { source };
+    let sources: Vec<String> = sources.into_iter().map(name).collect();
+    lines.extend((!sources.is_empty()).then(|| say::clean_sources(lang, sources.join(", "))));
+    lines
+}
+
+pub(super) fn saved(lang: Lang, file: &str) -> Report {
+    Report {
+        kind: "erasure_list",
+        head: Map::new(),
+        items: Items::One("list", json!({ "file": file })),
+        table: Table { footer: vec![say::keep_list(lang)], ..Table::pairs(lang, vec![(Word::File, file.into())]) },
+    }
+}
+
+pub(super) fn loaded(reader: &Reader<'_>, loaded: &LoadErasureListResponse) -> Report {
+    let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients }) = (reader.lang, loaded);
+    let mut fields = vec![(Word::Outcome, lang.word(Word::Confirmed).into())];
+    if *until_ms != 0 {
+        fields.push((ErasureWord::Verified.into(), yes_or_no(lang, *verified)));
+        fields.push((Word::Until, reader.time(*until_ms).into()));
+    }
+    fields.push((ErasureWord::Registrations.into(), patients.to_string().into()));
+    fields.extend(erasures.iter().map(|number| (ErasureWord::Erasure.into(), number.to_string().into())));
+    let footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say::doubted(lang)));
+    let until = rfc3339_if_set(*until_ms);
+    Report {
+        kind: "erasure_list_loaded",
+        head: Map::new(),
+        items: Items::One(
+            "list",
+            json!({ "verified": verified, "until": until, "erasures": erasures, "patients": patients }),
+        ),
+        table: Table { footer, ..Table::pairs(lang, fields) },
+    }
+}
+
+/// Of a write about erasures or retention.
+pub(crate) fn changed(lang: Lang, action: &str, changed: bool) -> Report {
+    let outcome = lang.word(if changed { Word::Confirmed } else { Word::AlreadySo });
+    Report {
+        kind: "privacy_change",
+        head: Map::new(),
+        items: Items::One("change", json!({ "action": action, "changed": changed })),
+        table: Table::pairs(lang, vec![(Word::Outcome, outcome.into())]),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Three erasures, of which the oldest waits for a disk and a removed node.
+
+    use super::*;
+    use crate::golden::{MOMENT, at, id, zone};
+    use plantao_proto::public::v1::ErasurePatient;
+
+    fn erasure(number: u32, stage: ErasureStage) -> Erasure {
+        Erasure {
+            number,
+            basis: ErasureBasis::Expired.into(),
+            stage: stage.into(),
+            patients: vec![ErasurePatient { patient_id: id(9), ..ErasurePatient::default() }],
+            opened_ms: MOMENT - 8 * 86_400_000,
+            ..Erasure::default()
+        }
+    }
+
+    fn erased() -> Erasure {
+        Erasure { ended_ms: MOMENT, sources: vec!["agenda-antiga".into()], ..erasure(1, ErasureStage::Erased) }
+    }
+
+    pub(crate) fn all(lang: Lang) -> Report {
+        let waiting = Erasure { minutes_left: 5_760, confirmed_ms: MOMENT, ..erasure(3, ErasureStage::Waiting) };
+        let interruption = ErasureInterruption::Hold.into();
+        let cancelled = Erasure { interruption, ended_ms: MOMENT, ..erasure(2, ErasureStage::Cancelled) };
+        let privacy = GetPrivacyResponse { erased_keys: 1, list_unchecked: true, ..GetPrivacyResponse::default() };
+        list(&Reader { lang, zone: &zone() }, Some(&at()), &privacy, &[waiting, cancelled, erased()])
+    }
+
+    pub(crate) fn waiting(lang: Lang) -> Report {
+        let place = |kind: PlaceKind, name: &str, in_use| ErasurePlace {
+            kind: kind.into(),
+            name: name.into(),
+            state: PlaceState::Waiting.into(),
+            in_use,
+            ..ErasurePlace::default()
+        };
+        let state = PlaceState::Clean.into();
+        let places = vec![
+            ErasurePlace { node_id: 1, state, since_ms: MOMENT, ..place(PlaceKind::Node, "centro", true) },
+            ErasurePlace { node_id: 2, ..place(PlaceKind::Node, "jardins", false) },
+            ErasurePlace { copy_id: id(5), ..place(PlaceKind::Disk, "/media/backup", true) },
+        ];
+        let signed =
+            GetErasureReportResponse { as_of: Some(at()), erasure: Some(erased()), places, ..Default::default() };
+        let files = ["", ".sig", ".pub"].map(|ending| format!("provas/erasure-1.json{ending}"));
+        report(&Reader { lang, zone: &zone() }, &signed, Some(&files))
+    }
+
+    pub(crate) fn list_saved(lang: Lang) -> Report {
+        saved(lang, "eliminacoes.txt")
+    }
+
+    pub(crate) fn list_doubted(lang: Lang) -> Report {
+        let answer = LoadErasureListResponse { verified: false, until_ms: MOMENT, erasures: vec![4], patients: 2 };
+        loaded(&Reader { lang, zone: &zone() }, &answer)
+    }
+
+    pub(crate) fn cancelled(lang: Lang) -> Report {
+        changed(lang, "erasure.cancel", true)
+    }
+}

@@ -1,0 +1,77 @@
+//! `plantao keys`: the rotation of the root key and the paper passphrase (docs/decisions/rotation.md).
+
+mod paper;
+mod rotate;
+mod stick;
+pub(crate) mod view;
+
+use super::archive::view::Reader;
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::options::Write;
+use crate::session::Session;
+use clap::Subcommand;
+use paper::Units;
+use plantao_proto::public::v1::{CancelRotationRequest, Keys, Rotation, RotationStage};
+use plantao_text::{install, keys as say};
+use std::path::{Path, PathBuf};
+
+/// The commands about keys.
+#[derive(Debug, Subcommand)]
+pub(crate) enum KeysCommand {
+    /// Change the root key and the paper passphrase; repeat the command to continue
+    Rotate(rotate::RotateArgs),
+    /// Show the state of the keys, and what a rotation has left to do
+    Status,
+    /// Cancel a rotation that has not switched yet
+    Cancel {
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Check that the paper passphrase is the right one; do this once a year
+    CheckPaper {
+        /// File with the current paper passphrase; default: ask for it
+        #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE")]
+        recovery_file: Option<PathBuf>,
+    },
+}
+
+/// Runs one of them.
+pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.operator_cluster()?;
+    match command {
+        KeysCommand::Rotate(args) => return Box::pin(rotate::run(&args, &cluster, session)).await,
+        KeysCommand::Status => {}
+        KeysCommand::Cancel { yes } => match keys(&cluster).await?.rotation.filter(is_before_switch) {
+            Some(rotation) => {
+                session.confirm_text(yes, &say::ask_cancel(session.out.lang, view::short_id(&rotation)))?;
+                cancel(&rotation, &cluster, session).await?;
+            }
+            None => return Err(Failure::NoRotation),
+        },
+        KeysCommand::CheckPaper { recovery_file } => check_paper(recovery_file.as_deref(), &cluster, session).await?,
+    }
+    session.list(&view::status(&Reader::of(session), &keys(&cluster).await?, None))
+}
+
+async fn check_paper(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+    let units = Units::of(&keys(cluster).await?, session);
+    units.obtain(file, &install::ask_paper(session.out.lang), None).await?;
+    session.advise(&say::paper_fits(session.out.lang));
+    Ok(())
+}
+
+async fn keys(cluster: &ClusterCalls) -> Result<Keys, Failure> {
+    Ok(cluster.privacy().await?.keys.unwrap_or_default())
+}
+
+async fn cancel(rotation: &Rotation, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+    let request = CancelRotationRequest { header: None, rotation_id: rotation.id.clone() };
+    cluster.cancel_rotation(&session.header(&Write::default())?, request).await.map(drop)
+}
+
+fn is_before_switch(rotation: &Rotation) -> bool {
+    matches!(rotation.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
+}

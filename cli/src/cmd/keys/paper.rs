@@ -1,0 +1,178 @@
+//! Paper passphrases on their way between the operator and a unit's node. No other file sends one.
+
+use crate::failure::Failure;
+use crate::input;
+use crate::session::Session;
+use futures_util::future::join_all;
+use plantao_client::{AdminNode, Error};
+use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
+use plantao_proto::public::v1::Keys;
+use plantao_text::keys as say;
+use std::fs::{File, OpenOptions, Permissions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
+use std::path::Path;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const PHRASE_BYTES_MAX: u64 = 4_096;
+/// At a terminal. The operator can repeat the command for more.
+const TRIES_MAX: usize = 5;
+const ASK_EVERY: Duration = Duration::from_millis(300);
+const DOES_NOT_FIT: u32 = 1764;
+
+/// The only nodes that may see a passphrase: member units that have the root key.
+pub(super) struct Units<'a> {
+    numbers: Vec<u64>,
+    session: &'a Session,
+}
+
+impl<'a> Units<'a> {
+    pub(super) fn of(keys: &Keys, session: &'a Session) -> Self {
+        Self { numbers: keys.units.iter().map(|unit| unit.node_id).collect(), session }
+    }
+
+    /// Proposes a rotation to these units. It is sent once, because a repetition would meet its own proposal.
+    pub(super) async fn propose(&self, paper: String, stick_lost: bool) -> Result<ProposeRotationResponse, Failure> {
+        let request = ProposeRotationRequest { paper, stick_lost, units: self.numbers.clone() };
+        let node = self.choose(Instant::now() + self.session.patience()).await?;
+        node.propose_rotation(request).await.map_err(Failure::of_order)
+    }
+
+    /// Has a unit check the passphrase of a proposed rotation, or else the current one.
+    pub(super) async fn check(&self, paper: &str, proposed: Option<&[u8]>) -> Result<(), Failure> {
+        let rotation_id = proposed.unwrap_or_default().to_vec().into();
+        let request = CheckPaperRequest { paper: paper.to_owned(), rotation_id };
+        let until = Instant::now() + self.session.patience();
+        loop {
+            match self.choose(until).await?.check_paper(request.clone()).await {
+                Err(Error::Unavailable(answer))
+                    if answer.code.is_none_or(|code| code >= 2_000) && Instant::now() < until =>
+                {
+                    sleep(ASK_EVERY).await;
+                }
+                checked => return checked.map(drop).map_err(Failure::of_order),
+            }
+        }
+    }
+
+    /// A passphrase from the file or the terminal that passes [`Self::check`].
+    pub(super) async fn obtain(
+        &self,
+        file: Option<&Path>,
+        question: &str,
+        proposed: Option<&[u8]>,
+    ) -> Result<String, Failure> {
+        let mut tries = 1;
+        loop {
+            let paper = read(file, question, self.session)?;
+            match self.check(&paper, proposed).await {
+                Err(failure) if file.is_none() && does_not_fit(&failure) && tries < TRIES_MAX => {
+                    self.session.out.line(&say::does_not_fit(self.session.out.lang));
+                    tries += 1;
+                }
+                checked => return checked.map(|()| paper),
+            }
+        }
+    }
+
+    /// The unit that has applied most. After a switch, a unit may lack the root key for a moment.
+    async fn choose(&self, until: Instant) -> Result<AdminNode, Failure> {
+        let nodes = Session::nodes(&self.session.admin()?.0);
+        loop {
+            let asked = join_all(nodes.iter().map(AdminNode::get_status)).await;
+            let answered = nodes.iter().zip(asked).filter_map(|(node, status)| Some((node, status.ok()?)));
+            let keyed = answered.filter(|(_, status)| status.unsealed && self.numbers.contains(&status.node_id));
+            if let Some((node, _)) = keyed.max_by_key(|(_, status)| (status.leader_id != 0, status.applied_index)) {
+                return Ok(node.clone());
+            }
+            if Instant::now() >= until {
+                return Err(Failure::Unavailable { why: "no unit that has the root key answers".to_owned() });
+            }
+            sleep(ASK_EVERY).await;
+        }
+    }
+}
+
+pub(super) fn does_not_fit(failure: &Failure) -> bool {
+    failure.code() == DOES_NOT_FIT
+}
+
+/// A passphrase from the file, or else from the terminal. An empty file is refused: to a node, no passphrase means a lost one.
+pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Result<String, Failure> {
+    let field = "--recovery-file";
+    let text = match file {
+        Some(file) => input::text_file(file, PHRASE_BYTES_MAX)?,
+        None if session.may_ask() => input::secret(question)?,
+        None => {
+            let why = "without a terminal, name the file with the paper passphrase".to_owned();
+            return Err(Failure::BadValue { field, why });
+        }
+    };
+    if text.trim().is_empty() {
+        return Err(Failure::BadValue { field, why: "the paper passphrase is empty".to_owned() });
+    }
+    Ok(text.trim().to_owned())
+}
+
+/// Whether an earlier run has written a passphrase there.
+pub(super) fn is_written(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.len() > 0)
+}
+
+/// The file for a new passphrase. It is opened before the proposal, so that a passphrase always has a place.
+pub(super) struct NewFile<'a> {
+    path: &'a Path,
+    file: File,
+}
+
+impl<'a> NewFile<'a> {
+    /// Takes a new file, or the empty one that an interrupted run has left.
+    pub(super) fn reserve(path: &'a Path) -> Result<Self, Failure> {
+        let is_free = path.symlink_metadata().ok().is_none_or(|found| found.is_file() && found.len() == 0);
+        if !is_free || path == Path::new("-") {
+            let why = "this file is in use, and a paper passphrase is never overwritten: name another file".to_owned();
+            return Err(Failure::BadValue { field: "--new-recovery-file", why });
+        }
+        let open = || {
+            let file = OpenOptions::new().append(true).create(true).mode(0o600).open(path)?;
+            // A stick's file system may have no modes, and then refuses to set one.
+            if file.metadata()?.permissions().mode() & 0o077 != 0 {
+                let _ = file.set_permissions(Permissions::from_mode(0o600));
+            }
+            Ok(Self { path, file })
+        };
+        open().map_err(|source| Failure::WriteFile { path: path.to_owned(), source })
+    }
+
+    /// Makes the passphrase durable, with the file's name.
+    pub(super) fn write(mut self, paper: &str) -> Result<(), Failure> {
+        let mut write = || -> io::Result<()> {
+            self.file.write_all(format!("{paper}\n").as_bytes())?;
+            self.file.sync_all()?;
+            File::open(std::path::absolute(self.path)?.parent().unwrap_or(Path::new("/")))?.sync_all()
+        };
+        write().map_err(|source| Failure::WriteFile { path: self.path.to_owned(), source })
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_passphrase_takes_an_empty_file_for_its_owner_alone_and_overwrites_none() {
+        let place = tempfile::tempdir().unwrap();
+        let path = place.path().join("paper");
+        std::fs::write(&path, "").unwrap();
+        assert!(!is_written(&path));
+        NewFile::reserve(&path).unwrap().write("AAAA").unwrap();
+        assert!(is_written(&path));
+        assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        for taken in [&path, place.path(), Path::new("-")] {
+            assert!(matches!(NewFile::reserve(taken), Err(Failure::BadValue { .. })));
+        }
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "AAAA\n");
+    }
+}

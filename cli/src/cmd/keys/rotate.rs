@@ -1,0 +1,227 @@
+//! `plantao keys rotate`. The tool keeps no state: each run asks the network how far the rotation is, and continues there.
+//!
+//! ```text
+//! units approved ─► proposal ─► new paper typed back ─► a manager confirms ─► switch ─► the stick ─► checklist
+//! ```
+
+use super::paper::{self, NewFile, Units};
+use super::stick::{self, Papers};
+use super::view::{self, short_id};
+use super::{cancel, is_before_switch, keys};
+use crate::cluster::ClusterCalls;
+use crate::cmd::archive::view::Reader;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::input;
+use crate::session::Session;
+use clap::Args;
+use plantao_client::pki::Passphrase;
+use plantao_proto::public::v1::{Keys, Rotation, RotationStage};
+use plantao_text::{Word, install, keys as say};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// A manager who has not confirmed by then is not at hand. The proposal stays.
+const WAIT_MAX: Duration = Duration::from_secs(3_600);
+
+/// What is lost, and where the papers and the stick are.
+#[derive(Debug, Args)]
+pub(crate) struct RotateArgs {
+    /// File with the paper passphrase from before the rotation; default: ask for it
+    #[arg(long, value_name = "FILE", conflicts_with = "paper_lost")]
+    recovery_file: Option<PathBuf>,
+    /// The paper is lost: wait three days, then make a new authority
+    #[arg(long)]
+    paper_lost: bool,
+    /// The authority's stick is lost: wait three days, then make a new authority
+    #[arg(long)]
+    stick_lost: bool,
+    /// Write the new paper passphrase into this file, and read it from there to continue
+    #[arg(long, value_name = "FILE")]
+    new_recovery_file: Option<PathBuf>,
+    /// This unit does not answer, and you know that it is safe; may be repeated
+    #[arg(long, value_name = "NAME")]
+    absent: Vec<String>,
+    /// The authority's stick, or an empty one after a loss; default: that of the context
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// Do not wait for the manager's confirmation or for the switch
+    #[arg(long)]
+    no_wait: bool,
+    /// Begin another rotation, instead of finishing the steps of the last one
+    #[arg(long)]
+    again: bool,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+}
+
+/// One run of the command.
+struct Run<'a> {
+    args: &'a RotateArgs,
+    cluster: &'a ClusterCalls,
+    session: &'a Session,
+    papers: Papers<'a>,
+}
+
+pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let new_file = args.new_recovery_file.as_deref();
+    if new_file.is_none() && !session.may_ask() {
+        let why = "without a terminal, name the file for the new paper passphrase".to_owned();
+        return Err(Failure::BadValue { field: "--new-recovery-file", why });
+    }
+    let former = args.recovery_file.as_deref().map(|file| paper::read(Some(file), "", session)).transpose()?;
+    let mut run = Run { args, cluster, session, papers: Papers { former, new: None, new_file } };
+    let id = run.begin_or_resume(keys(cluster).await?).await?;
+    let (found, rotation) = run.wait(&id).await?;
+    if rotation.stage() != RotationStage::Done {
+        session.out.report(&view::status(&Reader::of(session), &found, None))?;
+        return Ok(Exit::GoalNotMet);
+    }
+    let units = Units::of(&found, session);
+    let stick = stick::follow(args.dir.as_deref(), rotation.cause(), run.papers, &units, session).await?;
+    session.out.report(&view::status(&Reader::of(session), &keys(cluster).await?, Some(&stick)))?;
+    Ok(if stick.is_awaited() { Exit::GoalNotMet } else { Exit::Done })
+}
+
+impl Run<'_> {
+    /// Returns the id of a rotation whose new paper has been typed back.
+    async fn begin_or_resume(&mut self, found: Keys) -> Result<Vec<u8>, Failure> {
+        let Some(rotation) = &found.rotation else { return self.begin(&found, None).await };
+        let units = Units::of(&found, self.session);
+        match rotation.stage() {
+            RotationStage::Cancelled | RotationStage::Unspecified => return self.begin(&found, None).await,
+            RotationStage::Done if self.wants_another(rotation)? => return self.begin(&found, None).await,
+            RotationStage::AwaitsPaper => {
+                if !self.type_back(rotation, &units).await? {
+                    self.session.out.line(&say::starts_anew(self.session.out.lang, short_id(rotation)));
+                    return self.begin(&found, Some(rotation)).await;
+                }
+            }
+            _ => self.check_new_file(rotation, &units).await?,
+        }
+        Ok(rotation.id.to_vec())
+    }
+
+    /// After a finished rotation, the same command line finishes its steps, and another new file begins the next.
+    fn wants_another(&self, last: &Rotation) -> Result<bool, Failure> {
+        let lang = self.session.out.lang;
+        let time = self.session.zone.minute(last.ended_ms, lang);
+        let wants = match self.papers.new_file {
+            _ if self.args.again => true,
+            Some(file) if paper::is_written(file) => {
+                let new = Passphrase::new(&paper::read(Some(file), "", self.session)?);
+                self.papers.former.as_deref().is_some_and(|former| Passphrase::new(former).is_same(&new))
+            }
+            Some(_) => true,
+            None => input::ask(&say::ask_again(lang, &time))?,
+        };
+        if !wants {
+            self.session.advise(&say::not_begun(lang, time));
+        }
+        Ok(wants)
+    }
+
+    /// `abandoned` is a proposal whose paper nobody has.
+    async fn begin(&mut self, found: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
+        let (args, session, lang) = (self.args, self.session, self.session.out.lang);
+        self.approve_units(found)?;
+        session.confirm_text(args.yes, &say::ask_begin(lang, session.admin()?.1))?;
+        let units = Units::of(found, session);
+        if !args.paper_lost && self.papers.former.is_none() {
+            self.papers.former = Some(units.obtain(None, &say::ask_current(lang), None).await?);
+        }
+        let file = self.papers.new_file.map(NewFile::reserve).transpose()?;
+        if let Some(abandoned) = abandoned {
+            cancel(abandoned, self.cluster, session).await?;
+        }
+        let proposed = units.propose(self.papers.former.clone().unwrap_or_default(), args.stick_lost).await?;
+        match file {
+            Some(file) => file.write(&proposed.paper)?,
+            None => session.out.line(&install::paper(lang, &proposed.paper)),
+        }
+        if let Some(path) = self.papers.new_file {
+            session.advise(&say::paper_in_file(lang, path.display()));
+        }
+        // Also a file is read back, so that the network switches only to a passphrase that is really there.
+        let new = units.obtain(self.papers.new_file, &say::ask_new(lang), Some(&proposed.rotation_id)).await?;
+        self.papers.new = Some(new);
+        Ok(proposed.rotation_id.to_vec())
+    }
+
+    /// Every member unit can fetch the new root key, so a silent one must be removed or vouched for.
+    fn approve_units(&self, found: &Keys) -> Result<(), Failure> {
+        let (session, lang) = (self.session, self.session.out.lang);
+        if let Some(name) = self.args.absent.iter().find(|name| found.units.iter().all(|unit| unit.name != **name)) {
+            return Err(Failure::NotFound { what: Word::Unit, text: name.clone() });
+        }
+        session.advise(&say::units_get_key(lang));
+        for unit in &found.units {
+            let name = &unit.name;
+            session.advise(&if unit.answers { say::unit_answers(lang, name) } else { say::unit_is_silent(lang, name) });
+        }
+        let silent = found.units.iter().filter(|unit| !unit.answers && !self.args.absent.contains(&unit.name));
+        let names: Vec<&str> = silent.map(|unit| unit.name.as_str()).collect();
+        if names.is_empty() { Ok(()) } else { Err(Failure::UnitAbsent { names: names.join(", ") }) }
+    }
+
+    /// For the proposal of an interrupted run. Returns whether the operator has its paper.
+    async fn type_back(&mut self, rotation: &Rotation, units: &Units<'_>) -> Result<bool, Failure> {
+        let lang = self.session.out.lang;
+        match self.papers.new_file {
+            Some(file) if !paper::is_written(file) => return Ok(false),
+            None if !input::ask(&say::ask_has_paper(lang, short_id(rotation)))? => return Ok(false),
+            _ => {}
+        }
+        self.papers.new = Some(units.obtain(self.papers.new_file, &say::ask_new(lang), Some(&rotation.id)).await?);
+        Ok(true)
+    }
+
+    /// A script must not end well while its file lacks the passphrase of this rotation.
+    async fn check_new_file(&mut self, rotation: &Rotation, units: &Units<'_>) -> Result<(), Failure> {
+        let Some(file): Option<&Path> = self.papers.new_file else { return Ok(()) };
+        if !paper::is_written(file) {
+            return Err(Failure::OtherRotation { id: short_id(rotation) });
+        }
+        let new = paper::read(Some(file), "", self.session)?;
+        let proposed = is_before_switch(rotation).then_some(&rotation.id[..]);
+        match units.check(&new, proposed).await {
+            // The network may have switched meanwhile.
+            Err(failure) if proposed.is_some() && !paper::does_not_fit(&failure) => {
+                units.check(&new, None).await.map_err(|_| failure)?;
+            }
+            checked => checked?,
+        }
+        self.papers.new = Some(new);
+        Ok(())
+    }
+
+    /// Returns when the rotation is done, or when waiting makes no sense.
+    async fn wait(&self, id: &[u8]) -> Result<(Keys, Rotation), Failure> {
+        let (session, until) = (self.session, Instant::now() + WAIT_MAX);
+        let clock = session.out.progress(0, "{spinner} {elapsed} {msg}");
+        let mut is_told = false;
+        let waiting = async {
+            loop {
+                let found = keys(self.cluster).await?;
+                let ours = found.rotation.clone().filter(|one| one.id == id && one.stage() != RotationStage::Cancelled);
+                let rotation = ours.ok_or(Failure::RotationCancelled)?;
+                let takes_days = rotation.stage() == RotationStage::Waiting && rotation.minutes_left > 0;
+                if rotation.stage() == RotationStage::Done || takes_days || self.args.no_wait || Instant::now() >= until
+                {
+                    return Ok((found, rotation));
+                }
+                if rotation.stage() == RotationStage::AwaitsManager && !std::mem::replace(&mut is_told, true) {
+                    clock.suspend(|| session.advise(&say::awaits_manager(session.out.lang, short_id(&rotation))));
+                }
+                clock.set_message(view::stage(&rotation).1.say(session.out.lang));
+                sleep(LOOK_EVERY).await;
+            }
+        };
+        let ended = waiting.await;
+        clock.finish_and_clear();
+        ended
+    }
+}

@@ -1,0 +1,56 @@
+//! Examples of the commands for keys, erasures and retention.
+
+use super::{Examples, READ, of};
+use crate::exit::Exit::{
+    self, Connect, Denied, Done, Failed, GoalNotMet, Interrupted, NoLeader, NotFound, Refused, Unknown, Usage,
+};
+
+const CHANGE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Unknown, Interrupted];
+const GOAL: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, GoalNotMet, Connect, Interrupted];
+
+pub(super) static EXAMPLES: &[Examples] = &[
+    of("keys", "plantao keys rotate", "plantao keys status", GOAL),
+    of(
+        "keys rotate",
+        "plantao keys rotate --absent jardins",
+        "plantao keys rotate --paper-lost --new-recovery-file papel-novo.txt --dir /media/pendrive-novo --yes",
+        GOAL,
+    ),
+    of("keys status", "plantao keys status", "plantao keys status -o json", READ),
+    of("keys cancel", "plantao keys cancel", "plantao keys cancel --yes", CHANGE),
+    of("keys check-paper", "plantao keys check-paper", "plantao keys check-paper --recovery-file papel.txt", CHANGE),
+    of("erasure", "plantao erasure list", "plantao erasure report 3 --out provas", GOAL),
+    of("erasure list", "plantao erasure list", "plantao erasure list -o json", READ),
+    of("erasure report", "plantao erasure report 3", "plantao erasure report 3 --out provas", GOAL),
+    of("erasure cancel", "plantao erasure cancel 3", "plantao erasure cancel 3 --yes", CHANGE),
+    of(
+        "erasure save-list",
+        "plantao erasure save-list --out eliminacoes.txt",
+        "plantao erasure save-list --out /media/pendrive/eliminacoes.txt -o json",
+        READ,
+    ),
+    of(
+        "erasure load-list",
+        "plantao erasure load-list eliminacoes.txt",
+        "plantao erasure load-list --none --yes",
+        CHANGE,
+    ),
+    of(
+        "erasure destroyed",
+        "plantao erasure destroyed --node jardins",
+        "plantao erasure destroyed --copy /media/backup --yes",
+        CHANGE,
+    ),
+    of("erasure release", "plantao erasure release paciente-17", "plantao erasure release paciente-17 --yes", CHANGE),
+    of("retention", "plantao retention expired", "plantao retention show paciente-17", READ),
+    of("retention expired", "plantao retention expired", "plantao retention expired -o tsv", READ),
+    of("retention show", "plantao retention show", "plantao retention show paciente-17", READ),
+    of("retention holds", "plantao retention holds", "plantao retention holds -o json", READ),
+    of(
+        "retention hold",
+        "plantao retention hold paciente-17 --reason 'processo 0012345-67'",
+        "plantao retention hold paciente-17 --reason -",
+        CHANGE,
+    ),
+    of("retention set", "plantao retention set --years 25", "plantao retention set --years 20 --yes", CHANGE),
+];

@@ -1,0 +1,150 @@
+//! Words and sentences of `plantao erasure`, `plantao retention` and the tables of `plantao keys`.
+
+use super::Lang;
+
+/// A column or a state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum ErasureWord {
+    Erasure,
+    Basis,
+    Registrations,
+    Expired,
+    Requested,
+    Listed,
+    Doubted,
+    AwaitsOfficer,
+    AwaitsManager,
+    Waiting,
+    Erased,
+    Cancelled,
+    ByPerson,
+    ByHold,
+    PatientChanged,
+    AccessChanged,
+    ByRestore,
+    Clean,
+    Destroyed,
+    InUse,
+    Bucket,
+    Verified,
+    Chart,
+    ChartYears,
+    LastEntry,
+    KeptUntil,
+    Hold,
+    Epoch,
+    PaperChecked,
+    Rotation,
+    Exposed,
+    PaperLost,
+    StickLost,
+    AwaitsPaper,
+    Rewrapping,
+    Done,
+}
+
+impl ErasureWord {
+    /// In a language.
+    pub const fn say(self, lang: Lang) -> &'static str {
+        let (pt_br, en) = match self {
+            Self::Erasure => ("eliminação", "erasure"),
+            Self::Basis => ("motivo", "basis"),
+            Self::Registrations => ("cadastros", "registrations"),
+            Self::Expired => ("prazo vencido", "term is over"),
+            Self::Requested => ("pedido do paciente", "patient's request"),
+            Self::Listed => ("lista de eliminações", "erasure list"),
+            Self::Doubted => ("lista não verificada", "unverified list"),
+            Self::AwaitsOfficer => ("aguarda o encarregado", "awaits the officer"),
+            Self::AwaitsManager => ("aguarda um gestor", "awaits a manager"),
+            Self::Waiting => ("aguardando", "waiting"),
+            Self::Erased => ("eliminado", "erased"),
+            Self::Cancelled => ("cancelada", "cancelled"),
+            Self::ByPerson => ("por uma pessoa", "by a person"),
+            Self::ByHold => ("por um bloqueio legal", "by a legal hold"),
+            Self::PatientChanged => ("os dados de um paciente mudaram", "a patient's data changed"),
+            Self::AccessChanged => ("o acesso de quem aprovou mudou", "an approver's access changed"),
+            Self::ByRestore => ("por uma restauração", "by a restore"),
+            Self::Clean => ("limpo", "clean"),
+            Self::Destroyed => ("declarado destruído", "declared destroyed"),
+            Self::InUse => ("em uso", "in use"),
+            Self::Bucket => ("bucket", "bucket"),
+            Self::Verified => ("assinada por esta rede", "signed by this network"),
+            Self::Chart => ("prontuário", "chart"),
+            Self::ChartYears => ("anos de guarda do prontuário", "years a chart is kept"),
+            Self::LastEntry => ("último registro", "last entry"),
+            Self::KeptUntil => ("guardar até", "kept until"),
+            Self::Hold => ("bloqueio legal", "legal hold"),
+            Self::Epoch => ("geração das chaves", "epoch of the keys"),
+            Self::PaperChecked => ("papel conferido em", "paper checked"),
+            Self::Rotation => ("troca de chaves", "rotation"),
+            Self::Exposed => ("chaves expostas", "keys exposed"),
+            Self::PaperLost => ("papel perdido", "paper lost"),
+            Self::StickLost => ("pendrive perdido", "stick lost"),
+            Self::AwaitsPaper => ("aguarda o novo papel", "awaits the new paper"),
+            Self::Rewrapping => ("em andamento", "under way"),
+            Self::Done => ("concluída", "done"),
+        };
+        match lang {
+            Lang::PtBr => pt_br,
+            Lang::En => en,
+        }
+    }
+}
+
+crate::sentences::sentences! {
+    awaits_units(number, units) =
+        "A eliminação {number} espera o trabalho provisório destas unidades: {units}.",
+        "Erasure {number} waits for the provisional work of these units: {units}.";
+    list_unchecked() =
+        "A rede foi restaurada. O encarregado deve carregar a lista de eliminações mais recente: plantao erasure load-list ARQUIVO",
+        "The network was restored. The officer must load the newest erasure list: plantao erasure load-list FILE";
+    complete(number) =
+        "A eliminação {number} está completa: nenhum nó e nenhuma cópia conhecida tem as chaves dos pacientes.",
+        "Erasure {number} is complete: no node and no known copy has the patients' keys.";
+    incomplete(number) = "A eliminação {number} ainda não está completa.", "Erasure {number} is not complete yet.";
+    node_waits(name) =
+        "O nó {name} apaga as chaves sozinho quando está ligado.",
+        "The node {name} removes the keys by itself when it runs.";
+    copy_waits(name) =
+        "Uma cópia guarda cada arquivo por 30 dias. Atualize {name} agora e de novo após 31 dias: plantao archive attach DIR",
+        "A copy keeps each file for 30 days. Update {name} now, and again after 31 days: plantao archive attach DIR";
+    unused_waits(name, command) =
+        "{name} saiu de uso. Destrua ou apague seus dados e declare isso: {command}",
+        "{name} is out of use. Destroy or wipe it, and declare that: {command}";
+    pending_items(count) =
+        "Pendências que chegaram depois da eliminação: {count}. Descarte-as: plantao pending",
+        "Pending items that arrived after the erasure: {count}. Discard them: plantao pending";
+    clean_sources(sources) =
+        "Apague estes pacientes também nas origens das importações: {sources}.",
+        "Also delete these patients in the sources of the imports: {sources}.";
+    unnamed_source() = "uma origem sem nome", "an unnamed source";
+    ask_cancel(number) = "Cancelar a eliminação {number}? [s/N]", "Cancel erasure {number}? [y/N]";
+    keep_list() =
+        "Guarde este arquivo fora dos computadores da rede. Uma restauração o lê com --erasures.",
+        "Keep this file away from the network's computers. A restore reads it with --erasures.";
+    ask_load(file) =
+        "Se esta rede assinou {file}, os pacientes da lista são eliminados agora, sem volta. Carregar? [s/N]",
+        "If this network has signed {file}, the patients of the list are erased now, for good. Load it? [y/N]";
+    ask_no_list() =
+        "Você confirma que não existe lista de eliminações mais recente? [s/N]",
+        "Do you confirm that no newer erasure list exists? [y/N]";
+    doubted() =
+        "A rede não pôde verificar a lista. Os pacientes dela ficam ocultos até duas pessoas decidirem na página /privacidade.",
+        "The network could not verify the list. Its patients stay hidden until two people decide on the page /privacidade.";
+    ask_destroyed(name) =
+        "Você declara que os dados de {name} não existem mais? Os relatórios de eliminação vão afirmar isso. [s/N]",
+        "Do you declare that the data of {name} no longer exists? The erasure reports will state that. [y/N]";
+    ask_release(patient) =
+        "Permitir que importações tragam de novo o paciente eliminado {patient}? [s/N]",
+        "Let imports bring the erased patient {patient} again? [y/N]";
+    ask_years(years) =
+        "Guardar cada prontuário por {years} anos após o último registro? [s/N]",
+        "Keep each chart for {years} years after its last entry? [y/N]";
+    request_on_page() =
+        "Nada é eliminado automaticamente. O encarregado pede a eliminação na página /privacidade.",
+        "Nothing is erased automatically. The officer requests an erasure on the page /privacidade.";
+    lift_on_page() =
+        "Duas pessoas retiram um bloqueio legal na página /privacidade.",
+        "Two people lift a legal hold on the page /privacidade.";
+}
