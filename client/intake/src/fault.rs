@@ -170,6 +170,8 @@ pub enum Fault {
     SeveralPatients,
     #[error("this row replaced the whole text of the record with its number; the old text is an earlier version")]
     Rewritten,
+    #[error("held back: this number has named several people, and the files do not say which one it means")]
+    SharedNumber,
 }
 
 impl Fault {
@@ -190,7 +192,14 @@ impl Fault {
 
     /// Whether it is the patient who is in doubt, and not the line.
     pub const fn is_held_back(&self) -> bool {
-        matches!(self, Self::OfHeldPatient | Self::PatientNotListed | Self::AmbiguousPatient | Self::OtherPatient)
+        matches!(
+            self,
+            Self::OfHeldPatient
+                | Self::PatientNotListed
+                | Self::AmbiguousPatient
+                | Self::OtherPatient
+                | Self::SharedNumber
+        )
     }
 
     #[rustfmt::skip]
@@ -275,6 +284,7 @@ impl Fault {
             Self::OtherRecord => (9287, "if this is another record, import both tables together; if it is a correction, make it by hand"),
             Self::SeveralPatients => (9288, "book the others by hand, as encaixes"),
             Self::Rewritten => (9289, "if these are two records, undo the import, and import both tables together"),
+            Self::SharedNumber => (9290, "import it together with the table of patients"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration"),
         }
     }

@@ -188,6 +188,10 @@ impl Run<'_> {
                 Err(trouble) => doubt = Some(trouble),
             }
         }
+        // A folder such as 2024 may also be the number of an erased patient. That must not drop another patient's file.
+        if matches!(doubt, Some(Trouble::Erased)) && !found.is_empty() {
+            return Err(Fault::AmbiguousPatient.into());
+        }
         doubt.map_or(Ok(()), Err)?;
         let (reference, chart) = *found.first().ok_or(UNKNOWN)?;
         if found.iter().any(|(_, other)| other.patient != chart.patient) {

@@ -37,18 +37,27 @@ pub(super) enum Need {
     Booking(Option<Id>),
 }
 
+/// Whom the network knows under a label.
+#[derive(Clone, Copy)]
+enum Labelled {
+    /// Registered or not.
+    Patient(Id),
+    Erased,
+    Several,
+}
+
 /// What is known of patients whom the files do not list.
 #[derive(Default)]
 pub(super) struct Strangers {
     /// By label.
-    ids: HashMap<String, Id>,
+    ids: HashMap<String, Labelled>,
     /// The unit of each patient of the network, once a line needed one.
     units: Option<HashMap<Id, Id>>,
     answers: HashMap<(Who, Need), Result<Chart, Fault>>,
 }
 
 impl Run<'_> {
-    /// Asks in one call for the ids of the labels that the files do not explain.
+    /// Asks the network about the labels that the files do not explain.
     pub(super) async fn learn_labels(&mut self, references: Vec<&Who>) -> Result<(), Halt> {
         if self.strangers.ids.len() > REMEMBERED_MAX {
             self.strangers.ids.clear();
@@ -59,19 +68,27 @@ impl Run<'_> {
         let labels: HashSet<&String> = references.into_iter().map(|who| &who.id).collect();
         let labels: Vec<String> = labels.into_iter().filter(is_new).cloned().collect();
         let named: Vec<String> = labels.iter().map(|label| self.labels.named(label)).collect();
-        match self.network.secret_ids(&named).await {
-            Ok(ids) => self.strangers.ids.extend(labels.into_iter().zip(ids)),
+        let ids = match self.network.secret_ids(&named).await {
             // Each line then says that its patient is not known.
-            Err(Error::Denied(_)) => {}
-            Err(error) => return Err(error.into()),
-        }
+            Err(Error::Denied(_)) => return Ok(()),
+            ids => ids?,
+        };
+        let query =
+            |id: &Id| v1::ItemQuery { kind: v1::ItemKind::Patient.into(), id: id.to_wire(), ..Default::default() };
+        let findings = self.network.compare(ids.iter().map(query).collect()).await?;
+        let labelled = ids.into_iter().zip(findings).map(|(id, finding)| match finding {
+            _ if finding.is_shared => Labelled::Several,
+            _ if finding.is_erased => Labelled::Erased,
+            _ => Labelled::Patient(id),
+        });
+        self.strangers.ids.extend(labels.into_iter().zip(labelled));
         Ok(())
     }
 
     /// A label must have passed [`Self::learn_labels`].
     pub(super) async fn chart_of(&mut self, place: Place, who: &Who, need: Need) -> Result<Chart, Trouble> {
         if let Some(member) = self.roster.find(who)? {
-            return Ok(member.chart()?);
+            return member.chart();
         }
         let question = (Who { phone: String::new(), ..who.clone() }, need);
         if let Some(answer) = self.strangers.answers.get(&question) {
@@ -121,6 +138,9 @@ impl Run<'_> {
         let id = self.network.secret_id(named.clone()).await?;
         let arrival = Arrival::new(place, named, unit, self.only_named(who));
         let finding = self.network.compare_one(arrival.query(id)).await?;
+        if finding.is_erased {
+            return Err(Trouble::Erased);
+        }
         if finding.exists {
             return Ok(Chart { patient: id_from(&finding.id)?, unit });
         }
@@ -137,9 +157,13 @@ impl Run<'_> {
     }
 
     /// A label means somebody only beside the line that says who it is, unless the files have no such lines at all: then they go
-    /// on with an earlier import.
+    /// on with an earlier import, as long as the label has named only one person.
     async fn stranger_by_id(&mut self, who: &Who) -> Result<Chart, Trouble> {
-        let patient = *self.strangers.ids.get(&who.id).ok_or(UNKNOWN)?;
+        let patient = match *self.strangers.ids.get(&who.id).ok_or(UNKNOWN)? {
+            Labelled::Patient(id) => id,
+            Labelled::Erased => return Err(Trouble::Erased),
+            Labelled::Several => return Err(Fault::SharedNumber.into()),
+        };
         if self.strangers.units.is_none() {
             self.strangers.units = Some(self.network.ask(Box::pin(self.list_patients())).await?);
         }

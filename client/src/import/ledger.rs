@@ -8,6 +8,9 @@ use crate::images::PutError;
 use std::sync::Arc;
 use std::time::Instant;
 
+/// The number of the refusal "the patient was erased".
+const CODE_PATIENT_ERASED: u32 = 1241;
+
 /// What an entry did to the network, or would do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Change {
@@ -32,6 +35,8 @@ pub(super) enum Trouble {
     },
     Call(Error),
     Put(PutError),
+    /// It belongs to an erased patient.
+    Erased,
     /// The network was lost before.
     NotTried,
 }
@@ -45,6 +50,11 @@ impl Trouble {
             Self::Call(error) => error.code(),
             _ => None,
         }
+    }
+
+    /// An erasure may also come between the comparison and the write.
+    fn is_erased(&self) -> bool {
+        matches!(self, Self::Erased) || self.refusal() == Some(CODE_PATIENT_ERASED)
     }
 }
 
@@ -146,6 +156,7 @@ impl<'a> Ledger<'a> {
     pub(super) fn count(&mut self, kind: Kind, place: Place, outcome: Outcome) {
         let trouble = match outcome {
             Ok(change) => return self.count_change(kind, change),
+            Err(trouble) if trouble.is_erased() => return self.report.of_erased_patients += 1,
             Err(trouble) => trouble,
         };
         let agrees = matches!(trouble, Trouble::Unproven { agrees: true, .. });
@@ -253,7 +264,7 @@ impl<'a> Ledger<'a> {
     fn explain(&mut self, place: Place, trouble: Trouble) -> Option<Issue> {
         let (file, line) = (self.file(place), place.line.into());
         Some(match trouble {
-            Trouble::NotTried => return None,
+            Trouble::NotTried | Trouble::Erased => return None,
             Trouble::Problem(problem) => self.issue_of(place, problem),
             Trouble::About(fault, other) => Issue { other: Some(other), ..Issue::of_fault(file, line, fault) },
             Trouble::Call(error) => Issue::of_call(file, line, &error),

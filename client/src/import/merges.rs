@@ -95,6 +95,9 @@ impl Run<'_> {
         // Sources leave replaced registrations out, and a line that was not taken has an issue of its own.
         let Some(duplicate_id) = imported(duplicate) else { return Ok(()) };
         let main = merges.main_of(duplicate).ok_or(Fault::MergedIntoMissing)?;
+        if self.roster.by_label(main).is_some_and(|main| main.is_erased) {
+            return Ok(());
+        }
         let main_id = imported(main).ok_or(Fault::MergedIntoMissing)?;
         if duplicate_id == main_id {
             return Ok(());

@@ -12,7 +12,7 @@
 //! Ids derive from the source, so a second import finds everything again. A dry run is the same code without the writes.
 //!
 //! Two sources may both have a patient 1, so an id alone never says who somebody is. What belongs to a patient in doubt is held
-//! back until a person decides.
+//! back until a person decides. What belongs to an erased patient is only counted.
 
 mod attachments;
 mod blocks;

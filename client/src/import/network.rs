@@ -242,6 +242,16 @@ impl Network {
         Ok(self.compare_one(query.clone()).await?.id)
     }
 
+    /// Notes that the label of `finding` leads to `patient`, unless the network knows that.
+    pub(super) async fn note_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), Trouble> {
+        let (import_id, label_id, patient_id) = (self.id.to_wire(), finding.id.clone(), patient.to_wire());
+        if self.can.keeps_imports && label_id != patient_id && !finding.noted_patient_ids.contains(&patient_id) {
+            let request = v1::NoteLabelRequest { header: None, import_id, label_id, patient_id };
+            self.write(|cluster| cluster.note_label(request)).await?;
+        }
+        Ok(())
+    }
+
     /// Reports the end, if the import wrote something or a regular source has to be seen alive. Gives the id for an undo.
     pub(super) async fn finish(&self, is_finished: bool, problems: u64) -> Result<Option<Id>, Error> {
         let ImportOptions { source, is_update, is_dry_run, every, .. } = &self.options;

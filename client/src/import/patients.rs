@@ -7,9 +7,11 @@
 //!                                   └► perhaps ─┐
 //! id is taken ─┬► the same person ─► their chart, corrected by an update
 //!              └► perhaps, or another ──────────┴► held back ─► a person decides ─► register under a second id
+//! id is erased ─► skipped, unless the line is of somebody else who has a second id
 //! ```
 //! The *second id* derives from the first and from who the patient is, so a decision holds for later imports too. For "the same
 //! person" the second registration is merged into the network's, which overwrites nothing and can be undone.
+//! A chart that is not under the label's own id is noted in the network, because an erasure leaves nothing else to find it by.
 
 use super::directory::REMEMBERED_MAX;
 use super::identity::{self, Agreement};
@@ -108,6 +110,9 @@ impl Run<'_> {
     fn arrival(&mut self, place: Place, patient: Patient) -> Result<Arrival, Outcome> {
         let label = self.roster.label(&patient);
         if let Some(first) = self.roster.take_up(&label) {
+            if matches!(first.chart(), Err(Trouble::Erased)) {
+                return Err(Err(Trouble::Erased));
+            }
             let is_copy = first.document == short(&[&patient.document]);
             let is_harmless = is_copy && (first.place.part != place.part || patient.id.is_empty());
             let duplicate =
@@ -144,6 +149,9 @@ impl Run<'_> {
             if is_cpf_set_aside && !self.merges.is_replaced(&label) {
                 self.ledger.set_aside(place, Fault::SharedCpf);
             }
+        }
+        if matches!(outcome, Err(Trouble::Erased)) {
+            self.roster.note_erased(&label);
         }
         if matches!(outcome, Ok(Change::New)) {
             self.merges.note_new(&label);
@@ -218,7 +226,13 @@ impl Arrival {
     }
 
     pub(super) async fn settle(mut self, network: &Network, finding: v1::ItemFinding) -> (Self, Outcome) {
-        let outcome = self.place_in(network, finding).await;
+        let outcome = self.place_in(network, finding.clone()).await;
+        if let Some(chart) = self.chart
+            && let Err(trouble) = Box::pin(network.note_label(&finding, chart)).await
+        {
+            self.chart = None;
+            return (self, Err(trouble));
+        }
         (self, outcome)
     }
 
@@ -227,6 +241,17 @@ impl Arrival {
             return Err(Fault::Denied.into());
         }
         let id = id_from(&finding.id)?;
+        let has_noted_holder = finding.noted_patient_ids.contains(&finding.cpf_holder_id);
+        // Without a registration to compare with, only a second id shows that the line is of another person with this label.
+        if !finding.noted_patient_ids.is_empty() && (finding.is_erased || !(finding.exists || has_noted_holder)) {
+            let second = Box::pin(self.second_registration(network)).await?;
+            if second.exists {
+                return Box::pin(self.follow(network, second)).await;
+            }
+        }
+        if finding.is_erased && (finding.exists || !has_noted_holder) {
+            return Err(Trouble::Erased);
+        }
         if !finding.exists {
             if let Ok(holder) = Id::from_wire(&finding.cpf_holder_id) {
                 return Box::pin(self.meet_cpf_holder(network, id, holder)).await;
@@ -290,6 +315,9 @@ impl Arrival {
 
     async fn meet_cpf_holder(&mut self, network: &Network, id: Id, holder: Id) -> Outcome {
         let mut finding = network.compare_one(self.query(holder)).await?;
+        if finding.is_erased {
+            return Err(Trouble::Erased);
+        }
         if finding.is_same {
             self.chart = Some(holder);
             return Ok(Change::Unchanged);
@@ -323,7 +351,8 @@ impl Arrival {
             self.unit.as_bytes(),
         ];
         let id = network.secret_id(derived("second", &parts)).await?;
-        network.compare_one(self.query(id)).await
+        let second = network.compare_one(self.query(id)).await?;
+        if second.is_erased { Err(Trouble::Erased) } else { Ok(second) }
     }
 
     /// Goes on with a second registration that an earlier decision made.

@@ -264,6 +264,8 @@ pub struct ImportReport {
     pub images_without_consent: u64,
     /// Of the new patients, those whom only an agenda names.
     pub patients_from_agenda: u64,
+    /// Lines and files of erased patients. They stay out, count in no tally, and are no issues.
+    pub of_erased_patients: u64,
     /// Every file, in the order of its index in [`Place`].
     pub files: Vec<FileReport>,
     /// Files of the standard layout that were not there.

@@ -5,6 +5,7 @@ use super::identity::Persona;
 use super::intake::values::key;
 use super::intake::{Fault, Patient, Place, Who};
 use super::labels::{derived, short};
+use super::ledger::Trouble;
 use crate::id::Id;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -30,14 +31,19 @@ pub(super) struct Member {
     chart: Option<Chart>,
     /// Another person has the same id in these files, so nobody can say whom a reference means.
     is_contested: bool,
+    pub(super) is_erased: bool,
     /// The phase of the patients has reached their first line.
     is_taken_up: bool,
     earlier_namesake: u32,
 }
 
 impl Member {
-    pub(super) fn chart(&self) -> Result<Chart, Fault> {
-        self.chart.filter(|_| !self.is_contested).ok_or(Fault::OfHeldPatient)
+    pub(super) fn chart(&self) -> Result<Chart, Trouble> {
+        match self.chart {
+            Some(chart) if !self.is_contested => Ok(chart),
+            None if self.is_erased && !self.is_contested => Err(Trouble::Erased),
+            _ => Err(Fault::OfHeldPatient.into()),
+        }
     }
 }
 
@@ -114,6 +120,7 @@ impl Roster {
             document,
             chart: None,
             is_contested: false,
+            is_erased: false,
             is_taken_up: false,
             earlier_namesake: NONE,
         };
@@ -180,6 +187,13 @@ impl Roster {
     pub(super) fn accept(&mut self, label: &str, chart: Chart) {
         if let Some(number) = self.index.get(&index_key(By::Label, label)) {
             self.members[*number as usize].chart = Some(chart);
+        }
+    }
+
+    /// From now on, what refers to this patient stays out.
+    pub(super) fn note_erased(&mut self, label: &str) {
+        if let Some(number) = self.index.get(&index_key(By::Label, label)) {
+            self.members[*number as usize].is_erased = true;
         }
     }
 

@@ -23,6 +23,16 @@ pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
     for (name, records) in [("Jandira", 2), ("Leôncio", 1), ("Otávia", 1)] {
         assert_eq!(chart(&software, patient(&software, name).await.0).await.len(), records, "{name}");
     }
+    // Number 1 has named one person twice, and number 2 two people.
+    let notes = "Código;Código do paciente;Data;Evolução\na;1;20/02/2024;Retorno\nb;2;20/02/2024;Gestante\n";
+    let report = Folder::with(&[("evolucoes.csv", notes)]).import(&software, &options).await;
+    assert_eq!((report.records.new, report.records.held_back, codes(&report)), (1, 1, vec![9290]), "{report:#?}");
+    later.write("evolucoes.csv", notes);
+    assert!(later.import(&software, &options).await.is_clean());
+    for (name, has_note) in [("Leôncio", false), ("Otávia", true)] {
+        let documents = chart(&software, patient(&software, name).await.0).await;
+        assert_eq!(documents.concat().contains("Gestante"), has_note, "{name}");
+    }
     let decisions = [("p.csv:9".to_owned(), Decision::SamePerson)].into();
     assert_eq!(codes(&later.import(&software, &ImportOptions { decisions, ..options }).await), [9281]);
 }

@@ -4,6 +4,7 @@
 //! `.ci/run moving-in` sets `PLANTAO_FULL_SIZE`, which adds a million rows and more random sources.
 
 mod charts;
+mod erased;
 mod first_day;
 mod nightly;
 mod pressure;

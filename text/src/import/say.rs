@@ -30,6 +30,9 @@ crate::sentences::sentences! {
     patients_from_agenda(count) =
         "Pacientes que só aparecem na agenda, e cujo cadastro a recepção precisa completar: {count}",
         "Patients whom only an agenda names, and whose registration staff must complete: {count}";
+    of_erased_patients(count) =
+        "Linhas e arquivos de pacientes eliminados, que ficam de fora: {count}. Elimine-os também no programa de origem.",
+        "Lines and files of erased patients, which stay out: {count}. Erase them in the source too.";
     set_aside(count) =
         "Valores deixados de lado (o resto da linha entra): {count}",
         "Values that are set aside (the rest of their line goes in): {count}";

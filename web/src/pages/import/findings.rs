@@ -76,6 +76,7 @@ impl<'a> Findings<'a> {
             ("Pacientes que só aparecem na agenda, com cadastro novo", self.report.patients_from_agenda),
             ("Agendamentos como encaixe (importado)", self.report.encaixes),
             ("Fotos sem consentimento registrado, só para o tratamento", self.report.images_without_consent),
+            ("Linhas e arquivos de pacientes eliminados, que ficam de fora", self.report.of_erased_patients),
         ];
         let present = all.into_iter().filter(|(_, count)| *count > 0);
         present.map(|(label, count)| format!("{label}: {}.", words::number(count))).collect()

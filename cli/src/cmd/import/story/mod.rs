@@ -50,6 +50,7 @@ impl Outcome<'_> {
             (report.encaixes, say::encaixes(lang, report.encaixes)),
             (report.images_without_consent, say::images_without_consent(lang, report.images_without_consent)),
             (report.patients_from_agenda, say::patients_from_agenda(lang, report.patients_from_agenda)),
+            (report.of_erased_patients, say::of_erased_patients(lang, report.of_erased_patients)),
         ];
         remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, remark)| remark).collect()
     }
