@@ -21,10 +21,12 @@ crate::sentences::sentences! {
         "A rede não conhece o certificado do nó {node}, e ele continua valendo → plantao pki revoke node/{node} --dir DIRETÓRIO --push",
         "The network does not know the certificate of node {node}, which stays valid → plantao pki revoke node/{node} --dir DIR --push";
     root_key_stays(name) =
-        "A chave raiz que estava no computador antigo de {name} continua válida e não pode ser trocada. Ela abre os dados que \
-         ficaram nele e os backups. Apague o disco e o pendrive de chaves; em caso de furto, avise hoje o encarregado de dados.",
-        "The root key on the old machine of {name} is still valid, and cannot be changed. It opens the data on that machine and \
-         the backups. Erase its disk and its key stick; after a theft, tell the data protection officer today.";
+        "A chave raiz que estava no computador antigo de {name} continua válida até uma troca de chaves. Ela abre os dados que \
+         ficaram nele e os backups. Apague o disco e o pendrive de chaves; em caso de furto, avise hoje o encarregado de dados \
+         e troque as chaves → plantao keys rotate",
+        "The root key on the old machine of {name} is valid until you change the keys. It opens the data on that machine and \
+         the backups. Erase its disk and its key stick; after a theft, tell the data protection officer today, and change the \
+         keys → plantao keys rotate";
     browsers_trust_anew(name) =
         "A página de {name} tem um raiz.crt novo: instale-o nos navegadores da unidade.",
         "The page of {name} has a new raiz.crt: install it in the unit's browsers.";

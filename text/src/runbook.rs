@@ -281,7 +281,7 @@ fn lost(network: &Network, place: &Place) -> Page {
         (
             " A página nova tem outro `raiz.crt`: instale-o nos navegadores da unidade.",
             "A chave raiz que estava nele continua válida: se o disco não era criptografado, o ladrão lê todos os dados dos \
-             pacientes. Avise hoje o encarregado de dados.",
+             pacientes. Avise hoje o encarregado de dados. Troque as chaves com `plantao keys rotate`.",
         )
     } else {
         (
@@ -370,7 +370,8 @@ fn majority(network: &Network) -> Page {
          4. Convide cada computador novo, por exemplo: `plantao member add {other}`. Para o nó externo, acrescente \
          `--off-site`. Se não sobrou nenhuma unidade, o primeiro computador novo pede a senha de papel.\n\
          5. Revogue os certificados de cada computador perdido, e só deles:\n\n{revocations}\n\
-         A chave raiz das unidades perdidas continua válida. Em caso de furto, avise hoje o encarregado de dados.\n\n\
+         A chave raiz das unidades perdidas continua válida. Em caso de furto, avise hoje o encarregado de dados e troque as \
+         chaves com `plantao keys rotate`.\n\n\
          6. Instale nos navegadores o `raiz.crt` de cada página nova.\n\n\
          ## Como conferir\n```console\n$ plantao status\n$ plantao history\n```\n\
          Há um líder. Depois do passo 2, o histórico mostra a \

@@ -1,5 +1,6 @@
-//! One network that was installed as the manual says goes through a theft, a dismissal, a lost paper, a lost stick and the
+//! One network that was installed as the manual says goes through a theft, a dismissal, the loss of paper and stick, and the
 //! disposal of its disks. Each page runs as written, except that files take the place of the terminal for the passphrases.
+//! `.ci/run privacy` sets `PLANTAO_FULL_SIZE`, which adds the loss of the stick alone.
 
 use super::{People, wait_for_erasure};
 use crate::first_day::site::{Site, eventually, transcript};
@@ -47,7 +48,7 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     an_operator_is_dismissed(&mut clinic);
     let lost = page!("lost-passphrase", "senha-perdida");
     let (own_computer, paper_or_stick) = lost.split_once("## The paper or every stick is lost").unwrap();
-    the_paper_and_then_the_stick_are_lost(&mut clinic, paper_or_stick);
+    the_paper_and_the_stick_are_lost(&mut clinic, paper_or_stick);
 
     clinic.reach_page();
     clinic.runtime.block_on(async {
@@ -93,15 +94,18 @@ fn an_operator_is_dismissed(clinic: &mut Clinic) {
     site.run("centro", "! plantao unit list --timeout 2");
 }
 
-fn the_paper_and_then_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
+fn the_paper_and_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
     clinic.site.run(OFFICE, "rm -r papel.txt /media/autoridade/*");
     clinic.follow(page);
     assert!(clinic.site.run(OFFICE, "plantao member list").contains("moema"));
 
-    clinic.site.run(OFFICE, "rm -r /media/autoridade/*");
-    let (until_finished, _) = page.split_once("### 4.").unwrap();
-    clinic.follow(&until_finished.replace("--paper-lost", "--stick-lost"));
-    assert_eq!(clinic.site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 5);
+    // Each loss takes half a minute, and this one differs only in a flag.
+    if std::env::var_os("PLANTAO_FULL_SIZE").is_some() {
+        clinic.site.run(OFFICE, "rm -r /media/autoridade/*");
+        let (until_finished, _) = page.split_once("### 4.").unwrap();
+        clinic.follow(&until_finished.replace("--paper-lost", "--stick-lost"));
+        assert_eq!(clinic.site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 5);
+    }
     let software = program(&clinic.site, "software", "--role integration");
     clinic.site.until(OFFICE, &format!("{software} patient find --name nunes"), 0, "Bia Nunes");
 }
