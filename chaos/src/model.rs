@@ -17,6 +17,7 @@ pub(crate) mod refusal {
     pub(crate) const STALE_VERSION: u32 = 1203;
     pub(crate) const SLOT_TAKEN: u32 = 1204;
     pub(crate) const NOT_A_STEP: u32 = 1209;
+    pub(crate) const INVALID: u32 = 1401;
     pub(crate) const DELIVERED_ALREADY: u32 = 1821;
 }
 

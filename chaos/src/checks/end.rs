@@ -5,14 +5,15 @@ use super::oracle::{self, Entry, Finale, Noted, Replay};
 use super::provisional::{self, Break};
 use super::watch::{self, Change, Screen};
 use super::{Findings, Lie, images};
-use crate::history::Call;
+use crate::history::{Call, Outcome};
+use crate::model::refusal;
 use crate::workload::{Album, Clinic, agenda_of, record_of};
 use anyhow::Context;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::time::Duration;
 
@@ -55,7 +56,11 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
     // Notes of the last reads are on their way.
     tokio::time::sleep(NOTES_MAX).await;
     let Trail { entries: trail, noted, images_noted, changes } =
-        trail(&end.auditor).await.context("cannot read the audit trail")?;
+        trail(&end.auditor, end.calls).await.context("cannot read the audit trail")?;
+    for call in end.calls {
+        let is_invalid = matches!(call.outcome, Outcome::Refused { code: refusal::INVALID, .. });
+        findings.require(!is_invalid, "fit", || format!("{:?} was refused as invalid", call.operation));
+    }
     let settled = provisional::settle(end.calls, &trail);
     let replay = Replay::of(&settled, &trail, findings);
     replay.check_writes(&settled, findings);
@@ -123,10 +128,13 @@ struct Trail {
     changes: Vec<Change>,
 }
 
-async fn trail(auditor: &Cluster) -> Result<Trail, plantao_client::Error> {
+async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_client::Error> {
     let request = v1::ListEntriesRequest { read: Some(LINEARIZABLE), from_sequence: 1, ..Default::default() };
     let mut entries = pin!(auditor.entries(request));
     let mut trail = Trail::default();
+    let asked: BTreeSet<Id> = calls.iter().filter_map(|call| call.request).collect();
+    // A node repeats a registration under an id of its own if a rotation has ended the epoch of the patient's key.
+    let mut repeated = BTreeMap::new();
     while let Some(entry) = entries.try_next().await? {
         // It says that a request waits for a person, and decides nothing.
         if entry.module() == v1::Module::Pending {
@@ -137,7 +145,17 @@ async fn trail(auditor: &Cluster) -> Result<Trail, plantao_client::Error> {
             trail.changes.push(Change { index: entry.index, action, object, version: entry.version });
         }
         // What nodes do by themselves has a request too, and none of the workload's.
-        if let Ok(request) = Id::from_wire(&entry.request_id) {
+        if let Ok(mut request) = Id::from_wire(&entry.request_id) {
+            if (entry.object_kind.as_str(), entry.action.as_str()) == ("patient", "create") {
+                let registration = (entry.object_id.clone(), entry.via_node_id);
+                if entry.refusal == refusal::INVALID {
+                    repeated.insert(registration, request);
+                    continue;
+                }
+                if !asked.contains(&request) {
+                    request = repeated.remove(&registration).unwrap_or(request);
+                }
+            }
             let v1::AuditEntry { index, at_ms, version, refusal, made_ms, .. } = entry;
             trail.entries.push(Entry { index, at_ms, request, version, refusal, is_delivery: made_ms != 0 });
         } else if let Ok(object) = Id::from_wire(&entry.object_id)

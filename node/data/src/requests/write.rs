@@ -7,10 +7,12 @@ use crate::requests::Caller;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_domain::command::{Envelope, Tag};
+use plantao_domain::outcome::Field;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{
     Actor, ClusterTime, Command, ImportId, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade,
 };
+use plantao_node_base::entropy::random;
 use plantao_node_raft::consensus::ForwardError;
 use plantao_node_store::crypto::Keyring;
 
@@ -94,11 +96,20 @@ impl Requests {
 
     pub(super) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
         let Offer { header, tag, actor, draft } = offer;
+        let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| draft.clone());
         let command = self.command(draft).await?;
         if let Command::MergePatients(merge) = &command {
             Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
         }
-        self.propose(envelope(self.node(), header, tag, actor, command.within(import))).await
+        let written = self.propose(envelope(self.node(), header, tag, actor, command.within(import))).await?;
+        let old_key = Outcome::Rejected(Rejection::Invalid { field: Field::Content });
+        let Some(draft) = with_new_key.filter(|_| written.outcome == old_key) else { return Ok(written) };
+        // A rotation has ended the epoch of the new key. The first id keeps its refusal, so this takes another one. The
+        // caller's retry comes here again, and then finds the registration.
+        self.applied(written).await?;
+        let command = self.command(draft).await?.within(import);
+        let header = Header { request_id: RequestId::from_bytes(random(&*self.0.parts.entropy)), ..header };
+        self.propose(envelope(self.node(), header, tag, actor, command)).await
     }
 
     /// Proposes a finished envelope, here or at the leader.
