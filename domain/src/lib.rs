@@ -14,7 +14,7 @@
 //! command                         the list of commands: number, fields, area
 //! privacy, rotation, purge, waits,
 //! imports, provisional, people, retirement, notices, certificates,
-//! archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
+//! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
 //! ```
 //! How a command is added: `docs/add-a-command.md`.
@@ -34,6 +34,7 @@ pub mod command;
 pub mod consents;
 pub mod digest;
 pub mod directory;
+mod erasures;
 pub mod id;
 pub mod images;
 pub mod imports;

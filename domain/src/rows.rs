@@ -22,6 +22,10 @@ pub use crate::audit::rows::*;
 pub use crate::certificates::rows::*;
 pub use crate::consents::rows::*;
 pub use crate::directory::rows::*;
+pub use crate::erasures::{
+    CHART_YEARS_MIN, Drained, ListSignature, PrivacyHead, destroyed_at, drained, erased_keys, erasure, erasures, hold,
+    holds, is_hidden, open_erasures, privacy_head, undecided_erasure_of,
+};
 pub use crate::images::rows::*;
 pub use crate::imports::rows::*;
 pub use crate::keys::rows::*;
@@ -31,10 +35,6 @@ pub use crate::members::rows::*;
 pub use crate::notices::rows::*;
 pub use crate::patients::rows::*;
 pub use crate::people::rows::*;
-pub use crate::privacy::rows::{
-    CHART_YEARS_MIN, Drained, ListSignature, PrivacyHead, destroyed_at, drained, erased_keys, erasure, erasures, hold,
-    holds, is_hidden, open_erasures, privacy_head, undecided_erasure_of,
-};
 pub use crate::provisional::rows::*;
 pub use crate::records::rows::*;
 pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, root_held, rotation};
@@ -49,6 +49,7 @@ pub mod prefix {
     pub use crate::certificates::rows::prefix::*;
     pub use crate::consents::rows::prefix::*;
     pub use crate::directory::rows::prefix::*;
+    pub use crate::erasures::prefix::*;
     pub use crate::images::rows::prefix::*;
     pub use crate::imports::rows::prefix::*;
     pub use crate::keys::rows::prefix::*;
@@ -58,7 +59,6 @@ pub mod prefix {
     pub use crate::notices::rows::prefix::*;
     pub use crate::patients::rows::prefix::*;
     pub use crate::people::rows::prefix::*;
-    pub use crate::privacy::rows::prefix::*;
     pub use crate::provisional::rows::prefix::*;
     pub use crate::purge::prefix::*;
     pub use crate::records::rows::prefix::*;

@@ -42,6 +42,7 @@ mod moving_in;
 mod pages;
 mod people;
 mod planted;
+mod privacy;
 mod proof;
 mod public_paths;
 mod quorum;

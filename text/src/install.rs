@@ -72,8 +72,10 @@ crate::sentences::sentences! {
         "O certificado deste computador se chama operator/{name}. Se o computador se perder: plantao pki revoke operator/{name}",
         "This computer's certificate is named operator/{name}. If the computer is lost: plantao pki revoke operator/{name}";
     wrong_paper() =
-        "digite de novo, conferindo cada grupo com o papel; veja também se o papel e o pendrive são da mesma rede",
-        "type it again and compare each group with the paper; also check that paper and stick belong to the same network";
+        "digite de novo, conferindo cada grupo com o papel; veja também se o papel e o pendrive são da mesma rede. \
+         Depois de uma troca de chaves interrompida, o pendrive ainda abre com o papel antigo: repita plantao keys rotate",
+        "type it again and compare each group with the paper; also check that paper and stick belong to the same network. \
+         After an interrupted key rotation the stick still opens with the former paper: repeat plantao keys rotate";
     access_for_a_month() =
         "A rede não confirmou, então este acesso vale 30 dias. Repita o comando quando ela voltar a gravar.",
         "The network did not confirm, so this access lasts 30 days. Repeat the command when it writes again.";

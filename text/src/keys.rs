@@ -71,6 +71,11 @@ crate::sentences::sentences! {
         "The network has no working certificate authority yet. Repeat plantao keys rotate with --dir and an empty stick.";
 
     checklist() = "O que falta, se você ainda não fez:", "What is left, unless you have done it:";
+    check_stick() =
+        "- Confira o pendrive: repita o mesmo plantao keys rotate, sem iniciar outra troca. Ele deve dizer que o pendrive abre \
+         com o novo papel.",
+        "- Check the stick: repeat the same plantao keys rotate, without beginning another rotation. It must say that the \
+         stick opens with the new paper.";
     change_root() =
         "- Troque a raiz dos certificados, pois o papel antigo com uma cópia do pendrive ainda assina: plantao pki rotate-ca start, \
          depois switch e finish.",
@@ -114,6 +119,6 @@ crate::sentences::sentences! {
         "Guarde o papel antigo por enquanto. Veja em plantao keys status quando os backups não precisarem mais dele.",
         "Keep the former paper for now. plantao keys status says when the backups no longer need it.";
     destroy_former() =
-        "Nenhum backup em uso precisa do papel antigo. Se o pendrive já abre com o novo, destrua o papel antigo.",
-        "No backup in use needs the former paper. If the stick opens with the new one, destroy the old paper.";
+        "Nenhum backup em uso precisa do papel antigo. Destrua-o só quando o pendrive e a reserva dele abrirem com o novo.",
+        "No backup in use needs the former paper. Once the stick and its spare open with the new one, destroy the old paper.";
 }

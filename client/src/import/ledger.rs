@@ -156,7 +156,7 @@ impl<'a> Ledger<'a> {
     pub(super) fn count(&mut self, kind: Kind, place: Place, outcome: Outcome) {
         let trouble = match outcome {
             Ok(change) => return self.count_change(kind, change),
-            Err(trouble) if trouble.is_erased() => return self.report.of_erased_patients += 1,
+            Err(trouble) if trouble.is_erased() => return self.count_erased(place),
             Err(trouble) => trouble,
         };
         let agrees = matches!(trouble, Trouble::Unproven { agrees: true, .. });
@@ -173,6 +173,15 @@ impl<'a> Ledger<'a> {
         });
         self.report.refused_rows.push(RefusedRow { place, column, code: issue.code });
         self.report.issue(issue);
+    }
+
+    fn count_erased(&mut self, place: Place) {
+        self.report.of_erased_patients += 1;
+        if self.report.erased_places.len() < ISSUES_MAX {
+            let file = self.file(place);
+            let named = if place.line == 0 { file.to_owned() } else { format!("{file}:{}", place.line) };
+            self.report.erased_places.push(named);
+        }
     }
 
     /// Counts something that went in, also a room or a patient that no entry stands for.

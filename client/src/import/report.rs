@@ -266,6 +266,8 @@ pub struct ImportReport {
     pub patients_from_agenda: u64,
     /// Lines and files of erased patients. They stay out, count in no tally, and are no issues.
     pub of_erased_patients: u64,
+    /// Where the first [`ISSUES_MAX`] of them are: `FILE:LINE`, or `FILE`.
+    pub erased_places: Vec<String>,
     /// Every file, in the order of its index in [`Place`].
     pub files: Vec<FileReport>,
     /// Files of the standard layout that were not there.

@@ -12,7 +12,7 @@ use crate::row::{Edit, KeyRange, decode, each, key, last_id, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
-use crate::{patients, privacy};
+use crate::{erasures, patients};
 use minicbor::{Decode, Encode};
 
 /// Notes of one label: far more people than ever share a number.
@@ -102,7 +102,7 @@ pub fn named(view: &dyn View, label: PatientId) -> Result<Named, ViewFault> {
 /// # Errors
 /// The rows cannot be read.
 pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
-    Ok(patients::rows::is_erased(view, patient)? || privacy::rows::is_hidden(view, patient)?)
+    Ok(patients::rows::is_erased(view, patient)? || erasures::is_hidden(view, patient)?)
 }
 
 /// Without the notes of undone imports, and without registrations that were undone or released.
@@ -114,7 +114,7 @@ pub(super) fn noted(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>,
         let is_undone = rows::import(view, import)?
             .and_then(|row| row.undone_at)
             .is_some_and(|undone_at| erased_at.is_none_or(|erased_at| undone_at < erased_at));
-        let is_void = (is_undone && !privacy::rows::is_hidden(view, patient)?)
+        let is_void = (is_undone && !erasures::is_hidden(view, patient)?)
             || rows::import_mark(view, Subject::Patient(patient))?.is_some_and(|mark| mark.is_superseded);
         noted.extend((!is_void).then_some(patient));
     }

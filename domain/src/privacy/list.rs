@@ -3,7 +3,7 @@
 use super::erase::erase;
 use super::request::{done, stopped};
 use super::retention::retention;
-use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, ListSignature, PrivacyHead};
+use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, ListSignature, PrivacyHead, Stage};
 use super::sweep::list_key;
 use crate::bounds::{hold, times};
 use crate::id::{KeyId, PatientId};
@@ -12,6 +12,7 @@ use crate::level::LEVEL_HISTORIES;
 use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
+use crate::patients::rows::is_erased;
 use crate::row::{Edit, KeyRange, decode, each, last_id};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::time::ClusterTime;
@@ -117,6 +118,18 @@ impl Rule for LoadList {
         if patients.is_empty() {
             Ok(Done::changed(0, edit.into_changes()))
         } else if self.is_verified {
+            // Nobody is asked to decide about patients who are gone.
+            for other in rows::open_erasures(case.view)?.into_iter().filter(ErasureRow::is_undecided) {
+                let mut is_settled = true;
+                for one in &other.patients {
+                    is_settled &= patients.iter().any(|listed| listed.patient == one.patient)
+                        || is_erased(case.view, one.patient)?;
+                }
+                if is_settled {
+                    let stage = Stage::Cancelled(case.at, Interruption::PatientChanged);
+                    ErasureRow { stage, ..other }.save(&mut edit)?;
+                }
+            }
             let row = ErasureRow::new(case.view, Basis::Listed, patients, case.at)?;
             erase(case, edit, ErasureRow { requested_by: Some(case.actor), ..row })
         } else {

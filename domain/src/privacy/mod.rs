@@ -13,9 +13,10 @@ mod request;
 mod restore;
 mod retention;
 mod rights;
-pub(crate) mod rows;
 mod sweep;
 mod wait;
+
+use crate::erasures as rows;
 
 pub(crate) use request::interrupt;
 pub(crate) use rights::scope;

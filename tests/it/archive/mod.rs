@@ -29,15 +29,15 @@ const RECORD_TEXT: &str = "evolução sigilosa da paciente";
 
 /// A network with a day of bookings, a record and an image, and an operator's shell.
 pub(crate) struct Clinic {
-    world: World,
-    desk: Desk,
+    pub(crate) world: World,
+    pub(crate) desk: Desk,
     bookings: Vec<Id>,
     record: Id,
     image: (Id, Bytes),
 }
 
 /// A process that ends with the test.
-struct Process(Child);
+pub(crate) struct Process(pub(crate) Child);
 
 impl Drop for Process {
     fn drop(&mut self) {
@@ -65,7 +65,7 @@ impl Clinic {
     }
 
     /// Every node has archived everything.
-    async fn flush(&self) {
+    pub(crate) async fn flush(&self) {
         for name in ["centro", "jardins", "cofre"] {
             until("an archive to be up to date", || async {
                 let flushed = self.world.network.admin(name).flush_archive(Default::default()).await;
@@ -75,12 +75,12 @@ impl Clinic {
         }
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.desk.directory.join(name)
     }
 
     #[track_caller]
-    fn output(&self, code: i32, command: &str) -> Output {
+    pub(crate) fn output(&self, code: i32, command: &str) -> Output {
         let command = command.replace("/media/backup", "disco").replace("estetica-sul", CLUSTER);
         let output = self.desk.run(&self.world, &command);
         assert_eq!(output.status.code(), Some(code), "{command}: {}", text(&output));
@@ -89,18 +89,18 @@ impl Clinic {
 
     /// Runs a command that must end with `code` and print `words`.
     #[track_caller]
-    fn says(&self, code: i32, command: &str, words: &str) {
+    pub(crate) fn says(&self, code: i32, command: &str, words: &str) {
         let said = text(&self.output(code, command));
         assert!(said.contains(words), "{command}: {said}");
     }
 
     #[track_caller]
-    fn json(&self, code: i32, command: &str) -> Value {
+    pub(crate) fn json(&self, code: i32, command: &str) -> Value {
         told(&self.output(code, &format!("{command} -o json")))
     }
 
     /// The command that restores into a directory of the desk.
-    fn restore(&self, into: &str, flags: &str) -> String {
+    pub(crate) fn restore(&self, into: &str, flags: &str) -> String {
         let data = self.path(into);
         format!(
             "plantaod restore --config centro/plantaod.toml --set node.data_dir={} --recovery-file papel.txt {flags}",
@@ -109,7 +109,7 @@ impl Clinic {
     }
 
     /// Flips a bit in the last file that a pattern of the shell names, and gives the file's name.
-    fn damage(&self, pattern: &str) -> String {
+    pub(crate) fn damage(&self, pattern: &str) -> String {
         let path = self.path(text(&self.output(0, &format!("ls {pattern} | tail -n 1"))).trim());
         let mut bytes = std::fs::read(&path).unwrap();
         let middle = bytes.len() / 2;

@@ -91,12 +91,12 @@ async fn a_network_at_level_4_takes_no_provisional_work() {
 }
 
 /// The size of a trial in every run, and in the gate for a release.
-fn size(quick: usize, full: usize) -> usize {
+pub(crate) fn size(quick: usize, full: usize) -> usize {
     if std::env::var_os("PLANTAO_FULL_SIZE").is_some() { full } else { quick }
 }
 
 #[expect(clippy::print_stdout, reason = "docs/performance.md takes its figures from here")]
-fn report(figure: &str) {
+pub(crate) fn report(figure: &str) {
     println!("{figure}");
 }
 

@@ -40,7 +40,10 @@ async fn an_erased_patient_stays_erased() {
     let (anselmo, dalva) = (patient(&software, "Anselmo").await.0, patient(&software, "Dalva").await.0);
     let number = people.erase(&[anselmo, by_hand, dalva]).await;
     let officer = people.officer().await;
-    wait_for_report(&officer, number, |report| report.erasure.as_ref().is_some_and(|erasure| erasure.sources == ["antigo"])).await;
+    wait_for_report(&officer, number, |report| {
+        report.erasure.as_ref().is_some_and(|erasure| erasure.sources == ["antigo"])
+    })
+    .await;
     until("the deletion of the rows", || async {
         let left = crate::world::appointments(&software, world.centro.unit).await;
         if left.iter().any(|one| one.patient_id == anselmo.to_wire()) { Err("a booking is left") } else { Ok(()) }
@@ -61,6 +64,7 @@ async fn an_erased_patient_stays_erased() {
     }
     let report = Folder::with(&[("evolucoes.csv", NOTES), ("agenda.csv", AGENDA)]).import(&software, &options).await;
     assert!(report.nothing_changed() && report.of_erased_patients == 3, "without the patients: {report:#?}");
+    assert_eq!(report.erased_places.iter().filter(|place| place.starts_with("evolucoes.csv:")).count(), 2);
     let report = reused.import(&software, &options).await;
     assert_eq!((report.patients.unchanged, report.of_erased_patients), (1, 0), "the other person stays");
 

@@ -33,6 +33,7 @@ crate::sentences::sentences! {
     of_erased_patients(count) =
         "Linhas e arquivos de pacientes eliminados, que ficam de fora: {count}. Elimine-os também no programa de origem.",
         "Lines and files of erased patients, which stay out: {count}. Erase them in the source too.";
+    erased_places(places) = "  Os primeiros: {places}", "  The first of them: {places}";
     set_aside(count) =
         "Valores deixados de lado (o resto da linha entra): {count}",
         "Values that are set aside (the rest of their line goes in): {count}";

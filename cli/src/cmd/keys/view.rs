@@ -103,7 +103,7 @@ fn checklist(lang: Lang, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>
         Stick::Reencrypted(directory) => say::stick_reencrypted(lang, directory.display()),
         Stick::Created(directory) => say::stick_created(lang, directory.display()),
     }));
-    let mut left = Vec::new();
+    let mut left = Vec::from_iter(stick.is_none().then(|| say::check_stick(lang)));
     if let Some(stick) = stick {
         let is_new = matches!(stick, Stick::Created(_) | Stick::Missing);
         left.push(if is_new { say::carry_over(lang) } else { say::change_root(lang) });

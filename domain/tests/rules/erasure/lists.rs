@@ -87,6 +87,16 @@ fn a_verified_list_erases_at_once_and_only_the_holders_of_its_keys() {
 }
 
 #[test]
+fn a_verified_list_closes_a_doubted_erasure_once_all_its_patients_are_gone() {
+    let mut world = clinic();
+    assert_eq!(world.send(load(&world, &[3, 4], false)), confirmed(1, true));
+    assert_eq!(world.send(load(&world, &[4], true)), confirmed(2, true));
+    assert_eq!((stage(&world, 1), is_hidden(&world, 3)), (Stage::Requested, true));
+    assert_eq!(world.send(load(&world, &[3], true)), confirmed(3, true));
+    assert_eq!(interruption(&world, 1), Some(Interruption::PatientChanged));
+}
+
+#[test]
 fn a_doubted_list_hides_its_patients_until_two_people_decide() {
     let mut doubted = clinic();
     let (changes, hidden) = hide(&doubted.rows, &list(&[4, 99]), time(START)).unwrap();

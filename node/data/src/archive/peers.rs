@@ -8,7 +8,6 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::Id;
 use plantao_client_core::archive::{self, Catalog, Files, Grant, PublicKey, SignedGrant};
 use plantao_client_core::services::receive_file;
-use plantao_domain::rows;
 use plantao_node_raft::consensus::Affiliation;
 use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_raft::transport::{Lane, PeerChannels};
@@ -84,8 +83,7 @@ impl ArchivePeers {
     /// Also gives how many rotations led to the key that signs.
     fn sign(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
         let keys = self.requests.signing_keys().ok()?;
-        let rotations = rows::network_keys(&**self.requests.state()).ok()?;
-        let position = rotations.iter().position(|row| row.after.0 == keys.signer().public().0);
+        let rotations = self.requests.rotations_until(&keys.signer().public()).ok()?;
         let grant = Grant {
             network: self.network.clone(),
             network_id: Id::from_bytes(*self.us.cluster.as_bytes()),
@@ -94,7 +92,7 @@ impl ArchivePeers {
             node,
             node_key,
         };
-        Some((grant.sign(keys.signer()), position.map_or(0, |at| at as u32 + 1)))
+        Some((grant.sign(keys.signer()), rotations))
     }
 
     /// Each with whether it may have the root key.

@@ -2,6 +2,7 @@
 //! for the operator who asked.
 
 use super::{Error, Requests, Written};
+use plantao_client_core::archive::PublicKey;
 use plantao_domain::rotation::{Cause, NotePaper, Propose, Stage};
 use plantao_domain::{Actor, Command, KeyId, NodeId, Rejection, Sealed, rows};
 use plantao_node_base::work::blocking;
@@ -63,6 +64,12 @@ impl Requests {
     /// As [`Requests::write`].
     pub async fn note_paper(&self, operator: Actor, proposed: Option<KeyId>) -> Result<Written, Error> {
         self.propose_once(operator, Command::NotePaper(NotePaper { proposed })).await
+    }
+
+    /// How many rotations led to this key of the network.
+    pub(crate) fn rotations_until(&self, key: &PublicKey) -> Result<u32, Error> {
+        let mut rotations = (1..).zip(rows::network_keys(&**self.state())?);
+        Ok(rotations.find(|(_, row)| row.after.0 == key.0).map_or(0, |(count, _)| count))
     }
 
     /// Catches up, and gives the index.

@@ -184,6 +184,14 @@ impl Requests {
 
     /// Seals a draft. Needs the root key.
     pub(super) async fn command(&self, draft: Draft) -> Result<Command, Error> {
+        match self.seal_draft(draft).await {
+            // A write needs an outcome. Clients repeat one that gets the status of a failed read.
+            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
+            sealed => sealed,
+        }
+    }
+
+    async fn seal_draft(&self, draft: Draft) -> Result<Command, Error> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }

@@ -92,10 +92,13 @@ impl Status {
             silent_for: if *id == metrics.id { None } else { silent_for(id) },
             clock: clocks.get(*id),
         });
-        let quorum_silent_for = metrics.last_quorum_acked.map(|acked| acked.elapsed());
+        // The only voter is its own majority, and hears from nobody.
+        let is_alone = voters.len() <= 1;
+        let quorum_silent_for =
+            metrics.last_quorum_acked.map(|acked| if is_alone { Duration::ZERO } else { acked.elapsed() });
         let is_leader = metrics.state == ServerState::Leader;
         let heard = if is_leader {
-            voters.len() <= 1 || quorum_silent_for.is_some_and(|silent| silent <= silence)
+            is_alone || quorum_silent_for.is_some_and(|silent| silent <= silence)
         } else {
             contact.is_some_and(|contact| contact <= silence)
         };

@@ -170,7 +170,7 @@ impl KeyKeeper {
                 Command::RewrapKeys(Rewrap(rewrapped.collect::<Result<_, _>>()?))
             }
             Step::SignList => {
-                let until = self.requests.consensus().progress().time;
+                let until = crate::privacy::list_reach(self.view(), self.requests.consensus().progress().time)?;
                 let list = self.requests.sign_erasure_list(until)?;
                 let (listed, network_key) = (list.keys.len() as u64, Tag(list.network_key.0));
                 let signature = list.signature.as_slice().try_into()?;

@@ -16,7 +16,7 @@ pub use purger::Purger;
 pub use settings::PrivacySettings;
 pub use steward::Steward;
 
-use plantao_domain::{ActorId, Role, View, ViewFault, rows};
+use plantao_domain::{ActorId, ClusterTime, Role, View, ViewFault, rows};
 
 /// Whether the officer still has to say that no erasure list is newer than the archive or the node that the network came
 /// back from. A network that never had an officer has erased nobody.
@@ -33,6 +33,18 @@ pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
         return Ok(false);
     }
     Ok(head.listed > 0 || rows::people(view)?.iter().any(|row| row.duties().roles().contains(&Role::Dpo)))
+}
+
+/// The time up to which the erasure list is complete. A network that came back may lack erasures: until that is settled, it
+/// vouches only for the time of the last one that it knows.
+pub(crate) fn list_reach(view: &dyn View, now: ClusterTime) -> Result<ClusterTime, ViewFault> {
+    if !is_list_unchecked(view)? && rows::privacy_head(view)?.hiding.is_empty() {
+        return Ok(now);
+    }
+    let Some(cluster) = rows::cluster(view)? else { return Ok(now) };
+    let end = cluster.recoveries.iter().flatten().last().map_or(now, |recovery| recovery.at);
+    let known = rows::erased_keys(view)?.into_iter().map(|(_, at)| at).filter(|at| *at <= end).max();
+    Ok(known.unwrap_or(cluster.created_at))
 }
 
 /// The people whose authenticator is older than the last rotation.

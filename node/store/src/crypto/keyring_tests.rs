@@ -180,3 +180,45 @@ fn threads_that_read_while_epochs_arrive_see_whole_keys() {
         }
     });
 }
+
+#[test]
+fn after_a_rotation_the_former_keys_open_old_content_and_nothing_new() {
+    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+    let [unit, thief, absent] = [(); 3].map(|()| keyring(&new, 100));
+    [&unit, &thief, &absent].iter().for_each(|ring| ring.unseal(copy(&new.root)).unwrap());
+    let (owner, next) = (patient(1), RootKey::generate(&SystemEntropy));
+    let context = Context {
+        cluster: CLUSTER,
+        owner: owner.into(),
+        object: b"x",
+        object_version: 1,
+        kind: Kind::Record,
+        schema: 1,
+    };
+    let (key, wrapped) = unit.new_data_key(owner).unwrap();
+    let before = unit.seal(&key, &context, b"before");
+
+    unit.add_root(copy(&next));
+    let switch = unit.switch_to(next.id()).unwrap();
+    let mut keys = BTreeMap::from([
+        (KeyOwner::FormerEpoch, switch.former_epoch),
+        (KeyOwner::Generation(2), switch.generation),
+        (KeyOwner::Archive(1), switch.archive),
+    ]);
+    unit.install(2, switch.epoch_key.clone(), keys.clone());
+    let after = unit.seal(&unit.data_key(owner, &wrapped).unwrap(), &context, b"after");
+    let rewrapped = unit.rewrap(owner, &wrapped).unwrap();
+
+    let stolen = thief.data_key(owner, &wrapped).unwrap();
+    assert!(thief.open(&stolen, &context, &before).is_ok());
+    assert!(matches!(thief.open(&stolen, &context, &after), Err(OpenError::OtherKey { version: 2, .. })));
+
+    keys.remove(&KeyOwner::FormerEpoch);
+    absent.install(2, switch.epoch_key, keys);
+    assert!(absent.is_sealed());
+    absent.add_root(next);
+    assert!(!absent.opens(owner, &wrapped), "a leftover of the former epoch is useless with the new keys");
+    let key = absent.data_key(owner, &rewrapped).unwrap();
+    assert_eq!(*absent.open(&key, &context, &before).unwrap(), b"before");
+    assert_eq!(*absent.open(&key, &context, &after).unwrap(), b"after");
+}

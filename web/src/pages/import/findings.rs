@@ -79,7 +79,9 @@ impl<'a> Findings<'a> {
             ("Linhas e arquivos de pacientes eliminados, que ficam de fora", self.report.of_erased_patients),
         ];
         let present = all.into_iter().filter(|(_, count)| *count > 0);
-        present.map(|(label, count)| format!("{label}: {}.", words::number(count))).collect()
+        let erased: Vec<&str> = self.report.erased_places.iter().take(PLACES_MAX).map(String::as_str).collect();
+        let places = (!erased.is_empty()).then(|| format!("Os primeiros: {}.", erased.join(", ")));
+        present.map(|(label, count)| format!("{label}: {}.", words::number(count))).chain(places).collect()
     }
 
     /// The items that this person may not import.

@@ -4,15 +4,16 @@ use crate::when::Zone;
 use plantao_proto::public::v1::{self, ErasureBasis, ErasureInterruption, ErasureStage};
 
 const DAY_MINUTES: u64 = 24 * 60;
+const ADDED_MINUTES: u64 = 10;
 
 /// "1 cadastro", "3 cadastros"
 pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-/// "faltam 7 dias". A part of a day or an hour counts as a whole one.
+/// "faltam 7 dias". A part of a day or an hour counts as a whole one, except for the minutes that the network adds to a wait.
 pub(super) fn time_left(minutes: u64) -> String {
-    match (minutes.div_ceil(DAY_MINUTES), minutes.div_ceil(60)) {
+    match (minutes.saturating_sub(ADDED_MINUTES).div_ceil(DAY_MINUTES), minutes.div_ceil(60)) {
         (days @ 2.., _) => format!("faltam {days} dias"),
         (_, hours @ 2..) => format!("faltam {hours} horas"),
         _ => "falta menos de 1 hora".to_owned(),
@@ -87,7 +88,7 @@ pub(super) fn why_cancelled(cause: ErasureInterruption, person: &str) -> String 
 mod tests {
     #[test]
     fn the_time_left_is_rounded_up() {
-        let told = [7 * 1_440, 6 * 1_440 + 10, 1_440, 61, 10].map(super::time_left);
+        let told = [7 * 1_440 + 10, 6 * 1_440 + 20, 1_440, 61, 10].map(super::time_left);
         assert_eq!(
             told,
             ["faltam 7 dias", "faltam 7 dias", "faltam 24 horas", "faltam 2 horas", "falta menos de 1 hora"]

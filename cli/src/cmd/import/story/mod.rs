@@ -17,6 +17,7 @@ use plantao_text::{Lang, Say, codes};
 /// Examples of each kind that are printed. The JSON has up to a thousand.
 const EXAMPLES: usize = 5;
 const PROOF_ISSUES_SHOWN: usize = 20;
+const ERASED_SHOWN: usize = 20;
 
 /// What became of an import.
 pub(super) struct Outcome<'a> {
@@ -46,11 +47,13 @@ impl Outcome<'_> {
 
     fn remarks(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
+        let erased: Vec<&str> = report.erased_places.iter().take(ERASED_SHOWN).map(String::as_str).collect();
         let remarks = [
             (report.encaixes, say::encaixes(lang, report.encaixes)),
             (report.images_without_consent, say::images_without_consent(lang, report.images_without_consent)),
             (report.patients_from_agenda, say::patients_from_agenda(lang, report.patients_from_agenda)),
             (report.of_erased_patients, say::of_erased_patients(lang, report.of_erased_patients)),
+            (report.of_erased_patients, say::erased_places(lang, erased.join(", "))),
         ];
         remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, remark)| remark).collect()
     }

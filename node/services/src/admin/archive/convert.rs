@@ -66,10 +66,7 @@ pub(super) fn archive(
 }
 
 fn has_leader(requests: &Requests) -> bool {
-    let (consensus, status) = (requests.consensus(), requests.consensus().status());
-    // The only voter is its own majority, and hears from nobody.
-    let leads_alone = consensus.leads() && status.members.iter().filter(|member| member.voter).count() == 1;
-    leads_alone || consensus.leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX)
+    requests.consensus().leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX)
 }
 
 fn copy(backup: &Backup) -> v1::ArchiveCopy {

@@ -3,7 +3,7 @@
 use super::convert_keys::{keys, node_name};
 use crate::api::check::line;
 use crate::api::convert::{Checked, as_of, copy_id, invalid, next, optional, page, patient_id, wire};
-use crate::privacy::{Place, PlaceState, Report, is_list_unchecked};
+use crate::privacy::{Place, PlaceState, Report, is_list_unchecked, list_reach};
 use bytes::Bytes;
 use plantao_domain::audit::Action;
 use plantao_domain::outcome::What;
@@ -124,7 +124,11 @@ pub(super) async fn report(
 
 pub(super) async fn erasure_list(requests: &Requests, (actor, reading): Asked) -> Checked<v1::GetErasureListResponse> {
     requests.may_in_privacy(&actor, Action::Read).await?;
-    let list = requests.sign_erasure_list(requests.consensus().progress().time)?;
+    let view = &**requests.state();
+    if is_list_unchecked(view)? {
+        return invalid("list", "after a restore, first load the newest erasure list, or confirm that none is newer");
+    }
+    let list = requests.sign_erasure_list(list_reach(view, requests.consensus().progress().time)?)?;
     Ok(v1::GetErasureListResponse { as_of: as_of(&reading, requests.node()), list: list.text() })
 }
 

@@ -297,3 +297,23 @@ async fn throughput_is_printed() {
         assert_eq!(wal.state().last.unwrap().index + 1, count);
     }
 }
+
+#[tokio::test]
+async fn after_a_file_was_closed_a_purge_removes_all_that_came_before() {
+    let root = tempfile::tempdir().unwrap();
+    let wal = create(root.path());
+    append_in_tens(&wal, 20).await;
+    let old = chunk_files(root.path());
+    wal.close_file().await.unwrap();
+    for index in 20..22 {
+        append(&wal, vec![entry(1, index)]).await.unwrap();
+    }
+    wal.close().await.unwrap();
+
+    let wal = open(root.path()).unwrap();
+    assert_eq!(wal.read(0..u64::MAX, None).await.unwrap().len(), 22, "the padding is no entry, and cuts none off");
+    wal.purge(entry(1, 20).id).await.unwrap();
+    wal.close().await.unwrap();
+    assert!(old.iter().all(|file| !file.exists()));
+    assert_eq!(open(root.path()).unwrap().read(21..22, None).await.unwrap(), [entry(1, 21)]);
+}

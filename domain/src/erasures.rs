@@ -1,4 +1,4 @@
-//! Rows of retention and erasure. None names a person.
+//! Rows of retention and erasure. None names a person. They stand below `privacy`, because imports read them too.
 //!
 //! ```text
 //! e0 patient[16]      HoldRow             e4 node u64           Drained
@@ -210,7 +210,7 @@ impl ErasureRow {
         matches!(self.stage, Stage::Requested | Stage::Waiting(_))
     }
 
-    pub(super) fn new(
+    pub(crate) fn new(
         view: &dyn View,
         basis: Basis,
         patients: Vec<Chosen>,
@@ -230,7 +230,7 @@ impl ErasureRow {
     }
 
     /// Writes the row, and keeps the head and the patients' marks in step with its stage.
-    pub(super) fn save(&self, edit: &mut Edit<'_>) -> Result<(), ViewFault> {
+    pub(crate) fn save(&self, edit: &mut Edit<'_>) -> Result<(), ViewFault> {
         let mut head = privacy_head(edit)?;
         head.last = head.last.max(self.number);
         let is_open = self.is_undecided() || matches!(self.stage, Stage::Erased { purge: None, .. });
@@ -275,7 +275,7 @@ pub enum Holder {
     Copy(#[n(0)] CopyId),
 }
 
-pub(super) fn privacy_head_key() -> Vec<u8> {
+pub(crate) fn privacy_head_key() -> Vec<u8> {
     key(prefix::PRIVACY_HEAD, &[])
 }
 
@@ -284,7 +284,7 @@ pub fn privacy_head(view: &dyn View) -> Result<PrivacyHead, ViewFault> {
     Ok(read(view, &privacy_head_key())?.unwrap_or_default())
 }
 
-pub(super) fn hold_key(patient: PatientId) -> Vec<u8> {
+pub(crate) fn hold_key(patient: PatientId) -> Vec<u8> {
     key(prefix::HOLD, &[patient.as_bytes()])
 }
 
@@ -334,7 +334,7 @@ pub fn is_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault>
     Ok(!hiding.is_empty() && undecided_erasure_of(view, patient)?.is_some_and(|number| hiding.contains(&number)))
 }
 
-pub(super) fn drained_key(node: NodeId) -> Vec<u8> {
+pub(crate) fn drained_key(node: NodeId) -> Vec<u8> {
     key(prefix::DRAINED, &[&node.0.to_be_bytes()])
 }
 
@@ -343,7 +343,7 @@ pub fn drained(view: &dyn View, node: NodeId) -> Result<Option<Drained>, ViewFau
     read(view, &drained_key(node))
 }
 
-pub(super) fn erased_key_key(id: KeyId) -> Vec<u8> {
+pub(crate) fn erased_key_key(id: KeyId) -> Vec<u8> {
     key(prefix::ERASED_KEY, &[id.as_bytes()])
 }
 
@@ -357,7 +357,7 @@ pub fn erased_keys(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFau
     Ok(list)
 }
 
-pub(super) fn destroyed_key(holder: Holder) -> Vec<u8> {
+pub(crate) fn destroyed_key(holder: Holder) -> Vec<u8> {
     match holder {
         Holder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
         Holder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),

@@ -1,0 +1,52 @@
+//! A rewrite of the rows, beside applies.
+
+use super::*;
+use crate::storage::state::Error;
+use std::sync::atomic::AtomicBool;
+
+#[test]
+fn a_rewrite_keeps_every_change_that_comes_meanwhile_and_leaves_one_directory() {
+    for engine in ENGINES {
+        let root = tempfile::tempdir().unwrap();
+        let place = Place::new(root.path(), engine);
+        let ((store, _), mut model, mut random) = (place.open(), MemView::default(), Random(49));
+        let mut apply = |store: &dyn StateStore| {
+            let changes = random.changes(3_000, 40);
+            model.write(&changes);
+            store.apply(batch(index(&store.meta()) + 1, changes)).unwrap();
+        };
+        (0..200).for_each(|_| apply(&*store));
+        let set_aside = place.options.dir.join("bad-1");
+        std::fs::create_dir(&set_aside).unwrap();
+        let (before, is_done) = (place.generation(), AtomicBool::new(false));
+
+        assert!(matches!(store.rewrite(&|| false), Err(Error::FreezeOverflow)));
+        assert_eq!(place.generation(), before, "a rewrite that is given up changes nothing");
+        let old = std::thread::scope(|scope| {
+            scope.spawn(|| {
+                for _ in (0..2_000).take_while(|_| !is_done.load(Ordering::Relaxed)) {
+                    apply(&*store);
+                }
+            });
+            // The first look comes after the rows were frozen, so these applies must be copied afterwards.
+            let frozen_at = std::cell::OnceCell::new();
+            let old = store.rewrite(&|| {
+                let until = *frozen_at.get_or_init(|| index(&store.meta()) + 20);
+                while index(&store.meta()) < until.min(2_200) {
+                    std::thread::yield_now();
+                }
+                true
+            });
+            is_done.store(true, Ordering::Relaxed);
+            old.unwrap()
+        });
+
+        assert_eq!(old, before);
+        assert!(!old.exists() && !set_aside.exists());
+        assert_eq!(rows(&*store), model_rows(&model));
+        drop(store);
+        let (store, start) = place.open();
+        assert!(matches!(start, Start::Verified), "{start:?}");
+        assert_eq!((store.meta().rows, store.meta().content), figures(&model));
+    }
+}

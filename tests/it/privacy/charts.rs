@@ -1,0 +1,106 @@
+//! The patients of these tests, and the checks that both an erasure and a rotation must pass.
+
+use crate::archive::Clinic;
+use crate::gallery;
+use crate::world::{DAY, NOON, World, id};
+use bytes::Bytes;
+use futures_util::{StreamExt as _, stream};
+use plantao_client::images::NewImage;
+use plantao_client::{Cluster, Error, Id};
+use plantao_proto::public::v1::{self as wire, MediaType};
+
+pub(super) const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
+pub(super) const UNITS: [&str; 2] = ["centro", "jardins"];
+pub(super) const OPERATOR: &str = "rede/operator/plantao";
+/// A chart whose last entry is this old may be erased.
+pub(super) const LONG_AGO: i64 = NOON - 22 * 366 * DAY;
+/// No waits, and three nodes of one machine count as three copies.
+pub(super) const SETTINGS: [&str; 4] =
+    ["privacy.minute=0ms", "chunks.simulated_media=true", "chunks.delete_after=1s", "chunks.compare_interval=2s"];
+pub(super) const DRILLS: [&str; 5] = ["deletion", "corruption", "network-loss", "storage-failure", "ransomware"];
+const CALLS_AT_ONCE: usize = 64;
+
+/// A record and a photograph of one patient.
+pub(super) struct Visit {
+    pub(super) patient: Id,
+    pub(super) record: Id,
+    pub(super) image: Id,
+    photograph: Bytes,
+}
+
+impl Visit {
+    pub(super) async fn add(world: &World, patient: Id, at_ms: i64) -> Self {
+        let (software, record) = (world.through("centro"), id());
+        let request =
+            wire::AddRecordRequest { authored_ms: at_ms, document: note(record), ..world.record(record, patient) };
+        software.add_record(request).await.unwrap();
+        let image = gallery::image(world, patient, gallery::consent(world, patient).await, MediaType::Dicom);
+        let photograph = [&gallery::dicom(1, 5_000)[..], record.as_bytes()].concat().into();
+        gallery::put(&software, &NewImage { taken_ms: at_ms, ..image.clone() }, &photograph).await.unwrap();
+        Self { patient, record, image: image.image_id, photograph }
+    }
+
+    pub(super) async fn reads_back(&self, world: &World) {
+        for unit in UNITS {
+            assert_eq!(read_record(&world.through(unit), self.record).await.unwrap(), note(self.record));
+        }
+        gallery::reads_back(world, self.image, &self.photograph, &UNITS).await;
+    }
+}
+
+pub(super) fn note(record: Id) -> Bytes {
+    format!("evolução {record}").into()
+}
+
+/// Each patient has a word of their own, of letters only.
+pub(super) fn name(patient: Id) -> String {
+    let word: String = patient.as_bytes().iter().map(|byte| char::from(b'a' + byte % 26)).collect();
+    format!("Paciente {word}")
+}
+
+pub(super) fn registration(unit: Id, patient: Id) -> wire::RegisterPatientRequest {
+    let demographics = Some(wire::Demographics { name: name(patient), ..Default::default() });
+    wire::RegisterPatientRequest { header: None, patient_id: patient.to_wire(), unit_id: unit.to_wire(), demographics }
+}
+
+pub(super) async fn register(world: &World, count: usize) -> Vec<Id> {
+    let software = world.through("centro");
+    let one = async |patient| {
+        software.register_patient(registration(world.centro.unit, patient)).await.unwrap();
+        patient
+    };
+    stream::repeat_with(id).take(count).map(one).buffered(CALLS_AT_ONCE).collect().await
+}
+
+pub(super) async fn read_name(software: &Cluster, patient: Id) -> Result<String, Error> {
+    let request = wire::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
+    Ok(software.get_patient(request).await?.patient.unwrap().demographics.unwrap().name)
+}
+
+pub(super) async fn read_record(software: &Cluster, record: Id) -> Result<Bytes, Error> {
+    let request = wire::GetRecordRequest { record_id: record.to_wire(), ..Default::default() };
+    Ok(software.get_record(request).await?.document)
+}
+
+pub(super) async fn all_read_back(software: &Cluster, patients: &[Id]) {
+    let one = async |patient: &Id| assert_eq!(read_name(software, *patient).await.unwrap(), name(*patient));
+    stream::iter(patients).for_each_concurrent(CALLS_AT_ONCE, one).await;
+}
+
+/// A command of the operator that also needs the public plane. The desk knows only admin endpoints.
+pub(super) fn tool(world: &World, words: &str) -> String {
+    format!("plantao --endpoint {} {words}", world.network.node("centro").public())
+}
+
+pub(super) async fn copies_are_proven(clinic: &Clinic) {
+    for command in ["plantao digest", "plantao compliance 321"] {
+        clinic.desk.asks_until_done(&clinic.world, command).await;
+    }
+}
+
+/// How many of these patients an extract with these flags shows.
+pub(super) fn extracted(clinic: &Clinic, flags: &str, patients: &[Id]) -> usize {
+    clinic.output(0, &format!("rm -rf extrato && plantaod extract {flags} --out extrato"));
+    let list = std::fs::read_to_string(clinic.path("extrato/pacientes.csv")).unwrap();
+    patients.iter().filter(|patient| list.contains(&name(**patient))).count()
+}

@@ -1,0 +1,387 @@
+//! Ten patients are erased: from the product at once, from every file soon after, and from whatever is restored.
+
+use super::charts::{self, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, read_name, read_record};
+use super::search::{Find, Opened, Search, files};
+use super::{People, wait_for_erasure, wait_for_report};
+use crate::archive::{Clinic, Process};
+use crate::cut_off::{report, size};
+use crate::gallery;
+use crate::machine::skip;
+use crate::undo::now;
+use crate::world::{World, code, id};
+use plantao_client::services::LOCAL;
+use plantao_client::time::parse_rfc3339;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
+use plantao_tests::wait::until;
+use std::collections::BTreeSet;
+use std::fs;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+const ERASED: usize = 10;
+/// Writes the one attachment in the mailbox to `anexo.txt`, and fails without one.
+const SAVE_ATTACHMENT: &str = r#"
+import email, email.policy, glob, pathlib
+messages = [email.message_from_binary_file(open(name, "rb"), policy=email.policy.default) for name in glob.glob("box/new/*")]
+[attachment] = [part for message in messages for part in message.iter_attachments()]
+pathlib.Path("anexo.txt").write_bytes(attachment.get_payload(decode=True))
+"#;
+
+/// The disk `disco` is in use. `gaveta` is what it held before the erasure.
+struct Trial {
+    clinic: Clinic,
+    people: People,
+    erased: Vec<Id>,
+    visits: Vec<Visit>,
+    others: Vec<Id>,
+    search: Search,
+    /// A time before the erasure.
+    before: String,
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn erased_patients_leave_every_file_and_never_return() {
+    let mut trial = Trial::start().await;
+    trial.the_search_finds_the_keys_in_every_kind_of_file().await;
+    let mail = mail_server(&trial.clinic).await;
+    let erasure = trial.a_stopped_unit_delays_it_and_then_reads_fail_at_once().await;
+    trial.a_stopped_node_waits_and_purges_when_it_returns(erasure.number).await;
+    trial.nobody_else_is_touched().await;
+    trial.the_clinic_gets_the_list(mail).await;
+    trial.a_disk_is_clean_after_a_month_and_a_second_attachment(erasure.number).await;
+    trial.no_restore_revives_anybody();
+    trial.an_older_disk_needs_the_list(erasure.ended_ms);
+    trial.a_network_from_an_older_disk_asks_for_the_list().await;
+}
+
+impl Trial {
+    async fn start() -> Self {
+        let clinic = Clinic::start(&[&SETTINGS[..], &["raft.snapshot_entries=100"]].concat()).await;
+        let (world, people) = (&clinic.world, People::of(&clinic.world).await);
+        // The first ones get into a snapshot, and the last ones stay in the log.
+        let mut erased = charts::register(world, ERASED / 2).await;
+        let others = charts::register(world, size(300, 10_000) - ERASED).await;
+        erased.extend(charts::register(world, ERASED / 2).await);
+        let mut visits = Vec::new();
+        for patient in &erased[..3] {
+            visits.push(Visit::add(world, *patient, LONG_AGO).await);
+        }
+        gallery::settled(world).await;
+        let before = now(world).await;
+        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco gaveta");
+        let search = Search::new(&Opened::new(&clinic.path("gaveta"), &clinic.path("papel.txt")), &erased);
+        Self { clinic, people, erased, visits, others, search, before }
+    }
+
+    fn world(&self) -> &World {
+        &self.clinic.world
+    }
+
+    fn operator(&self) -> Cluster {
+        self.world().network.client(OPERATOR, &["centro"])
+    }
+
+    fn finds(&self, node: &str) -> BTreeSet<Find> {
+        let node = self.world().network.node(node);
+        self.search.in_node(node.directory(), node.data_dir())
+    }
+
+    /// It leaves `jardins` stopped. From here on no node makes a snapshot or shortens its log by itself.
+    async fn the_search_finds_the_keys_in_every_kind_of_file(&mut self) {
+        self.clinic.flush().await;
+        for node in NODES {
+            self.clinic.world.network.stop(node).await;
+        }
+        for node in NODES {
+            // What a node keeps of a damaged snapshot and of damaged rows.
+            let leave_damage = "for file in snapshots/*.snapshot; do cp $file $file.bad; done && cp -a state ../rows && mv ../rows state/bad-1";
+            self.clinic.output(0, &format!("cd {node}/data && {leave_damage}"));
+            let finds = self.finds(node);
+            let count = |directory: &str, is_bad: bool| {
+                let is_meant = |find: &&Find| {
+                    find.file.starts_with(directory)
+                        && find.file.to_string_lossy().replace(".bad", "/bad-").contains("/bad-") == is_bad
+                };
+                finds.iter().filter(is_meant).map(|find| find.patient).collect::<BTreeSet<_>>().len()
+            };
+            assert_eq!([count("state", false), count("state", true), count("archive", false)], [ERASED; 3], "{node}");
+            let halves = [count("log", false), count("snapshots", false), count("snapshots", true)];
+            assert!(halves.iter().all(|count| *count >= ERASED / 2), "{node}: {halves:?}");
+        }
+        let network = &mut self.clinic.world.network;
+        network.set(&SETTINGS);
+        for node in ["centro", "cofre"] {
+            network.run_node(node).await;
+        }
+        network.leader().await;
+    }
+
+    /// It leaves `cofre` stopped.
+    async fn a_stopped_unit_delays_it_and_then_reads_fail_at_once(&mut self) -> wire::Erasure {
+        let (number, operator) = (self.people.begin_erasure(&self.erased).await, self.operator());
+        let awaits_unit = |erasure: &wire::Erasure| erasure.minutes_left == 0 && erasure.awaited_units == ["jardins"];
+        assert_eq!(wait_for_erasure(&operator, number, awaits_unit).await.stage(), ErasureStage::Waiting);
+        // These reads also fill the node's caches of keys and names.
+        charts::all_read_back(&self.world().through("centro"), &self.erased).await;
+        assert_eq!(self.found_by_name("centro").await, 1);
+
+        self.clinic.world.network.stop("cofre").await;
+        self.clinic.world.network.run_node("jardins").await;
+        let erasure = wait_for_erasure(&operator, number, |erasure| erasure.stage() == ErasureStage::Erased).await;
+        let began = Instant::now();
+        let request = wire::GetPatientRequest { read: Some(LOCAL), patient_id: self.erased[0].to_wire(), version: 0 };
+        for software in UNITS.map(|unit| self.world().through(unit)) {
+            until("a refusal from the unit's own rows", || async {
+                let refusal = software.get_patient(request.clone()).await.err().and_then(|error| error.code());
+                if refusal == Some(1212) { Ok(()) } else { Err(refusal) }
+            })
+            .await;
+        }
+        let took = began.elapsed();
+        report(&format!("both units refused an erased patient within {took:?}"));
+        assert!(took < Duration::from_secs(size(5, 1) as u64), "{took:?}");
+        for unit in UNITS {
+            let software = self.world().through(unit);
+            for patient in &self.erased {
+                assert_eq!(code(read_name(&software, *patient).await), 1212);
+            }
+            assert_eq!(self.found_by_name(unit).await, 0);
+            for visit in &self.visits {
+                assert!(read_record(&software, visit.record).await.unwrap_err().code().is_some());
+                assert!(gallery::get(&software, gallery::read_request(visit.image)).await.is_err());
+            }
+            let again = charts::registration(self.world().centro.unit, self.erased[0]);
+            assert_eq!(code(software.register_patient(again).await), 1241);
+            assert_eq!(code(software.add_record(self.world().record(id(), self.erased[0])).await), 1241);
+        }
+        erasure
+    }
+
+    async fn found_by_name(&self, unit: &str) -> usize {
+        let by = Some(wire::find_patients_request::By::Name(charts::name(self.erased[0])));
+        self.world()
+            .through(unit)
+            .find_patients(wire::FindPatientsRequest { read: None, by })
+            .await
+            .unwrap()
+            .patients
+            .len()
+    }
+
+    async fn a_stopped_node_waits_and_purges_when_it_returns(&mut self, number: u32) {
+        let operator = self.operator();
+        let signed = wait_for_report(&operator, number, |signed| waiting(signed).len() <= 2).await;
+        assert_eq!((waiting(&signed), signed.complete), (vec!["cofre", "disco"], false));
+        for unit in UNITS {
+            assert_eq!(self.finds(unit), BTreeSet::new(), "{unit}");
+        }
+        assert!(!self.finds("cofre").is_empty());
+
+        self.clinic.world.network.run_node("cofre").await;
+        let signed = wait_for_report(&operator, number, |signed| waiting(signed) == ["disco"]).await;
+        // A node that has restarted keeps buried chunks for eight more days (docs/decisions/image-deletion.md).
+        assert_eq!(signed.places.iter().find(|place| place.name == "cofre").unwrap().chunks_left, 3);
+        assert_eq!(self.finds("cofre"), BTreeSet::new());
+    }
+
+    async fn nobody_else_is_touched(&self) {
+        for unit in UNITS {
+            charts::all_read_back(&self.world().through(unit), &self.others).await;
+        }
+        // The clinic's one other image has three chunks. Only this node has not just restarted.
+        until("the chunks of the erased to be deleted", || async {
+            let count = gallery::chunk_files(self.world(), "centro").len();
+            if count == 3 { Ok(()) } else { Err(count) }
+        })
+        .await;
+        charts::copies_are_proven(&self.clinic).await;
+        // That disk brings back more than the network has.
+        self.clinic.output(0, "plantao drill run ransomware --node centro --from disco");
+    }
+
+    async fn the_clinic_gets_the_list(&self, mail_server: Option<Process>) {
+        self.clinic.output(0, &charts::tool(self.world(), "erasure save-list --out lista.txt"));
+        let list = fs::read_to_string(self.clinic.path("lista.txt")).unwrap();
+        assert!(
+            self.erased.iter().all(|patient| !list.replace('-', "").contains(&patient.to_string().replace('-', "")))
+        );
+        // Somebody without the network's key puts a living patient in the place of the first erased one.
+        let opened = Opened::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
+        let [erased, living] = [self.erased[0], self.others[0]].map(|patient| opened.key_of(patient).id().to_string());
+        let forged = list.replace(&erased, &living).replace(&erased.replace('-', ""), &living.replace('-', ""));
+        assert_ne!(forged, list);
+        fs::write(self.clinic.path("falsa.txt"), forged).unwrap();
+
+        if mail_server.is_some() {
+            until("the e-mail with the list", || async {
+                let read = python(&self.clinic).args(["-c", SAVE_ATTACHMENT]).output().unwrap();
+                if read.status.success() { Ok(()) } else { Err(read) }
+            })
+            .await;
+            // Each copy has its own time and signature. The restores below use the one from the e-mail.
+            self.clinic.output(0, "grep '# erased' lista.txt >chaves && grep '# erased' anexo.txt | cmp - chaves");
+            self.clinic.output(0, "mv anexo.txt lista.txt");
+        }
+    }
+
+    /// It leaves `recente`, which is the disk after the first attachment, with the old key files and the new ones.
+    async fn a_disk_is_clean_after_a_month_and_a_second_attachment(&self, number: u32) {
+        let (clinic, disk) = (&self.clinic, self.clinic.path("disco"));
+        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco recente");
+        clinic.output(10, &charts::tool(self.world(), &format!("erasure report {number}")));
+        assert!(!self.search.on_disk(&disk).is_empty());
+
+        for file in files(&disk).iter().map(|path| fs::File::open(path).unwrap()) {
+            file.set_modified(file.metadata().unwrap().modified().unwrap() - Duration::from_secs(31 * 86_400)).unwrap();
+        }
+        charts::register(self.world(), 1).await;
+        clinic.output(0, "plantao archive attach disco --node centro");
+        assert_eq!(self.search.on_disk(&disk), BTreeSet::new());
+        let signed = wait_for_report(&self.operator(), number, |signed| signed.complete).await;
+        assert_eq!(Vec::from_iter(signed.places.iter().map(|place| place.state())), [PlaceState::Clean; 4]);
+
+        clinic.output(0, &charts::tool(self.world(), &format!("erasure report {number} --out laudo")));
+        if !clinic.desk.run(self.world(), "openssl version").status.success() {
+            return skip("openssl is not installed");
+        }
+        let file = format!("laudo/erasure-{number}.json");
+        let verify = format!("openssl pkeyutl -verify -rawin -pubin -inkey {file}.pub -sigfile {file}.sig -in {file}");
+        clinic.output(0, &format!("{verify} && cmp {file}.pub disco/archive/*/network.pub"));
+        clinic.output(1, &format!("echo >>{file} && {verify}"));
+    }
+
+    /// Restores into a directory of its own. Gives what the command said, and how many of the keys the directory holds.
+    #[track_caller]
+    fn restore(&self, flags: &str) -> (serde_json::Value, usize) {
+        self.clinic.output(0, "rm -rf novo");
+        let said = self.clinic.json(0, &self.clinic.restore("novo", flags));
+        let finds = self.search.in_node(&self.clinic.path("centro"), &self.clinic.path("novo"));
+        (said, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
+    }
+
+    fn no_restore_revives_anybody(&self) {
+        let (clinic, before) = (&self.clinic, &self.before);
+        // The newest key file is damaged, so a restore falls back on those that still hold the keys.
+        clinic.output(0, "cp -a recente ferido");
+        clinic.damage("ferido/archive/*/keys/*");
+        for flags in [
+            "--from recente".to_owned(),
+            format!("--from recente --at {before}"),
+            format!("--from disco --at {before}"),
+            format!("--from gaveta --from cofre/data --at {before}"),
+            format!("--from ferido --accept-loss --at {before}"),
+        ] {
+            let (said, keys) = self.restore(&flags);
+            assert_eq!(keys, 0, "{flags}: {said}");
+            let flags = format!("{flags} --recovery-file papel.txt");
+            assert_eq!(
+                extracted(clinic, &flags, &[&self.erased[..], &self.others].concat()),
+                self.others.len(),
+                "{flags}"
+            );
+        }
+    }
+
+    fn an_older_disk_needs_the_list(&self, erased_ms: i64) {
+        let reach_ms = |said: &serde_json::Value| parse_rfc3339(said["erasures_until"].as_str().unwrap()).unwrap();
+        let (said, keys) = self.restore("--from gaveta");
+        assert!(keys == ERASED && reach_ms(&said) < erased_ms, "{keys}: {said}");
+        let (said, keys) = self.restore("--from gaveta --erasures lista.txt");
+        assert!(keys == 0 && reach_ms(&said) >= erased_ms && said["erased_patients"] == ERASED, "{keys}: {said}");
+        let (said, keys) = self.restore("--from gaveta --erasures falsa.txt");
+        assert!(keys == ERASED && said["erased_patients"] == 0 && said["hidden_patients"] == ERASED, "{keys}: {said}");
+
+        let shown = |list: &str| {
+            extracted(&self.clinic, &format!("--from gaveta --recovery-file papel.txt {list}"), &self.erased)
+        };
+        assert_eq!(["", "--erasures lista.txt", "--erasures falsa.txt"].map(shown), [ERASED, 0, 1]);
+    }
+
+    async fn a_network_from_an_older_disk_asks_for_the_list(&mut self) {
+        self.clinic.world.network.kill_all().await;
+        self.clinic.output(
+            0,
+            &format!("rm -r centro/data && {} --no-mail", self.clinic.restore("centro/data", "--from gaveta")),
+        );
+        self.clinic.world.network.run_node("centro").await;
+        self.wait_for_warning(true).await;
+        let (software, officer) = (self.world().through("centro"), self.people.officer().await);
+        charts::all_read_back(&software, &self.erased).await;
+        let unchecked = officer.get_erasure_list(Default::default()).await;
+        assert!(unchecked.is_err(), "it would vouch for erasures that it does not know");
+        let load = async |file: &str| {
+            let list = fs::read(self.clinic.path(file)).unwrap().into();
+            officer.load_erasure_list(wire::LoadErasureListRequest { list }).await.unwrap()
+        };
+
+        let forged = load("falsa.txt").await;
+        assert_eq!((forged.verified, forged.patients as usize), (false, ERASED));
+        assert_eq!(code(read_name(&software, self.others[0]).await), 1212);
+        let own = officer.get_erasure_list(Default::default()).await.unwrap().list;
+        let reach_ms = |text: &[u8]| plantao_client::archive::ErasureList::parse(text).unwrap().until_ms;
+        assert!(reach_ms(own.as_bytes()) < reach_ms(&fs::read(self.clinic.path("lista.txt")).unwrap()));
+        for person in [&officer, &self.people.manager().await] {
+            person
+                .cancel_erasure(wire::CancelErasureRequest { header: None, number: forged.erasures[0] })
+                .await
+                .unwrap();
+        }
+        charts::all_read_back(&software, &self.others[..1]).await;
+
+        let signed = load("lista.txt").await;
+        assert_eq!((signed.verified, signed.patients as usize), (true, ERASED));
+        for patient in &self.erased {
+            assert_eq!(code(read_name(&software, *patient).await), 1212);
+        }
+        self.wait_for_warning(false).await;
+        wait_for_report(&self.operator(), signed.erasures[0], |signed| !waiting(signed).contains(&"centro")).await;
+        assert_eq!(self.finds("centro"), BTreeSet::new());
+        let alone = self.world().network.status("centro").await.unwrap();
+        assert_eq!(alone.leader_contact_ms, 0, "the only voter is its own majority");
+
+        // The first incarnation knows nothing of the erasure, and its key files are still on the disk.
+        self.clinic.output(0, "plantao archive attach gaveta --node centro");
+        let (said, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
+        assert!(keys == 0 && said["incarnation"] == 3, "{keys}: {said}");
+    }
+
+    async fn wait_for_warning(&self, is_wanted: bool) {
+        until("the warning about the erasure list to change", || async {
+            let warnings = self.world().network.status("centro").await.unwrap().warnings;
+            if warnings.iter().any(|warning| warning.code == 2352) == is_wanted { Ok(()) } else { Err(warnings) }
+        })
+        .await;
+    }
+}
+
+/// The places that may still hold the keys, by the last part of their names.
+fn waiting(signed: &wire::GetErasureReportResponse) -> Vec<&str> {
+    let waiting = signed.places.iter().filter(|place| place.state() == PlaceState::Waiting);
+    waiting.map(|place| place.name.rsplit('/').next().unwrap()).collect()
+}
+
+fn python(clinic: &Clinic) -> Command {
+    let mut python = Command::new("python3");
+    python.current_dir(&clinic.desk.directory);
+    python
+}
+
+/// A real SMTP server with the address and the certificate of `centro`, to which the network sends its notices.
+async fn mail_server(clinic: &Clinic) -> Option<Process> {
+    if !python(clinic).args(["-c", "import aiosmtpd"]).output().is_ok_and(|output| output.status.success()) {
+        skip("Python's aiosmtpd is not installed");
+        return None;
+    }
+    let peer = clinic.world.network.node("centro").peer();
+    let address = format!("{}:2525", peer.rsplit_once(':').unwrap().0);
+    let flags = "--tlscert centro/tls/node.crt --tlskey centro/tls/node.key -c aiosmtpd.handlers.Mailbox box";
+    let server =
+        Process(python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap());
+    until("the mail server", || tokio::net::TcpStream::connect(&address)).await;
+    let set = format!(
+        "plantao notice set --smtp {address} --smtp-ca centro/tls/ca.crt --from a@c.example --to dona@c.example"
+    );
+    clinic.output(0, &set);
+    Some(server)
+}

@@ -1,0 +1,105 @@
+//! The data that a released version left is upgraded, gets new keys, and loses a patient.
+
+use super::charts::DRILLS;
+use super::{Login, People, wait_for_report, wait_for_rotation};
+use crate::first_day::site::Site;
+use crate::machine::skip;
+use crate::tidy::root;
+use plantao_client::config::Contexts;
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_node::crypto::factors;
+use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
+use std::fs;
+use std::net::TcpListener;
+
+/// The operator's computer: the directory with the release's contexts.
+const HERE: &str = ".";
+const NODES: [&str; 3] = ["centro", "manaus", "cofre"];
+const NAME: &str = "Esquecida Para Sempre";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
+    let data = root().join("../shared/released/3f30fac/data");
+    if !data.exists() {
+        return skip("the released data is not beside the repository");
+    }
+    // Its settings fix the addresses, and its certificates would open any other copy of it that runs.
+    let (Ok(_mail), Ok(_)) = (TcpListener::bind("127.0.28.1:28425"), TcpListener::bind("127.0.28.1:28401").map(drop))
+    else {
+        return skip("another check uses the addresses of the released data");
+    };
+    let mut site = Site::new();
+    let unpack = r#"umask 077 && for file in network archive; do tar --no-same-owner -xJf "$DATA/$file.tar.xz"; done &&
+        sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml && cp "$DATA"/papel.* . && cp -a disco gaveta"#;
+    site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
+    site.environment.push(("PLANTAO_PRIVACY_MINUTE", "0ms".into()));
+    NODES.iter().for_each(|node| site.start(node));
+    site.environment.clear();
+    site.until(HERE, "plantao digest", 0, "");
+    // Every patient of the release has a young chart. This one is written at its format level.
+    let software = "plantao --context integration";
+    site.run(HERE, &format!("{software} patient register --unit centro --id esquecida --name '{NAME}'"));
+    let patient = site.json(HERE, &format!("{software} patient get esquecida"))["patient"]["id"]
+        .as_str()
+        .unwrap()
+        .parse()
+        .unwrap();
+    site.run(HERE, "plantao archive attach disco --node centro");
+    let before = jiff::Timestamp::now();
+    site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
+
+    let file = site.path("contexts.toml");
+    let context = |name| Contexts::load_or_empty(&file).unwrap().get(Some(name), &file).unwrap().1;
+    let mut page = context("integration");
+    (page.cert, page.key) = (site.path("centro/web/web.crt"), site.path("centro/web/web.key"));
+    let [page, operator] =
+        [page, context("legado")].map(|one| Cluster::open(&one, &ConnectOptions::default()).unwrap());
+    let mut rotating =
+        site.spawn(HERE, "plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes");
+    wait_for_rotation(&operator, |_| true).await;
+    let people = people(page, &fs::read_to_string(data.join("factors")).unwrap());
+    people.confirm_rotation().await;
+    rotating.succeed();
+
+    let number = people.erase(&[patient]).await;
+    let is_clean = |place: &wire::ErasurePlace| place.kind() != PlaceKind::Node || place.state() == PlaceState::Clean;
+    wait_for_report(&operator, number, |signed| signed.places.iter().all(is_clean)).await;
+    site.until(HERE, &format!("! {software} patient get {patient}"), 0, "PLT-1212");
+    site.run(HERE, &format!("{software} record get exame && {software} image verify depois"));
+    site.run(HERE, "plantao archive attach disco --node centro");
+    for drill in DRILLS {
+        let from = if drill == "ransomware" { "--from disco" } else { "" };
+        site.run(HERE, &format!("plantao drill run {drill} --node centro {from}"));
+    }
+    site.until(HERE, "plantao digest && plantao compliance 321", 0, "");
+
+    // The untouched disk with its paper, and the new paper before and after the rotation, give the same documents.
+    let extract = "env -u PLANTAO_CONFIG_FILE plantaod extract";
+    site.run(
+        HERE,
+        &format!("{extract} --from gaveta --recovery-file papel.txt --out como-era && grep -r Aparecida como-era"),
+    );
+    for at in [format!("--at {before:.3}"), String::new()] {
+        site.run(HERE, &format!("rm -rf agora && {extract} --from disco --recovery-file nova.txt {at} --out agora"));
+        site.run(HERE, "diff -r como-era agora");
+    }
+    let restore = "plantaod restore --config centro/plantaod.toml --no-mail --set node.data_dir=$PWD";
+    site.run(HERE, &format!("{restore}/velho --from gaveta --recovery-file papel.txt"));
+    site.run(HERE, &format!("{restore}/novo --from disco --recovery-file nova.txt"));
+}
+
+/// The release's officer and manager. Each line of `factors` has a login, an authenticator's key and a recovery code.
+fn people(page: Cluster, factors: &str) -> People {
+    let [manager, officer] = ["renata", "denise"]
+        .map(|login| Vec::from_iter(factors.lines().find(|line| line.starts_with(login)).unwrap().split(' ')));
+    let digit = |letter: u8| u64::from(if letter.is_ascii_digit() { letter - b'2' + 26 } else { letter - b'A' });
+    let base32 =
+        |group: &[u8]| group.iter().fold(0, |bits, letter| bits << 5 | digit(*letter)).to_be_bytes()[3..].to_vec();
+    let key: Vec<u8> = manager[1].as_bytes().chunks(8).flat_map(base32).collect();
+    let codes = vec![factors::code(&key, jiff::Timestamp::now().as_millisecond()), manager[2].to_owned()];
+    People {
+        page,
+        officer: Login::new("denise", "arquivo bem guardado", vec![officer[2].to_owned()]),
+        manager: Login::new("renata", "maçã verde na janela", codes),
+    }
+}

@@ -1,0 +1,358 @@
+//! New keys for a running network: through crashes, without a unit, under load, and against the holder of the old ones.
+
+use super::charts::{self, DRILLS, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, note, read_record};
+use super::search::{Opened, Search, files};
+use super::{People, wait_for_report, wait_for_rotation};
+use crate::archive::{Clinic, Process};
+use crate::cut_off::{report, size};
+use crate::gallery;
+use crate::undo::now;
+use crate::world::{NOON, SOFTWARE, World, id};
+use plantao_client::{Cluster, Id};
+use plantao_domain::rows::{self, KeyOwner};
+use plantao_domain::{PatientId, RecordId};
+use plantao_node::crypto::archive_seal::ArchiveKeys;
+use plantao_node::crypto::{self, Context, Kind, Owner};
+use plantao_node::local_network::checks::look_for;
+use plantao_node::local_network::load::{Load, LoadOptions, Work};
+use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
+use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState, RotationStage};
+use plantao_tests::wait::until;
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+/// The papers are `papel.txt`, `segunda.txt` and `terceira.txt`. The disk `disco` is in use, and a thief has `roubado`.
+struct Trial {
+    clinic: Clinic,
+    people: People,
+    patients: Vec<Id>,
+    /// The visits that the thief's disk holds.
+    stolen: Vec<Visit>,
+    thief: Opened,
+    /// A time that the thief's disk holds.
+    stolen_at: String,
+    /// The last second before the first rotation.
+    before: String,
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_changes_its_keys_twice_and_loses_nothing() {
+    let mut trial = Trial::start().await;
+    trial.a_power_cut_at_each_step_loses_no_key().await;
+    trial.the_old_keys_open_nothing_new().await;
+    trial.the_old_paper_restores_only_what_it_knew();
+    trial.an_absent_unit_returns_with_its_provisional_work().await;
+    trial.the_new_paper_restores_the_time_before_whole();
+    trial.drills_pass_after_an_erasure_too().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn writes_go_on_during_a_rotation() {
+    let world = World::start(&[]).await;
+    let (people, patients) = (People::of(&world).await, charts::register(&world, size(600, 100_000)).await);
+    let options = LoadOptions { work: Work::Ordinary, every: Duration::from_millis(20), in_flight_max: 256 };
+    let load = Load::start(&world.network.client(SOFTWARE, &UNITS), &options).await.unwrap();
+    load.acknowledged_after(Instant::now(), 10).await.unwrap();
+
+    let (began, operator) = (Instant::now(), world.network.client(OPERATOR, &UNITS));
+    type_back(&world, propose(&world).await).await;
+    people.confirm_rotation().await;
+    let mut late = Vec::new();
+    let mut took = Vec::new();
+    for is_reached in [is_done, is_purged] {
+        let deadline = began + Duration::from_secs(300);
+        while !is_reached(&latest(&operator).await) {
+            assert!(Instant::now() < deadline, "{:?}", latest(&operator).await);
+            // New keys arrive on both sides of the rewrapping.
+            late.extend(charts::register(&world, 1).await);
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        took.push(began.elapsed());
+    }
+    load.acknowledged_after(Instant::now(), 10).await.unwrap();
+    let (stage, ledger) = load.stop().await.unwrap();
+    let pause = ledger.interruption(began).unwrap().length();
+    let (count, rewrapped, purged) = (patients.len(), took[0], took[1]);
+    report(&format!(
+        "{count} patients: rewrapped in {rewrapped:?}, purged in {purged:?}; writes paused {pause:?} at most"
+    ));
+    // Other tests share the machine with the quick run.
+    assert!(pause <= Duration::from_secs(size(15, 3) as u64), "{pause:?}");
+    assert_eq!((ledger.failed, ledger.undecided.len()), (0, 0), "{:?}", ledger.first_failure);
+
+    let software = world.through("jardins");
+    assert!(look_for(&software, &stage, &ledger).await.unwrap().holds());
+    charts::all_read_back(&software, &[patients, late].concat()).await;
+    world.network.digests_agree().await;
+}
+
+impl Trial {
+    async fn start() -> Self {
+        let clinic = Clinic::start(&[&SETTINGS[..], &["outbox.after=2s"]].concat()).await;
+        let world = &clinic.world;
+        // The rewrapping takes several entries.
+        let (people, patients) = (People::of(world).await, charts::register(world, 800).await);
+        let mut stolen = Vec::new();
+        for patient in &patients[..3] {
+            stolen.push(Visit::add(world, *patient, LONG_AGO).await);
+        }
+        gallery::settled(world).await;
+        let stolen_at = now(world).await;
+        // A copy reaches up to its last entry.
+        charts::register(world, 1).await;
+        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco roubado");
+        let (thief, before) = (Opened::new(&clinic.path("roubado"), &clinic.path("papel.txt")), now(world).await);
+        Self { clinic, people, patients, stolen, thief, stolen_at, before }
+    }
+
+    fn world(&self) -> &World {
+        &self.clinic.world
+    }
+
+    fn operator(&self) -> Cluster {
+        self.world().network.client(OPERATOR, &["centro"])
+    }
+
+    async fn cut_power(&mut self) {
+        let network = &mut self.clinic.world.network;
+        network.kill_all().await;
+        for node in NODES {
+            network.run_node(node).await;
+        }
+        network.leader().await;
+    }
+
+    async fn all_read_back(&self) {
+        for unit in UNITS {
+            charts::all_read_back(&self.world().through(unit), &self.patients).await;
+        }
+        for visit in &self.stolen {
+            visit.reads_back(self.world()).await;
+        }
+    }
+
+    async fn a_power_cut_at_each_step_loses_no_key(&mut self) {
+        let proposal = propose(self.world()).await;
+        let mut paper =
+            fs::File::options().write(true).create_new(true).mode(0o600).open(self.clinic.path("segunda.txt")).unwrap();
+        paper.write_all(proposal.paper.as_bytes()).unwrap();
+        self.cut_power().await;
+        type_back(self.world(), proposal).await;
+        self.cut_power().await;
+        self.people.confirm_rotation().await;
+        // Each stage lasts only some entries, so this asks without a pause.
+        for is_reached in [|rotation: &wire::Rotation| rotation.stage() != RotationStage::Waiting, is_done] {
+            let (operator, began) = (self.operator(), Instant::now());
+            while !is_reached(&latest(&operator).await) {
+                assert!(began.elapsed() < plantao_tests::wait::PATIENCE, "{:?}", latest(&operator).await);
+            }
+            self.cut_power().await;
+        }
+        wait_for_rotation(&self.operator(), is_purged).await;
+        self.all_read_back().await;
+        self.world().network.digests_agree().await;
+    }
+
+    async fn the_old_keys_open_nothing_new(&self) {
+        let (world, clinic, thief) = (self.world(), &self.clinic, &self.thief);
+        let mut later = Vec::new();
+        // The first patient gets no new entry, so that the chart can be erased later.
+        for patient in &self.patients[1..=size(5, 100)] {
+            later.push(Visit::add(world, *patient, NOON).await);
+        }
+        later[0].reads_back(world).await;
+        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco segundo");
+        let copy = Opened::new(&clinic.path("disco"), &clinic.path("segunda.txt"));
+
+        // The thief gets more than a later disk would give: also the rows, as a unit's storage key opens them.
+        let opens_record = |visit: &&Visit| {
+            let record = RecordId::from_bytes(*visit.record.as_bytes());
+            let frame = rows::record_version(&copy.state, record, 1).unwrap().unwrap().content.0;
+            let (cluster, owner, object) = (copy.cluster, patient(visit.patient), record.as_bytes());
+            let context = Context { cluster, owner, object, object_version: 1, kind: Kind::Record, schema: 1 };
+            let key = thief.key_of(visit.patient);
+            let is_open = crypto::open(&key, &context, &frame).is_ok();
+            // A key's id comes from its material. The same id with another version would protect nothing.
+            assert_eq!(is_open, crypto::frame_key_id(&frame).unwrap().0 == key.id());
+            is_open
+        };
+        assert_eq!(
+            [&self.stolen, &later].map(|visits| visits.iter().filter(opens_record).count()),
+            [self.stolen.len(), 0]
+        );
+
+        let contents = |directory| files(&clinic.path(directory)).into_iter().map(|path| fs::read(path).unwrap());
+        let mut chunks: Vec<_> =
+            contents("disco/chunks").filter(|chunk| chunk.starts_with(&crypto::seal::MAGIC)).collect();
+        let stolen_chunks: BTreeSet<_> = contents("roubado/chunks").collect();
+        let keys = Vec::from_iter(self.patients[..=later.len()].iter().map(|id| (patient(*id), thief.key_of(*id))));
+        let opens_chunk = |chunk: &&Vec<u8>| {
+            let opens = |(owner, key): &(Owner, crypto::DataKey)| {
+                crypto::open_chunk(copy.cluster, *owner, key, chunk.to_vec()).is_ok()
+            };
+            keys.iter().any(|one| opens(one) || crypto::frame_key_id(chunk).unwrap().0 == one.1.id())
+        };
+        assert_eq!(chunks.iter().filter(opens_chunk).count(), self.stolen.len());
+        chunks.retain(|chunk| !stolen_chunks.contains(chunk));
+        assert_eq!((chunks.len(), chunks.iter().filter(opens_chunk).count()), (later.len(), 0));
+
+        let generation = KeyOwner::Generation(copy.epoch.number());
+        assert!(thief.epoch.unwrap(copy.cluster, generation, &copy.wrapped(generation)).is_err());
+        let old_archive = ArchiveKeys::of(&thief.root, thief.cluster);
+        for plaintext in contents("disco/archive").filter_map(|file| old_archive.open_file(&file)) {
+            assert!(!plaintext.windows(16).any(|bytes| bytes == later[0].record.as_bytes()));
+        }
+
+        // No node keeps a key that the old epoch wraps.
+        let mut search = Search::new(thief, &self.patients[..10]);
+        search.add_root(&copy);
+        for node in world.network.nodes() {
+            let finds = search.in_node(node.directory(), node.data_dir());
+            let old: Vec<_> = finds.iter().filter(|find| find.wrapped_by != copy.epoch.id()).collect();
+            assert!(old.is_empty() && !finds.is_empty(), "{}: {old:?}", node.name());
+        }
+    }
+
+    fn the_old_paper_restores_only_what_it_knew(&self) {
+        let clinic = &self.clinic;
+        let records =
+            |code, into, flags: &str| clinic.json(code, &clinic.restore(into, flags))["counts"]["records"].as_u64();
+        // One record is the clinic's first.
+        let old = Some(self.stolen.len() as u64 + 1);
+        assert_eq!(records(9, "recusado", "--from disco"), None);
+        assert_eq!(records(0, "com-perda", "--from disco --accept-loss"), old);
+        assert_eq!(records(0, "de-antes", &format!("--from disco --at {}", self.stolen_at)), old);
+    }
+
+    async fn an_absent_unit_returns_with_its_provisional_work(&self) {
+        let (world, clinic) = (self.world(), &self.clinic);
+        world.network.digests_agree().await;
+        ["centro", "cofre"].iter().for_each(|other| world.network.links().cut("jardins", other));
+        let island = world.through("jardins").accepting_provisional();
+        until("provisional work to be taken", || async {
+            let outbox = island.get_condition(Default::default()).await.map(|condition| condition.outbox);
+            if matches!(&outbox, Ok(Some(outbox)) if outbox.accepting) { Ok(()) } else { Err(outbox) }
+        })
+        .await;
+        let add_note = async |software: &Cluster, patient| {
+            let (record, unit_id) = (id(), world.jardins.unit.to_wire());
+            let request = wire::AddRecordRequest { unit_id, document: note(record), ..world.record(record, patient) };
+            (record, software.add_record(request).await.unwrap().is_provisional)
+        };
+        let newcomer = id();
+        assert!(
+            island.register_patient(charts::registration(world.jardins.unit, newcomer)).await.unwrap().is_provisional
+        );
+        let mut notes = vec![add_note(&island, newcomer).await, add_note(&island, self.patients[1]).await];
+
+        // The operator's computer is on the side of the majority.
+        let endpoints = ["centro", "cofre"].map(|node| world.network.node(node).admin()).join(",");
+        let rotate = "keys rotate --recovery-file segunda.txt --new-recovery-file terceira.txt --absent jardins --yes";
+        let mut shell = clinic.desk.shell(world, &charts::tool(world, rotate));
+        shell.env("PLANTAO_ADMIN_ENDPOINTS", &endpoints).stdout(Stdio::null());
+        let mut command = Process(shell.spawn().unwrap());
+        self.people.confirm_rotation().await;
+        let status = until("the command to end", || std::future::ready(command.0.try_wait().unwrap().ok_or(()))).await;
+        assert!(status.success(), "{status}");
+        let operator = self.operator();
+        wait_for_rotation(&operator, |rotation| rotation.epoch == 3 && rotation.unpurged_nodes == ["jardins"]).await;
+        notes.extend([
+            add_note(&island, self.patients[2]).await,
+            add_note(&world.through("centro"), self.patients[2]).await,
+        ]);
+        assert_eq!(Vec::from_iter(notes.iter().map(|(_, is_provisional)| *is_provisional)), [true, true, true, false]);
+
+        world.network.links().mend();
+        wait_for_rotation(&operator, is_purged).await;
+        notes.push(add_note(&world.through("jardins"), self.patients[2]).await);
+        for software in UNITS.map(|unit| world.through(unit)) {
+            for (record, _) in &notes {
+                assert_eq!(until("a note", || read_record(&software, *record)).await, note(*record));
+            }
+            charts::all_read_back(&software, &[newcomer]).await;
+        }
+        self.all_read_back().await;
+    }
+
+    fn the_new_paper_restores_the_time_before_whole(&self) {
+        let clinic = &self.clinic;
+        clinic.output(0, "plantaod extract --from roubado --recovery-file papel.txt --out como-era");
+        // One disk has the series of all three papers, and the other is new.
+        for (disk, node) in [("disco", "centro"), ("virgem", "cofre")] {
+            clinic.output(0, &format!("plantao archive attach {disk} --node {node}"));
+            let from = format!("--from {disk} --at {}", self.before);
+            assert_eq!(
+                extracted(clinic, &format!("{from} --recovery-file terceira.txt"), &self.patients),
+                self.patients.len()
+            );
+            clinic.output(0, "diff -r como-era extrato");
+            let restored =
+                clinic.json(0, &clinic.restore(&format!("de-{disk}"), &from).replace("papel.txt", "terceira.txt"));
+            assert!(restored["lost"] == serde_json::json!([]) && restored["erased_patients"] == 0, "{restored}");
+        }
+        for paper in ["papel.txt", "segunda.txt"] {
+            let extract = format!("plantaod extract --from virgem --recovery-file {paper} --accept-loss --out nada");
+            assert!(!clinic.desk.run(self.world(), &extract).status.success(), "{paper}");
+        }
+    }
+
+    async fn drills_pass_after_an_erasure_too(&self) {
+        let (clinic, erased) = (&self.clinic, &self.patients[..1]);
+        let mut search = Search::new(&self.thief, erased);
+        for (disk, paper) in [("segundo", "segunda.txt"), ("virgem", "terceira.txt")] {
+            search.add_root(&Opened::new(&clinic.path(disk), &clinic.path(paper)));
+        }
+        let number = self.people.erase(erased).await;
+        let is_clean =
+            |place: &wire::ErasurePlace| place.kind() != PlaceKind::Node || place.state() == PlaceState::Clean;
+        wait_for_report(&self.operator(), number, |signed| signed.places.iter().all(is_clean)).await;
+        for node in self.world().network.nodes() {
+            assert_eq!(search.in_node(node.directory(), node.data_dir()), BTreeSet::new(), "{}", node.name());
+        }
+
+        clinic.output(0, "plantao archive attach disco --node centro");
+        let before = format!("--from disco --recovery-file terceira.txt --at {}", self.before);
+        assert_eq!(extracted(clinic, &before, &self.patients), self.patients.len() - 1);
+        for drill in DRILLS {
+            let from = if drill == "ransomware" { "--from disco" } else { "" };
+            clinic.output(0, &format!("plantao drill run {drill} --node centro {from}"));
+        }
+        charts::copies_are_proven(clinic).await;
+        assert_eq!(
+            clinic.json(0, &charts::tool(self.world(), "keys status"))["keys"]["rotation"]["may_destroy_old_paper"],
+            true
+        );
+    }
+}
+
+fn patient(id: Id) -> Owner {
+    Owner::Patient(PatientId::from_bytes(*id.as_bytes()))
+}
+
+async fn propose(world: &World) -> ProposeRotationResponse {
+    let paper = fs::read_to_string(world.network.recovery()).unwrap().trim().to_owned();
+    let units = UNITS.map(|unit| world.network.node(unit).id()).to_vec();
+    let request = ProposeRotationRequest { paper, stick_lost: false, units };
+    world.network.admin("centro").propose_rotation(request).await.unwrap()
+}
+
+async fn type_back(world: &World, ProposeRotationResponse { rotation_id, paper }: ProposeRotationResponse) {
+    let (unit, request) = (world.network.admin("centro"), CheckPaperRequest { paper, rotation_id });
+    until("the unit to take the new paper", || unit.check_paper(request.clone())).await;
+}
+
+async fn latest(operator: &Cluster) -> wire::Rotation {
+    wait_for_rotation(operator, |_| true).await
+}
+
+fn is_done(rotation: &wire::Rotation) -> bool {
+    rotation.stage() == RotationStage::Done
+}
+
+fn is_purged(rotation: &wire::Rotation) -> bool {
+    is_done(rotation) && rotation.unpurged_nodes.is_empty()
+}

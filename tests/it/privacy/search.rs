@@ -1,0 +1,181 @@
+//! The search for patients' keys in files, by somebody who has every secret.
+//!
+//! It carves sealed frames out of the raw bytes, and asks no engine. So it also sees purged log records and overwritten values.
+
+use plantao_client::Id;
+use plantao_domain::rows::{self, KeyOwner, WrappedKey};
+use plantao_domain::{ClusterId, KeyId, PatientId, codec};
+use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
+use plantao_node::crypto::archive_seal::ArchiveKeys;
+use plantao_node::crypto::seal::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
+use plantao_node::crypto::{
+    DataKey, EpochKey, Kind, RecoveryPhrase, RootKey, SlotFile, SlotSecret, StorageSeal, frame_key_id,
+};
+use plantao_node::entropy::SystemEntropy;
+use plantao_node::storage::fs::DataDir;
+use plantao_node::storage::identity::NodeIdentity;
+use plantao_node::storage::keyspaces::snapshot_context;
+use plantao_node::storage::row_seal::RowSeal;
+use plantao_node::storage::seal::PayloadSeal;
+use plantao_node::storage::state::StateStore;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tokio::task::block_in_place;
+
+/// The key's id, its epoch and the frame's length precede the frame of a wrapped key within this many bytes.
+const KEY_HEAD_BYTES: usize = 24;
+
+/// The newest rows of an archive, and the secrets that its paper opens.
+pub(super) struct Opened {
+    pub(super) cluster: ClusterId,
+    pub(super) root: RootKey,
+    pub(super) epoch: EpochKey,
+    pub(super) state: Arc<dyn StateStore>,
+    _scratch: tempfile::TempDir,
+}
+
+impl Opened {
+    pub(super) fn new(place: &Path, paper: &Path) -> Self {
+        let paper = RecoveryPhrase::parse(fs::read_to_string(paper).unwrap().trim()).unwrap();
+        let (runtime, places) = (tokio::runtime::Handle::current(), [place.display().to_string()]);
+        block_in_place(|| {
+            let sources = Sources::open(runtime, &places, Secret::Paper(paper), Loss::Refuse).unwrap();
+            let (cluster, scratch) = (sources.cluster(), tempfile::tempdir().unwrap());
+            let state = scratch_state(scratch.path(), cluster).unwrap();
+            replay(&sources, None, &*state, &|_| ()).unwrap();
+            assert_eq!(sources.check_loss().unwrap(), [""; 0]);
+            let (root, number) =
+                (RootKey::from_bytes(&sources.root().to_bytes()), rows::cluster(&state).unwrap().unwrap().epoch);
+            let epoch = root.unwrap_epoch(cluster, number, &rows::epoch_key(&state, number).unwrap().unwrap()).unwrap();
+            Self { cluster, root, epoch, state, _scratch: scratch }
+        })
+    }
+
+    pub(super) fn wrapped(&self, owner: KeyOwner) -> WrappedKey {
+        rows::data_key(&self.state, owner).unwrap().unwrap()
+    }
+
+    pub(super) fn key_of(&self, patient: Id) -> DataKey {
+        self.epoch.unwrap(self.cluster, owner(patient), &self.wrapped(owner(patient))).unwrap()
+    }
+}
+
+pub(super) fn owner(patient: Id) -> KeyOwner {
+    KeyOwner::Patient(PatientId::from_bytes(*patient.as_bytes()))
+}
+
+/// One key in one file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Find {
+    /// Below the directory that was searched.
+    pub(super) file: PathBuf,
+    pub(super) patient: Id,
+    /// The id of the epoch's key that wraps it.
+    pub(super) wrapped_by: KeyId,
+}
+
+pub(super) struct Search {
+    wanted: Vec<(Id, KeyId)>,
+    /// The length of the row of a patient's key, as an engine stores it.
+    row_bytes: usize,
+    archive_keys: Vec<ArchiveKeys>,
+}
+
+impl Search {
+    /// Looks for the keys that these patients have in `opened`, under whatever epoch.
+    pub(super) fn new(opened: &Opened, patients: &[Id]) -> Self {
+        Self {
+            wanted: patients.iter().map(|patient| (*patient, opened.key_of(*patient).id())).collect(),
+            row_bytes: codec::encode_row(&opened.wrapped(owner(patients[0]))).len() + 1 + OVERHEAD_BYTES,
+            archive_keys: vec![ArchiveKeys::of(&opened.root, opened.cluster)],
+        }
+    }
+
+    /// Also opens the archive files of another root key.
+    pub(super) fn add_root(&mut self, opened: &Opened) {
+        self.archive_keys.push(ArchiveKeys::of(&opened.root, opened.cluster));
+    }
+
+    /// Searches a data directory. `node` is the directory with the node's key files.
+    pub(super) fn in_node(&self, node: &Path, data: &Path) -> BTreeSet<Find> {
+        let directory = DataDir::new(data);
+        let NodeIdentity { cluster, node: id, .. } = NodeIdentity::load(&directory.identity()).unwrap();
+        let secret: [u8; 32] = fs::read(node.join("keys/storage.key")).unwrap().try_into().unwrap();
+        let slot = SlotFile::new(&directory.slots(), "storage").load().unwrap().slot;
+        let key = slot.open_storage(cluster, id, &SlotSecret::Key(secret.into())).unwrap();
+        self.in_directory(data, Some(&StorageSeal::new(key, cluster, id, &SystemEntropy)))
+    }
+
+    pub(super) fn on_disk(&self, disk: &Path) -> BTreeSet<Find> {
+        self.in_directory(disk, None)
+    }
+
+    fn in_directory(&self, directory: &Path, storage: Option<&StorageSeal>) -> BTreeSet<Find> {
+        let mut finds = BTreeSet::new();
+        for path in files(directory) {
+            // A running node may remove a file meanwhile.
+            let Ok(bytes) = fs::read(&path) else { continue };
+            let file = path.strip_prefix(directory).unwrap();
+            for plaintext in self.open(file, &bytes, storage).iter().chain([&bytes]) {
+                for at in frames(plaintext, Kind::WrappedDataKey) {
+                    let head = &plaintext[at.saturating_sub(KEY_HEAD_BYTES)..at];
+                    let is_named = |key: &KeyId| head.windows(16).any(|bytes| bytes == key.as_bytes());
+                    for (patient, _) in self.wanted.iter().filter(|(_, key)| is_named(key)) {
+                        let wrapped_by = frame_key_id(&plaintext[at..]).unwrap().0;
+                        finds.insert(Find { file: file.to_owned(), patient: *patient, wrapped_by });
+                    }
+                }
+            }
+        }
+        finds
+    }
+
+    /// The plaintexts of one file. A whole frame that does not open fails the test, because it could hide a key.
+    fn open(&self, file: &Path, bytes: &[u8], storage: Option<&StorageSeal>) -> Vec<Vec<u8>> {
+        if bytes.starts_with(b"PLTARCH1") {
+            let opened = self.archive_keys.iter().find_map(|keys| keys.open_file(bytes));
+            assert!(opened.is_some() || file.extension().is_some_and(|end| end == "partial"), "{file:?} does not open");
+            return opened.iter().map(|plaintext| plaintext.to_vec()).collect();
+        }
+        let Some(storage) = storage else { return Vec::new() };
+        let length_at = |at: usize| u32::from_be_bytes(bytes[at..at + 4].try_into().unwrap()) as usize;
+        let mut plaintexts = Vec::new();
+        if bytes.starts_with(b"PLTSNAP1") {
+            for (at, part) in frames(bytes, Kind::StateRow).into_iter().zip(0..) {
+                let Some(frame) = bytes.get(at..at + length_at(at - 4)) else { break };
+                let context = snapshot_context(bytes[8..24].try_into().unwrap(), part);
+                plaintexts.push(RowSeal::open(storage, &context, frame).expect("a part of a snapshot opens"));
+            }
+            return plaintexts;
+        }
+        for at in frames(bytes, Kind::LogPayload) {
+            // Before the frame: the index after its last entry (8 bytes), a tag, the count, the length and a check (4 each).
+            let Some(frame) = bytes.get(at..at + length_at(at - 8)) else { break };
+            let first = u64::from_be_bytes(bytes[at - 21..at - 13].try_into().unwrap()) - length_at(at - 12) as u64;
+            plaintexts.push(PayloadSeal::open(storage, first, frame).expect("a record of the log opens"));
+        }
+        let row_keys: Vec<_> = self.wanted.iter().map(|(patient, _)| rows::data_key_key(owner(*patient))).collect();
+        for frame in frames(bytes, Kind::StateRow).into_iter().filter_map(|at| bytes.get(at..at + self.row_bytes)) {
+            plaintexts.extend(row_keys.iter().find_map(|key| RowSeal::open(storage, key, frame).ok()));
+        }
+        plaintexts
+    }
+}
+
+/// Where frames of one kind begin.
+fn frames(bytes: &[u8], kind: Kind) -> Vec<usize> {
+    const BLOCK_BYTES: usize = 4096;
+    let start = [MAGIC.as_slice(), &[ALGORITHM, kind as u8]].concat();
+    // An engine's journal is 64 MiB of zeros at first.
+    let blocks = bytes.chunks(BLOCK_BYTES).enumerate().filter(|(_, block)| **block != [0; BLOCK_BYTES]);
+    let places = blocks.flat_map(|(nth, block)| nth * BLOCK_BYTES..nth * BLOCK_BYTES + block.len());
+    places.filter(|at| bytes[*at] == MAGIC[0] && bytes[*at..].starts_with(&start)).collect()
+}
+
+/// Every file below a directory.
+pub(super) fn files(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
+    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+}
