@@ -272,7 +272,7 @@ pub fn archive_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFau
     found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-pub(super) fn forgotten_copy_key(id: CopyId) -> Vec<u8> {
+pub(crate) fn forgotten_copy_key(id: CopyId) -> Vec<u8> {
     key(prefix::FORGOTTEN_COPY, &[id.as_bytes()])
 }
 

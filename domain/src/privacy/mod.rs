@@ -8,6 +8,7 @@
 
 mod erase;
 mod holds;
+mod left_behind;
 mod list;
 mod request;
 mod restore;
@@ -23,6 +24,7 @@ pub(crate) use rights::scope;
 
 pub use erase::{DeclareDestroyed, Erase, Release, Sweep};
 pub use holds::{LiftHold, SetHold};
+pub use left_behind::replace_computer;
 pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders};
 pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
 pub use restore::{carry_over, erase_listed, hide, stop_waiting};

@@ -1,5 +1,6 @@
 //! What a restore changes so that it brings no erased patient back. These are no commands: no node runs yet.
 
+use super::left_behind::note_later;
 use super::list::{holders, visible};
 use super::request::undecide;
 use super::rows::{self, Basis, ErasureRow, Interruption, PrivacyHead, Stage, prefix};
@@ -74,10 +75,13 @@ pub fn stop_waiting(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFau
 /// The rows cannot be read.
 pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(restored);
-    if newest.get(&rows::privacy_head_key())?.is_none() && rows::holds(newest, None, 1)?.is_empty() {
+    let is_used = newest.get(&rows::privacy_head_key())?.is_some() || !rows::holds(newest, None, 1)?.is_empty();
+    if is_used {
+        level::raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
+    } else if level::level(restored)? < LEVEL_HISTORIES {
         return Ok(Changes::new());
     }
-    level::raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
+    note_later(&mut edit, newest, at)?;
     let of_kind = |prefix| KeyRange::with_start(vec![prefix]);
     let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
@@ -98,11 +102,14 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
         Ok(())
     })?;
     imports::carry_notes(&mut edit, newest)?;
-    for prefix in [prefix::DESTROYED, FORGOTTEN_COPY, purge::prefix::PURGED] {
+    for prefix in [prefix::DESTROYED, FORGOTTEN_COPY] {
         each(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
     }
-    copy(&mut edit, purge::wanted_key())?;
-    let chart_years = rows::privacy_head(newest)?.chart_years;
-    edit.put(rows::privacy_head_key(), &PrivacyHead { chart_years, ..rows::privacy_head(&edit)? });
+    if is_used {
+        each(newest, of_kind(purge::prefix::PURGED), &mut |key, _| copy(&mut edit, key.to_vec()))?;
+        copy(&mut edit, purge::wanted_key())?;
+        let chart_years = rows::privacy_head(newest)?.chart_years;
+        edit.put(rows::privacy_head_key(), &PrivacyHead { chart_years, ..rows::privacy_head(&edit)? });
+    }
     Ok(edit.into_changes())
 }

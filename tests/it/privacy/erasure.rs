@@ -335,7 +335,9 @@ impl Trial {
             assert_eq!(code(read_name(&software, *patient).await), 1212);
         }
         self.wait_for_warning(false).await;
-        wait_for_report(&self.operator(), signed.erasures[0], |signed| !waiting(signed).contains(&"centro")).await;
+        let former = "centro (computador anterior, former computer)";
+        let is_told = |places: Vec<&str>| !places.contains(&"centro") && places.contains(&former);
+        wait_for_report(&self.operator(), signed.erasures[0], |signed| is_told(waiting(signed))).await;
         assert_eq!(self.finds("centro"), BTreeSet::new());
         let alone = self.world().network.status("centro").await.unwrap();
         assert_eq!(alone.leader_contact_ms, 0, "the only voter is its own majority");

@@ -64,6 +64,24 @@ fn a_restore_cancels_what_waits_and_keeps_later_holds_and_terms() {
 }
 
 #[test]
+fn a_restore_remembers_the_computers_and_copies_that_it_leaves_behind() {
+    let left = |world: &World| -> Vec<String> {
+        let mut places =
+            Vec::from_iter(rows::forgotten_copies(&world.rows).unwrap().into_iter().map(|(_, row)| row.content.place));
+        places.sort();
+        places
+    };
+    let (mut then, mut world) = (clinic(), clinic());
+    let node_key = [&[rows::prefix::NODE][..], &4_u64.to_be_bytes()].concat();
+    then.rows.write(&Changes::from_iter([(node_key, None)]));
+    done(&mut world, [note_copy(true)]);
+    let (mut after, _) = restored(&then, &world);
+    assert_eq!((left(&after).len(), left(&after)[0].as_str()), (2, "/d"), "the later disk and the later computer");
+    after.rows.write(&replace_computer(&after.rows, NodeId(1), time(after.now)).unwrap());
+    assert_eq!(left(&after).len(), 3, "and the computer that had the number");
+}
+
+#[test]
 fn a_listed_registration_leaves_the_person_with_whom_it_was_merged_then() {
     let mut world = World::newest();
     done(&mut world, [register_patient(5, 1, vec![]), merge(5, 4, false), add_record(1, 5, 1)]);

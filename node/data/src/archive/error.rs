@@ -30,7 +30,9 @@ pub enum ReadError {
     #[error(transparent)]
     Files(#[from] archive::Error),
     /// The secret is another network's.
-    #[error("the paper passphrase does not open this archive: use the paper of the network {network}")]
+    #[error(
+        "the paper passphrase does not open this archive: use the paper of the network {network} from the time of this backup"
+    )]
     OtherSecret {
         /// What the archive calls its network.
         network: String,

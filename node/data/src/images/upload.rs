@@ -275,6 +275,10 @@ impl Images {
     pub(super) async fn announce(&self, intent: Result<Envelope, Error>) -> Result<Answer, Error> {
         let intent = match intent {
             Ok(intent) => intent,
+            Err(Error::Request(requests::Error::Erased)) => {
+                let (refusal, index) = (Rejection::PatientErased, self.requests().consensus().progress().index);
+                return Ok(Answer { written: Written::new(Outcome::Rejected(refusal), index), moved_to: None });
+            }
             Err(error) => return Ok(Answer { written: decided(Err(error))?, moved_to: None }),
         };
         let (actor, mut command) = (intent.actor, intent.command.clone());

@@ -130,6 +130,8 @@ pub(super) fn begin(
     let (member, description) = first_node(config);
     let cluster = rows::cluster(&state)?.context("the archive holds no network")?;
     let mut rows = Overlay::new(state);
+    rows.write(later.ended);
+    rows.write(privacy::replace_computer(&rows, node, at)?);
     rows.write(prepare_restore(
         &state,
         cluster,
@@ -139,7 +141,6 @@ pub(super) fn begin(
     if mailing == Mailing::End {
         rows.write(without_mail(&state)?);
     }
-    rows.write(later.ended);
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };

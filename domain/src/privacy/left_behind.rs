@@ -1,0 +1,62 @@
+//! The computers and copies that a restore leaves behind. They still hold patients' keys, so every report must list them.
+//!
+//! A computer whose number the restored rows do not have, or give to another one, is recorded as a copy that is out of use.
+
+use super::rows::{self, Holder};
+use crate::archive::rows::{CopyContent, CopyRow, archive_copies, forgotten_copy_key};
+use crate::id::{CopyId, NodeId};
+use crate::level::{self, LEVEL_HISTORIES};
+use crate::members::rows::{self as members, NodeRow};
+use crate::row::Edit;
+use crate::time::{ClusterTime, Interval};
+use crate::view::{Changes, View, ViewFault};
+
+/// Records the computer that had the number `node`, which the first node of a restored network takes over.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(view);
+    if level::level(view)? >= LEVEL_HISTORIES
+        && let Some(row) = members::node(view, node)?
+    {
+        match rows::destroyed_at(view, Holder::Node(node))? {
+            Some(_) => edit.delete(rows::destroyed_key(Holder::Node(node))),
+            None => note_computer(&mut edit, node, &row, at),
+        }
+    }
+    Ok(edit.into_changes())
+}
+
+/// Records the computers and the copies that came after the restored time.
+pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
+    if level::level(edit)? < LEVEL_HISTORIES {
+        return Ok(());
+    }
+    for (node, row) in members::every_node(newest)? {
+        let is_known = members::node(edit, node)?.is_some_and(|then| then.joined_at == row.joined_at);
+        if !is_known && rows::destroyed_at(newest, Holder::Node(node))?.is_none() {
+            note_computer(edit, node, &row, at);
+        }
+    }
+    let known = archive_copies(edit)?;
+    for (copy, row) in archive_copies(newest)? {
+        if known.iter().all(|(id, _)| *id != copy) {
+            edit.put(forgotten_copy_key(copy), &row);
+        }
+    }
+    Ok(())
+}
+
+fn note_computer(edit: &mut Edit<'_>, node: NodeId, row: &NodeRow, at: ClusterTime) {
+    let mut id = [0; 16];
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&node.0.to_be_bytes()).update(&row.joined_at.millis().to_be_bytes()).finalize_xof().fill(&mut id);
+    let content = CopyContent {
+        place: format!("{} (computador anterior, former computer)", row.description.name),
+        period: Interval { start: row.joined_at, end: at },
+        bytes: 0,
+        missing_chunks: 0,
+    };
+    edit.put(forgotten_copy_key(CopyId::from_bytes(id)), &CopyRow::new(content, at));
+}
