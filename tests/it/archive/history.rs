@@ -85,7 +85,10 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     for (path, bytes) in Catalog::sign(head, old.files, &signer).index_files() {
         place.write(&path, bytes).await.unwrap();
     }
-    clinic.says(0, "plantaod extract --from apagado --recovery-file papel.txt --out sem-uma", "1 patients have no key");
+    // No erasure list names the key, so it is lost.
+    let extract = "plantaod extract --from apagado --recovery-file papel.txt";
+    clinic.says(9, &format!("{extract} --out recusado"), "the keys of 1 patients");
+    clinic.says(0, &format!("{extract} --accept-loss --out sem-uma"), "1 patients have no key");
     clinic.output(1, &format!("grep -r -e Esquecida -e {patient} sem-uma"));
     PEOPLE.iter().for_each(|(name, ..)| clinic.says(0, "cat sem-uma/pacientes.csv", name));
 }
