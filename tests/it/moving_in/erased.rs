@@ -123,14 +123,14 @@ async fn a_hidden_patient_counts_as_erased(
         software.list_pending(request).await.map_err(|error| error.to_string())?.items.pop().ok_or(String::new())
     })
     .await;
-    assert_eq!((item.code, item.content.unwrap().steps.len()), (ERASED, 1));
+    assert_eq!((item.code, item.content.unwrap().steps.len()), (1241, 1));
     let resolve = |discard| v1::ResolvePendingRequest {
         pending_id: item.id.clone(),
         seen_count: 1,
         discard,
         ..Default::default()
     };
-    assert_eq!(code(software.resolve_pending(resolve(false)).await), ERASED);
+    assert_eq!(code(software.resolve_pending(resolve(false)).await), 1241);
     software.resolve_pending(resolve(true)).await.unwrap();
 
     is_unreadable(&software, anselmo).await;
