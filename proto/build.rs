@@ -31,6 +31,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/agenda.proto",
     "plantao/public/v1/audit.proto",
     "plantao/public/v1/common.proto",
+    "plantao/public/v1/computers.proto",
     "plantao/public/v1/condition.proto",
     "plantao/public/v1/consents.proto",
     "plantao/public/v1/directory.proto",
@@ -44,6 +45,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/people.proto",
     "plantao/public/v1/privacy.proto",
     "plantao/public/v1/records.proto",
+    "plantao/public/v1/repositories.proto",
 ];
 
 /// The plane whose requests may have fields of a later version: its two ends are nodes, which are upgraded one by one.

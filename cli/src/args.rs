@@ -111,6 +111,9 @@ pub(crate) enum Command {
     /// The archive of the last 30 days, and its copies on disks and in buckets
     #[command(subcommand)]
     Archive(cmd::archive::ArchiveCommand),
+    /// Back up the clinic's other computers with restic
+    #[command(subcommand)]
+    Protect(cmd::protect::ProtectCommand),
     /// Recovery drills: prove that the data comes back
     #[command(subcommand)]
     Drill(cmd::drill::DrillCommand),
@@ -169,9 +172,8 @@ impl Command {
         use Command::*;
         match self {
             Watch(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_) | Unit(_)
-            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) | Retention(_) | Erasure(_) => {
-                Needs::PublicPort
-            }
+            | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) | Retention(_) | Erasure(_)
+            | Protect(_) => Needs::PublicPort,
             Import(args) => args.needs(),
             Outbox(args) => args.needs(),
             Pending(args) => args.needs(session),
@@ -227,6 +229,7 @@ impl Command {
             Self::Room(command) => Box::pin(cmd::directory::rooms(command, session)),
             Self::Restore(command) => Box::pin(cmd::restore::run(command, session)),
             Self::Archive(command) => Box::pin(cmd::archive::run(command, session)),
+            Self::Protect(command) => Box::pin(cmd::protect::run(command, session)),
             Self::Drill(command) => Box::pin(cmd::drill::run(command, session)),
             Self::Audit(command) => Box::pin(cmd::audit::run(command, session)),
             Self::Retention(command) => Box::pin(cmd::retention::run(command, session)),

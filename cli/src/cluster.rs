@@ -2,8 +2,9 @@
 //! what to tell. Only this file calls the public services of the client.
 
 use crate::failure::Failure;
-use futures_util::TryStreamExt as _;
 use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::error::Error;
 use plantao_client::id::Id;
 use plantao_client::retry::RetryPolicy;
@@ -189,6 +190,20 @@ writes! {
     revoke_consent(RevokeConsentRequest);
     /// Applies or discards a pending item.
     resolve_pending(ResolvePendingRequest);
+    /// Makes a computer's account.
+    add_computer(AddComputerRequest);
+    /// Changes its quota or its period.
+    change_computer(ChangeComputerRequest);
+    /// Closes its account.
+    remove_computer(RemoveComputerRequest);
+    /// Replaces the password of its account.
+    renew_account(RenewAccountRequest);
+    /// Lets restic delete for a while.
+    allow_pruning(AllowPruningRequest);
+    /// Brings back some of what restic deleted.
+    restore_deleted(RestoreDeletedRequest);
+    /// Asks for a computer's passwords.
+    ask_handover(AskHandoverRequest);
 }
 
 impl ClusterCalls {
@@ -222,6 +237,44 @@ impl ClusterCalls {
     /// How everything here is read.
     pub(crate) fn read(&self) -> ReadOptions {
         self.read
+    }
+
+    /// The clinic's other computers, and the pages that serve restic.
+    pub(crate) async fn computers(&self) -> Result<v1::ListComputersResponse, Failure> {
+        self.computers_if_known().await?.ok_or_else(|| Failure::Invalid {
+            why: "this node is of an earlier version, which has no backups of computers".to_owned(),
+        })
+    }
+
+    /// `None` from a node of an earlier version.
+    pub(crate) async fn computers_if_known(&self) -> Result<Option<v1::ListComputersResponse>, Failure> {
+        match self.cluster.list_computers(v1::ListComputersRequest { read: Some(self.read) }).await {
+            Err(error) if error.is_unknown_method() => Ok(None),
+            answer => Ok(Some(answer?)),
+        }
+    }
+
+    /// The computers as the quickest node knows them, also without a majority. Each node is asked once.
+    pub(crate) async fn computers_of_any_node(&self) -> Option<Vec<v1::Computer>> {
+        let once =
+            self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
+        let nodes: Vec<Cluster> = once.addresses().into_iter().filter_map(|address| once.only(address)).collect();
+        let request = || v1::ListComputersRequest { read: Some(LOCAL) };
+        let mut asking: FuturesUnordered<_> = nodes.iter().map(|node| node.list_computers(request())).collect();
+        while let Some(answer) = asking.next().await {
+            match answer {
+                Ok(list) => return Some(list.computers),
+                // A network has no computers until all its nodes know them.
+                Err(error) if error.is_unknown_method() => break,
+                Err(_) => {}
+            }
+        }
+        None
+    }
+
+    /// The passwords of a computer whose handover was confirmed; audited and announced.
+    pub(crate) async fn collect_secrets(&self, name: &str) -> Result<v1::ComputerSecrets, Failure> {
+        Ok(self.cluster.collect_secrets(name.to_owned()).await?)
     }
 
     /// The units' time zones. One page holds ten times the largest network.

@@ -3,6 +3,7 @@
 mod clinic;
 mod network;
 mod privacy;
+mod protect;
 mod setup;
 
 use crate::exit::Exit::{
@@ -31,5 +32,5 @@ const fn of(path: &'static str, first: &'static str, second: &'static str, exits
 
 /// Those of every command.
 pub(crate) fn all() -> impl Iterator<Item = &'static Examples> {
-    [clinic::EXAMPLES, network::EXAMPLES, privacy::EXAMPLES, setup::EXAMPLES].into_iter().flatten()
+    [clinic::EXAMPLES, network::EXAMPLES, privacy::EXAMPLES, protect::EXAMPLES, setup::EXAMPLES].into_iter().flatten()
 }

@@ -350,6 +350,24 @@ pub(crate) enum Failure {
     /// The file for the new paper passphrase is empty, and the rotation of this id has its passphrase already.
     #[error("a key rotation with another new paper is under way")]
     OtherRotation { id: String },
+    /// The time to wait is over, and the handover of a computer's passwords is still open.
+    #[error("no manager has confirmed the handover yet")]
+    HandoverWaits,
+    /// A manager declined it, another operator asked, or its day is over.
+    #[error("the handover was declined or ended")]
+    HandoverEnded,
+    /// restic would have no address. Only the pages of `nodes` serve it.
+    #[error("the network knows no page for backups in this unit or on this node")]
+    NoPage { nodes: Vec<String> },
+    /// A repair would let restic delete for no reason.
+    #[error("the backups of this computer need no repair")]
+    NoRepairNeeded,
+    /// `protect undelete` found nothing.
+    #[error("no deleted file matched")]
+    NothingDeleted,
+    /// The repository has no snapshot.
+    #[error("this computer has no backup to restore")]
+    NoBackup,
     /// `explain` was asked for a code that nobody uses.
     #[error("no such code")]
     UnknownCode {
@@ -468,6 +486,12 @@ impl Failure {
             Self::RotationCancelled => 9141,
             Self::NoRotation => 9142,
             Self::OtherRotation { .. } => 9143,
+            Self::HandoverWaits => 9150,
+            Self::HandoverEnded => 9151,
+            Self::NoPage { .. } => 9152,
+            Self::NoRepairNeeded => 9153,
+            Self::NothingDeleted => 9154,
+            Self::NoBackup => 9155,
         }
     }
 }

@@ -104,6 +104,12 @@ fn reports_are_as_in_their_files() {
     check("archive-attach.txt", &every_format(cmd::archive::view::samples::attached));
     check("archive-forget.txt", &every_format(cmd::archive::view::samples::forgotten));
     check("archive-verify.txt", &every_format(cmd::archive::view::samples::damaged));
+    check("protect-list.txt", &every_format(cmd::protect::samples::list));
+    check("protect-prune.txt", &every_format(cmd::protect::samples::pruning));
+    check("protect-repair.txt", &every_format(cmd::protect::samples::repair));
+    check("protect-undelete.txt", &every_format(cmd::protect::samples::undeleted));
+    check("protect-add.txt", &every_format(cmd::protect::samples::added));
+    check("status-computers.txt", &every_format(cmd::protect::samples::status));
     check("drill-run.txt", &every_format(cmd::drill::view::samples::late));
     check("drill-list.txt", &every_format(cmd::drill::view::samples::all));
     check("drill-list-overdue.txt", &every_format(cmd::drill::view::samples::due));
@@ -216,6 +222,8 @@ fn json_is_the_same_in_every_language() {
         cmd::restore::view::samples::plan,
         cmd::restore::view::samples::applied,
         cmd::keys::view::samples::done,
+        cmd::protect::samples::list,
+        cmd::protect::samples::pruning,
         cmd::erasure::view::samples::waiting,
         cmd::outbox::samples::nodes,
         cmd::outbox::samples::imported,

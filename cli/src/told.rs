@@ -120,7 +120,14 @@ impl Told {
             | Failure::Work { why: clause } => why = Some(clause.clone()),
             Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
+            Failure::NoPage { nodes } if nodes.is_empty() => why = Some("no node has a page".to_owned()),
+            Failure::NoPage { nodes } => why = Some(format!("these nodes have a page: {}", nodes.join(", "))),
             Failure::NoArchive
+            | Failure::HandoverWaits
+            | Failure::HandoverEnded
+            | Failure::NoRepairNeeded
+            | Failure::NothingDeleted
+            | Failure::NoBackup
             | Failure::InvitationOver
             | Failure::RotationCancelled
             | Failure::NoRotation

@@ -41,6 +41,7 @@ pub const fn scope(role: Role, module: Module, action: Action) -> Scope {
         Module::People => crate::people::scope(role, action),
         Module::Pending => crate::provisional::scope(role, action),
         Module::Privacy => crate::privacy::scope(role, action),
+        Module::Backups => crate::computers::scope(role, action),
     }
 }
 
@@ -61,7 +62,7 @@ mod tests {
         Role::Integration,
         Role::Node,
     ];
-    const MODULES: [Module; 14] = [
+    const MODULES: [Module; 15] = [
         Module::Directory,
         Module::Patients,
         Module::Agenda,
@@ -76,6 +77,7 @@ mod tests {
         Module::UnitDocuments,
         Module::Pending,
         Module::Privacy,
+        Module::Backups,
     ];
     const ACTIONS: [Action; 27] = [
         Action::Read,

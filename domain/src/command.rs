@@ -19,8 +19,8 @@ use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::{
-    agenda, archive, certificates, consents, directory, imports, notices, patients, people, privacy, purge, retirement,
-    rotation,
+    agenda, archive, certificates, computers, consents, directory, imports, notices, patients, people, privacy, purge,
+    retirement, rotation,
 };
 use minicbor::{Decode, Encode};
 
@@ -794,4 +794,53 @@ pub enum Command {
     /// An operator has destroyed a node's disks or a copy.
     #[n(131)]
     DeclareDestroyed(#[n(0)] privacy::DeclareDestroyed),
+
+    /// A computer gets an account for restic.
+    #[n(140)]
+    AddComputer(#[n(0)] computers::Add),
+    /// Its quota or its period changes.
+    #[n(141)]
+    ChangeComputer(#[n(0)] computers::Change),
+    /// Its account gets another password.
+    #[n(142)]
+    RenewAccount(#[n(0)] computers::Renew),
+    /// Its account is closed.
+    #[n(143)]
+    RemoveComputer(#[n(0)] computers::Remove),
+    /// An operator asks for its passwords.
+    #[n(144)]
+    AskHandover(#[n(0)] computers::AskHandover),
+    /// Somebody confirms or declines that.
+    #[n(145)]
+    DecideHandover(#[n(0)] computers::DecideHandover),
+    /// The operator gets them.
+    #[n(146)]
+    CollectSecrets(#[n(0)] computers::CollectSecrets),
+    /// restic adds a file.
+    #[n(147)]
+    StoreBackupFile(#[n(0)] Box<computers::StoreFile>),
+    /// restic deletes a file.
+    #[n(148)]
+    DeleteBackupFile(#[n(0)] computers::DeleteFile),
+    /// A computer's script has failed.
+    #[n(149)]
+    ReportBackupFailure(#[n(0)] computers::ReportFailure),
+    /// An operator lets restic delete.
+    #[n(150)]
+    AllowPruning(#[n(0)] computers::AllowPruning),
+    /// An operator undoes deletions.
+    #[n(151)]
+    RestoreDeleted(#[n(0)] computers::RestoreDeleted),
+    /// Deleted files go for good.
+    #[n(152)]
+    ExpireBackupFiles(#[n(0)] computers::ExpireFiles),
+    /// More of a repository may be at two sites.
+    #[n(153)]
+    NoteBackupCopied(#[n(0)] computers::NoteCopied),
+    /// No site has these files.
+    #[n(154)]
+    NoteBackupLost(#[n(0)] computers::NoteLost),
+    /// A page serves restic.
+    #[n(155)]
+    NoteBackupServer(#[n(0)] computers::NoteServer),
 }

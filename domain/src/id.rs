@@ -119,6 +119,8 @@ id! {
     ImportId,
     /// A disk or a bucket that holds a copy of the archive.
     CopyId,
+    /// A computer of the clinic that restic backs up.
+    ComputerId,
     /// One chunk directory of one node: 16 random bytes, made with the directory. A lost directory comes back as
     /// another one, so receipts given before count no more.
     StoreIncarnation,

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! privacy, rotation, purge, waits,
+//! computers, privacy, rotation, purge, waits,
 //! imports, provisional, people, retirement, notices, certificates,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
@@ -31,6 +31,7 @@ mod cbor;
 pub mod certificates;
 pub mod codec;
 pub mod command;
+pub mod computers;
 pub mod consents;
 pub mod digest;
 pub mod directory;

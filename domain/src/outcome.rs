@@ -1,5 +1,10 @@
 //! What became of a command. A rejection is an answer that every replica agrees on, not an error.
 
+mod codes;
+mod subjects;
+
+pub use subjects::{Field, What};
+
 use crate::id::*;
 use crate::terms::{AppointmentState, Tag};
 use crate::time::ClusterTime;
@@ -442,304 +447,32 @@ pub enum Rejection {
     #[n(131)]
     #[error("this node or copy is still in use")]
     StillAMember,
-}
-
-/// Kinds of objects, for messages.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-#[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
-pub enum What {
-    #[n(0)]
-    Unit,
-    #[n(1)]
-    Practitioner,
-    #[n(2)]
-    Room,
-    #[n(3)]
-    Patient,
-    #[n(4)]
-    Appointment,
-    #[n(5)]
-    Record,
-    #[n(6)]
-    Consent,
-    #[n(7)]
-    Node,
-    #[n(8)]
-    Image,
-    #[n(9)]
-    Upload,
-    #[n(10)]
-    Part,
-    #[n(11)]
-    Store,
-    #[n(12)]
-    Person,
-    #[n(13)]
-    Import,
-    #[n(14)]
-    Erasure,
-    #[n(15)]
-    Copy,
-}
-
-impl std::fmt::Display for What {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Self::Unit => "the unit",
-            Self::Practitioner => "the professional",
-            Self::Room => "the room",
-            Self::Patient => "the patient",
-            Self::Appointment => "the appointment",
-            Self::Record => "the record",
-            Self::Consent => "the consent",
-            Self::Node => "the node",
-            Self::Image => "the image",
-            Self::Upload => "the upload",
-            Self::Part => "the part of the manifest",
-            Self::Store => "the chunk store",
-            Self::Person => "the person",
-            Self::Import => "the import",
-            Self::Erasure => "the erasure",
-            Self::Copy => "the copy",
-        })
-    }
-}
-
-/// Fields with bounds, for messages.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-#[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
-pub enum Field {
-    #[n(0)]
-    Slug,
-    #[n(1)]
-    Kind,
-    #[n(2)]
-    Tokens,
-    #[n(3)]
-    Purposes,
-    #[n(4)]
-    Content,
-    #[n(5)]
-    Id,
-    #[n(6)]
-    Node,
-    #[n(7)]
-    Reads,
-    #[n(8)]
-    ValidUntil,
-    #[n(9)]
-    Size,
-    #[n(10)]
-    Lease,
-    #[n(11)]
-    Placement,
-    #[n(12)]
-    Chunks,
-    #[n(13)]
-    Receipts,
-    #[n(14)]
-    Visit,
-    #[n(15)]
-    Medium,
-    #[n(40)]
-    Reason,
-    #[n(41)]
-    Source,
-    #[n(42)]
-    Patients,
-    #[n(43)]
-    Years,
-}
-
-impl std::fmt::Display for Field {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Self::Slug => "the short name",
-            Self::Kind => "the kind",
-            Self::Tokens => "the list of search tokens",
-            Self::Purposes => "the list of purposes",
-            Self::Content => "the content",
-            Self::Id => "the id",
-            Self::Node => "the node's description",
-            Self::Reads => "the list of reads",
-            Self::ValidUntil => "the end of validity",
-            Self::Size => "the size of the image",
-            Self::Lease => "the lease",
-            Self::Placement => "the placement",
-            Self::Chunks => "the list of chunks",
-            Self::Receipts => "the list of receipts",
-            Self::Visit => "the visit",
-            Self::Medium => "the medium",
-            Self::Reason => "the reason",
-            Self::Source => "the source or its interval",
-            Self::Patients => "the list of patients",
-            Self::Years => "the number of years",
-        })
-    }
-}
-
-impl Rejection {
-    /// The stable number of this refusal, as printed after `PLT-` and explained in `docs/errors.md`.
-    pub const fn code(&self) -> u16 {
-        match self {
-            Self::Denied => 1001,
-            Self::Expired => 1101,
-            Self::RequestIdReused => 1102,
-            Self::LifetimeTooLong => 1103,
-            Self::Unknown { .. } => 1201,
-            Self::Exists { .. } => 1202,
-            Self::StaleVersion { .. } => 1203,
-            Self::SlotTaken { .. } => 1204,
-            Self::EmptyInterval => 1205,
-            Self::IntervalTooLong => 1206,
-            Self::TimeOutOfRange => 1207,
-            Self::ReasonMissing => 1208,
-            Self::NotAStep { .. } => 1209,
-            Self::WrongUnit => 1210,
-            Self::Duplicate { .. } => 1211,
-            Self::Revoked => 1301,
-            Self::Invalid { .. } => 1401,
-            Self::WrongClusterState => 1501,
-            Self::TokenRefused => 1502,
-            Self::NotCovered => 1302,
-            Self::FileWithdrawn => 1310,
-            Self::PartOfChart => 1311,
-            Self::RemovedForGood => 1312,
-            Self::UploadClosed => 1601,
-            Self::LeaseOver => 1602,
-            Self::ManifestIncomplete { .. } => 1603,
-            Self::TooFewSites { .. } => 1604,
-            Self::NoSecondSite => 1605,
-            Self::StoreRefused => 1606,
-            Self::ReceiptRefused => 1607,
-            Self::TooManyUploads => 1608,
-            Self::StillInUse => 1609,
-            Self::Drained { .. } => 1701,
-            Self::TooFarAhead => 1702,
-            Self::AlreadyScheduled => 1703,
-            Self::Keyless { .. } => 1704,
-            Self::TooFewVoters { .. } => 1721,
-            Self::NodeRemoved => 1722,
-            Self::NothingStaged => 1723,
-            Self::ReplacementUnderWay => 1724,
-            Self::LevelTooLow { .. } => 1731,
-            Self::MemberTooOld { .. } => 1732,
-            Self::ProgramTooOld { .. } => 1733,
-            Self::DrillUnderWay => 1741,
-            Self::TooManyCopies => 1742,
-            Self::CertificateEnded => 1751,
-            Self::TooManyCertificates => 1752,
-            Self::NotOnePerson => 1213,
-            Self::Retired { .. } => 1230,
-            Self::StillBooked { .. } => 1231,
-            Self::OtherProposal => 1810,
-            Self::SignInRefused => 1801,
-            Self::NeedsSecondPerson => 1802,
-            Self::NeedsApproval => 1820,
-            Self::Delivered => 1821,
-            Self::PendingChanged => 1822,
-            Self::PatientWithdrawn => 1240,
-            Self::ImportClosed => 1830,
-            Self::Superseded => 1831,
-            Self::PatientErased => 1241,
-            Self::StillKept { .. } => 1242,
-            Self::OnHold { .. } => 1243,
-            Self::AlreadyRequested { .. } => 1244,
-            Self::HasPendingItem { .. } => 1245,
-            Self::TooManyErasures => 1246,
-            Self::NeedsOwnSession => 1811,
-            Self::NotThisStep => 1840,
-            Self::StillWaiting => 1841,
-            Self::RotationUnderWay => 1761,
-            Self::OtherUnits => 1762,
-            Self::StillAMember => 1763,
-        }
-    }
-
-    /// What the caller can do about it.
-    pub const fn help(&self) -> &'static str {
-        match self {
-            Self::Denied => "use an identity whose role has this right, or ask a manager",
-            Self::Expired => "look whether it was done, then send it again as a new request",
-            Self::RequestIdReused => "make a new request id for each new request",
-            Self::LifetimeTooLong => "set the time limit to at most ten minutes from now, and check the clock",
-            Self::Unknown { .. } => "check the id, or register it first",
-            Self::Exists { .. } => "use a new id, or amend the existing one",
-            Self::StaleVersion { .. } => "read it again and repeat the change on the new version",
-            Self::SlotTaken { .. } => "choose another time, or book an encaixe with a reason",
-            Self::EmptyInterval => "give an end later than the start",
-            Self::IntervalTooLong => "book it in parts of at most 24 hours",
-            Self::TimeOutOfRange => "check the year",
-            Self::ReasonMissing => "say why",
-            Self::NotAStep { .. } => "look at the appointment as it is now",
-            Self::WrongUnit => "choose a room of the same unit",
-            Self::Duplicate { .. } => "use the registered patient",
-            Self::Revoked => "ask for a new consent",
-            Self::Invalid { .. } => "see the bounds in the documentation of the field",
-            Self::WrongClusterState => "look at the state of the cluster with `plantao status`",
-            Self::TokenRefused => "make a new token with `plantao token create`",
-            Self::NotCovered => "register the patient's consent to clinical images, and name that one",
-            Self::FileWithdrawn => "if that was a mistake, bring it back with `plantao file restore`",
-            Self::PartOfChart => "withdraw it with a reason: `plantao file withdraw`",
-            Self::RemovedForGood => "store the file again",
-            Self::UploadClosed => "look whether the image is there; if not, begin a new upload",
-            Self::LeaseOver => "renew the upload and commit again, or begin a new one",
-            Self::ManifestIncomplete { .. } => "send the missing part, then commit again",
-            Self::TooFewSites { .. } => "wait for a node on another site, then commit again",
-            Self::NoSecondSite => "bring a node on another site back, then try again",
-            Self::StoreRefused => "make a new chunk directory on that node; an old one never comes back",
-            Self::ReceiptRefused => "let that node verify its chunks again, and send the new receipt",
-            Self::TooManyUploads => "send it again when other uploads have ended",
-            Self::StillInUse => "send it again when the patient's open uploads have ended",
-            Self::Drained { .. } => "choose another node, or let it lead again with `plantao node undrain`",
-            Self::TooFarAhead => "choose a time to come: a pause lasts 24 hours at most, a schedule 30 days",
-            Self::AlreadyScheduled => "cancel the other one first with `plantao switchover cancel`",
-            Self::Keyless { .. } => "choose a unit's node; the off-site node leads when no other can",
-            Self::TooFewVoters { .. } => "promote another node first, or allow fewer voters than three explicitly",
-            Self::NodeRemoved => "let the machine join anew, under a fresh number",
-            Self::NothingStaged => "stage a change first, then look at it and apply it",
-            Self::ReplacementUnderWay => "wait until it has caught up, or remove it before you plan another",
-            Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
-            Self::TooManyCertificates => "issue a certificate with --days, which needs no lease",
-            Self::NotOnePerson => "check who they are, and first correct a wrong CPF or undo the other merge",
-            Self::Retired { .. } => "choose another one, or ask a manager to put it back into use",
-            Self::StillBooked { .. } => "move or cancel those bookings first",
-            Self::OtherProposal => "look at the person again, and answer what waits now",
-            Self::SignInRefused => {
-                "check what you typed and, with a code, the phone's clock; after ten failures, wait 15 minutes or ask a manager"
-            }
-            Self::NeedsSecondPerson => "ask another manager, the data protection officer or an operator",
-            Self::NeedsApproval => "a manager or a clinician applies or discards it: `plantao pending`",
-            Self::Delivered => "ask what became of it: `plantao outbox result`",
-            Self::PendingChanged => "look at the list again: `plantao pending`",
-            Self::PatientWithdrawn => "search for the patient again, or register them anew",
-            Self::ImportClosed => "start the import again; `plantao import list` shows those that were undone",
-            Self::Superseded => "run the import again: it then writes under a new id",
-            Self::PatientErased => "register the person anew if they have come back",
-            Self::StillKept { .. } => {
-                "wait for the end of the term; a patient's request shortens it only if there is no chart"
-            }
-            Self::OnHold { .. } => "leave the patient out, or have two people lift the hold",
-            Self::AlreadyRequested { .. } => "leave the patient out, or cancel the other erasure",
-            Self::HasPendingItem { .. } => "resolve it first: `plantao pending`",
-            Self::TooManyErasures => "wait until one of them has ended, or cancel one",
-            Self::NeedsOwnSession => "sign in on the page with your own login, and do it there",
-            Self::NotThisStep => "look at the current state again",
-            Self::StillWaiting => "wait: the network takes this step by itself",
-            Self::RotationUnderWay => "continue it with `plantao keys rotate`, or stop it with `plantao keys cancel`",
-            Self::OtherUnits => "remove lost nodes with `plantao member remove`, and start again",
-            Self::StillAMember => "first run `plantao member remove` or `plantao archive forget`",
-            Self::DrillUnderWay => "wait for its end: `plantao drill list`",
-            Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
-            Self::LevelTooLow { .. } => {
-                "end the upgrade once every node runs the new program: `plantao upgrade status`, then `plantao upgrade finalize`"
-            }
-            Self::MemberTooOld { .. } => {
-                "upgrade and start that node, or remove it if it is gone for good; look with `plantao upgrade status`"
-            }
-            Self::ProgramTooOld { .. } => "install the version that the other nodes run, then join again",
-        }
-    }
+    /// Only a lock can be deleted outside an allowed hour, and the config never changes.
+    #[n(140)]
+    #[error("this account can only add files")]
+    AppendOnly,
+    /// Deleted files count until their 30 days are over.
+    #[n(141)]
+    #[error("the quota of this computer is full")]
+    QuotaFull,
+    /// A repository has at most 16 keys and 256 locks.
+    #[n(142)]
+    #[error("the repository has too many keys or locks")]
+    TooManyKeysOrLocks,
+    /// An account works in one key epoch.
+    #[n(143)]
+    #[error("a key rotation has ended this computer's account")]
+    AccountExpired,
+    /// Its name stays taken until its repository is deleted.
+    #[n(144)]
+    #[error("this computer was removed")]
+    ComputerRemoved,
+    /// The list of computers is full.
+    #[n(145)]
+    #[error("the network knows 500 computers already")]
+    TooManyComputers,
+    /// It was not asked for by this operator, or was declined, collected or left for a day.
+    #[n(146)]
+    #[error("no manager has confirmed this handover")]
+    HandoverUnconfirmed,
 }

@@ -9,6 +9,7 @@
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
 //! 30 to 33  patients                        58 to 5c  consents              80 to 8f, b0, b1  images; 81, 82: members
 //! c0 to c4  imports                         d0 to d4  provisional work        e0 to ef  privacy, rotation, purge
+//! b8 to be  computers
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.
@@ -47,6 +48,7 @@ pub mod prefix {
     pub use crate::archive::rows::prefix::*;
     pub use crate::audit::rows::prefix::*;
     pub use crate::certificates::rows::prefix::*;
+    pub use crate::computers::rows::prefix::*;
     pub use crate::consents::rows::prefix::*;
     pub use crate::directory::rows::prefix::*;
     pub use crate::erasures::prefix::*;

@@ -42,6 +42,9 @@ pub enum Module {
     /// Retention, legal holds and erasures.
     #[n(13)]
     Privacy,
+    /// The clinic's other computers and their restic repositories.
+    #[n(14)]
+    Backups,
 }
 
 /// What was done to an object.
@@ -147,6 +150,8 @@ pub enum Object {
     Person(#[n(0)] ActorId),
     #[n(14)]
     Pending(#[n(0)] RequestId),
+    #[n(15)]
+    Computer(#[n(0)] ComputerId),
     /// Days of a unit's agenda with patients' names, as the rows were at `as_of`.
     #[n(12)]
     Agenda {

@@ -9,3 +9,6 @@ pub const APPOINTMENT_DOCUMENT_BYTES_MAX: usize = 16 << 10;
 
 /// Largest image.
 pub const IMAGE_BYTES_MAX: u64 = 2 << 30;
+
+/// Largest file of a restic repository. A pack of `--pack-size 64` may end with one more blob of 8 MiB.
+pub const REPOSITORY_FILE_BYTES_MAX: u64 = 80 << 20;

@@ -44,7 +44,7 @@ struct Things {
 
 /// One deed of each kind that the table tells apart on the public plane. Each is made to fail harmlessly after the right was
 /// looked at, or to do something that is in nobody's way.
-const DEEDS: [(Module, Action); 19] = [
+const DEEDS: [(Module, Action); 30] = [
     (Module::Directory, Action::Create),
     (Module::Patients, Action::Read),
     (Module::Patients, Action::Create),
@@ -64,9 +64,22 @@ const DEEDS: [(Module, Action); 19] = [
     (Module::Privacy, Action::Discard),
     (Module::Privacy, Action::Restore),
     (Module::Keys, Action::Discard),
+    (Module::Backups, Action::Read),
+    (Module::Backups, Action::Create),
+    (Module::Backups, Action::Amend),
+    (Module::Backups, Action::Withdraw),
+    (Module::Backups, Action::Reset),
+    (Module::Backups, Action::Confirm),
+    (Module::Backups, Action::ChangeState),
+    (Module::Backups, Action::Restore),
+    (Module::Backups, Action::Review),
+    (Module::Backups, Action::Discard),
+    (Module::Backups, Action::HandKey),
 ];
 
 const UNKNOWN: u32 = 1201;
+const INVALID: u32 = 1401;
+const NEEDS_OWN_SESSION: u32 = 1811;
 const NOT_THIS_STEP: u32 = 1840;
 
 fn some_demographics() -> wire::Demographics {
@@ -159,8 +172,49 @@ async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> 
             let request = wire::CancelRotationRequest { header: None, rotation_id: id().to_wire() };
             refused_with(NOT_THIS_STEP, who.cancel_rotation(request).await)
         }
+        (Module::Backups, action) => attempt_on_computer(who, action, on.unit).await,
         other => unreachable!("no deed for {other:?}"),
     }
+}
+
+/// The computer does not exist, so it belongs to no unit. The rules' own tests try the computers of another unit.
+async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<(), Error> {
+    let (header, name) = (None, "nenhum".to_owned());
+    let answer = match action {
+        Action::Read => return who.list_computers(wire::ListComputersRequest::default()).await.map(drop),
+        Action::Create => {
+            let without_quota = wire::AddComputerRequest { name, unit_id: unit.to_wire(), ..Default::default() };
+            return refused_with(INVALID, who.add_computer(without_quota).await);
+        }
+        Action::Confirm => {
+            let request = wire::ConfirmHandoverRequest { header, name, number: 1 };
+            return refused_with(NEEDS_OWN_SESSION, who.confirm_handover(request).await);
+        }
+        Action::HandKey => return refused_with(UNKNOWN, who.collect_secrets(name).await),
+        Action::Amend => who.change_computer(wire::ChangeComputerRequest { name, ..Default::default() }).await,
+        Action::Reset => who.renew_account(wire::RenewAccountRequest { header, name }).await,
+        Action::Withdraw => who.remove_computer(wire::RemoveComputerRequest { header, name }).await,
+        Action::ChangeState => who.allow_pruning(wire::AllowPruningRequest { header, name, for_ms: 1 }).await,
+        Action::Restore => who.restore_deleted(wire::RestoreDeletedRequest { header, name, since_ms: 0 }).await,
+        Action::Review => who.ask_handover(wire::AskHandoverRequest { header, name }).await,
+        Action::Discard => who.decline_handover(wire::DeclineHandoverRequest { header, name, number: 1 }).await,
+        other => unreachable!("no deed for {other:?}"),
+    };
+    refused_with(UNKNOWN, answer)
+}
+
+/// Only the page serves restic. No role even gets as far as the check of an account.
+async fn assert_repositories_are_denied(who: &Cluster, kind: Kind) {
+    let answers = [
+        who.offer_repositories(wire::OfferRepositoriesRequest::default()).await.map(drop),
+        who.list_repository(wire::ListRepositoryRequest::default()).await.map(drop),
+        who.read_repository_file(wire::ReadRepositoryFileRequest::default()).await.map(drop),
+        who.admit_repository_file(wire::AdmitRepositoryFileRequest::default()).await.map(drop),
+        who.put_repository_file(wire::AdmitRepositoryFileRequest::default(), vec!["x".into()]).await.map(drop),
+        who.delete_repository_file(wire::DeleteRepositoryFileRequest::default()).await.map(drop),
+        who.report_failed_backup(wire::ReportFailedBackupRequest::default()).await.map(drop),
+    ];
+    assert_eq!(answers.map(|answer| answer.err().and_then(|error| error.code())), [Some(1001); 7], "{kind}");
 }
 
 /// A refusal by the rule itself shows that the right was there.
@@ -213,12 +267,14 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
     for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
         // Through the other unit's node: rights follow the certificate, not the place.
         let who = world.network.client(&format!("centro/{kind}/tabela"), &["jardins"]);
+        assert_repositories_are_denied(&who, kind).await;
         for (at, on) in things.iter().enumerate() {
             for deed in DEEDS {
                 n += 1;
                 let right = scope(role, deed.0, deed.1);
                 let expected = match right {
                     Scope::Network => true,
+                    Scope::OwnUnit if deed.0 == Module::Backups => true,
                     // From format level 4 on, a patient is amended in the unit of the caller.
                     Scope::OwnUnit => at == 0 || deed == (Module::Patients, Action::Amend),
                     Scope::Nowhere => false,

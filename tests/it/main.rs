@@ -44,6 +44,7 @@ mod people;
 mod planted;
 mod privacy;
 mod proof;
+mod protect;
 mod public_paths;
 mod quorum;
 mod raw;

@@ -116,6 +116,16 @@ fn the_officer_and_a_manager_erase_patients_and_confirm_a_rotation() {
 }
 
 #[test]
+fn a_manager_decides_handovers_and_follows_the_backups_of_computers() {
+    if has_tools(&format!("{BROWSER} restic")) {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_CHUNKS_BACKUP_RESERVE", "0 MiB".into())];
+        site.follow(include_str!("../../docs/operations/instalar.md"));
+        play_on(site, "computers.js", serde_json::json!({}));
+    }
+}
+
+#[test]
 fn pages_stay_small_and_quick_for_fifty_browsers() {
     play("load.js", "node");
 }

@@ -475,7 +475,9 @@ fn numbers_in(code: &str) -> BTreeSet<u32> {
 
 /// The files that give codes their numbers, and what stands before one; nowhere else is one made.
 const CODE_FILES: &[(&str, &str)] = &[
-    ("domain/src/outcome.rs", "=>"),
+    ("domain/src/outcome/codes.rs", "=>"),
+    ("node/data/src/images/repositories/error.rs", "=>"),
+    ("node/services/src/computers.rs", "warn("),
     ("node/data/src/requests/error.rs", "=>"),
     ("node/data/src/images/error.rs", "=>"),
     ("node/services/src/lead/error.rs", "=>"),

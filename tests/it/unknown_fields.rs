@@ -98,6 +98,16 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
             with(&wire::KeepFileRequest::default(), &inside(1, LATER)),
             "field 1007 of BeginUploadRequest",
         ),
+        (
+            "/plantao.public.v1.ComputerService/AllowPruning",
+            with(&wire::AllowPruningRequest::default(), LATER),
+            "field 1007 of AllowPruningRequest",
+        ),
+        (
+            "/plantao.public.v1.RepositoryService/DeleteRepositoryFile",
+            with(&wire::DeleteRepositoryFileRequest::default(), &inside(2, LATER)),
+            "field 1007 of RepositoryFile",
+        ),
     ] {
         refused(&channel, path, body, words).await;
     }

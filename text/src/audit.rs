@@ -19,6 +19,8 @@ const KEYS: &[(&str, &str)] = &[
     ("unit_documents", "documentos da unidade"),
     ("pending", "pendência"),
     ("privacy", "privacidade"),
+    ("backups", "backups de computadores"),
+    ("computer", "computador"),
     // What was done.
     ("read", "consultou"),
     ("create", "criou"),
@@ -98,5 +100,46 @@ pub fn told(lang: Lang, key: &str) -> &str {
     match lang {
         Lang::En => key,
         Lang::PtBr => KEYS.iter().find(|(known, _)| *known == key).map_or(key, |(_, told)| told),
+    }
+}
+
+/// Key, English, Portuguese. The area `backups` reuses the actions of others, whose usual words would mislead.
+const BACKUP_DEEDS: &[(&str, &str, &str)] = &[
+    ("read", "opened the backups", "abriu os backups"),
+    ("create", "added", "cadastrou"),
+    ("amend", "changed quota or period", "mudou a cota ou o intervalo"),
+    ("withdraw", "removed", "retirou dos backups"),
+    ("reset", "renewed the account", "renovou a senha da conta"),
+    ("review", "asked for the passwords", "pediu as senhas"),
+    ("confirm", "confirmed the handover", "confirmou a entrega das senhas"),
+    ("discard", "declined the handover", "recusou a entrega das senhas"),
+    ("hand_key", "got the passwords", "recebeu as senhas"),
+    ("change_state", "allowed or ended pruning", "liberou ou encerrou a limpeza"),
+    ("restore", "undid deletions", "desfez exclusões"),
+    ("hold", "reported a failure", "informou uma falha"),
+    ("commit", "stored a snapshot or key", "guardou um snapshot ou uma chave"),
+    ("revoke", "deleted a snapshot or key", "apagou um snapshot ou uma chave"),
+    ("expire", "dropped expired or lost files", "descartou arquivos vencidos ou perdidos"),
+];
+
+/// What was done in the area `module`, in this language.
+pub fn deed<'a>(lang: Lang, module: &str, action: &'a str) -> &'a str {
+    match (BACKUP_DEEDS.iter().find(|(key, ..)| module == "backups" && *key == action), lang) {
+        (Some((_, english, _)), Lang::En) => english,
+        (Some((.., portuguese)), Lang::PtBr) => portuguese,
+        (None, _) => told(lang, action),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_action_on_backups_has_its_own_words() {
+        assert_eq!(deed(Lang::PtBr, "backups", "hold"), "informou uma falha");
+        assert_eq!(deed(Lang::En, "backups", "review"), "asked for the passwords");
+        assert_eq!(deed(Lang::PtBr, "pending", "hold"), "abriu pendência");
+        assert_eq!(deed(Lang::En, "backups", "note_copies"), "note_copies");
     }
 }

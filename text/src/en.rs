@@ -1,6 +1,6 @@
 //! English.
 
-use super::{Finding, Lang, Named, Say, Word};
+use super::{Finding, Lang, Named, ProvedKind, Say, Word};
 
 /// Titles and states.
 pub(crate) const fn word(word: Word) -> &'static str {
@@ -8,6 +8,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Archive(word) => word.say(super::Lang::En),
         Word::Import(word) => word.say(super::Lang::En),
         Word::Erasure(word) => word.say(super::Lang::En),
+        Word::Protect(word) => word.say(super::Lang::En),
         Word::Outbox(word) => word.say(super::Lang::En),
         Word::See(word) => super::see::word(super::Lang::En, word),
         Word::Lead(word) => word.text(Lang::En),
@@ -306,9 +307,13 @@ pub(crate) fn say(say: &Say) -> String {
             )
         }
         Say::ReportWritten { file, signed: false } => format!("Report: {file}"),
-        Say::ProofObjects { images: true, objects: 0, .. } => "Images: none.".to_owned(),
-        Say::ProofObjects { images, objects, copies, media, off_site, short } => {
-            let kind = if *images { "Images" } else { "Agenda, records, audit (rows)" };
+        Say::ProofObjects { kind: ProvedKind::Images, objects: 0, .. } => "Images: none.".to_owned(),
+        Say::ProofObjects { kind, objects, copies, media, off_site, short } => {
+            let kind = match kind {
+                ProvedKind::Images => "Images",
+                ProvedKind::State => "Agenda, records, audit (rows)",
+                ProvedKind::Backups => "Backups of computers (files)",
+            };
             let short = if *short == 0 { String::new() } else { format!("; {short} without enough copies") };
             format!("{kind}: {objects}; each at least {copies} copies, {media} media, {off_site} off-site{short}.")
         }

@@ -34,6 +34,7 @@ pub mod members;
 pub mod notices;
 pub mod outbox;
 mod pairs;
+pub mod protect;
 pub mod protection;
 mod pt_br;
 pub mod quorum;
@@ -50,7 +51,7 @@ mod word;
 
 pub use certificates::CertificateSay;
 pub use lead::{LeadSay, LeadWord};
-pub use say::{CopiesOfNode, CutLink, Finding, Named, Say, Slot, decimal, size, span};
+pub use say::{CopiesOfNode, CutLink, Finding, Named, ProvedKind, Say, Slot, decimal, size, span};
 pub use word::Word;
 
 /// A language of tables and messages.

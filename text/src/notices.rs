@@ -264,6 +264,24 @@ pub const KEYS_ROTATED: Step = [
     "Conecte cada disco de backup, e guarde a senha antiga até a TI dizer que ela pode ser destruída. \
      A gerência envia novos convites a quem a página Pessoas indicar.",
 ];
+/// An operator asked for the passwords of a computer's backups.
+pub const HANDOVER_ASKED: Step = [
+    "a TI pediu a senha dos backups de um computador",
+    "Essa senha abre tudo o que o computador guardou, inclusive bancos de dados. Ela só é entregue depois da confirmação da gerência.",
+    "Pergunte à TI se o pedido é dela. Depois, confirme ou recuse na página Proteção.",
+];
+/// The operator got them.
+pub const HANDED_OVER: Step = [
+    "a senha dos backups de um computador foi entregue à TI",
+    "Essa senha abre tudo o que o computador guardou. A entrega ficou registrada na auditoria.",
+    "Se ninguém da gerência confirmou essa entrega, fale com o encarregado de dados.",
+];
+/// A computer's backups will be deleted in 30 days.
+pub const COMPUTER_REMOVED: Step = [
+    "um computador foi retirado dos backups",
+    "Ele não faz mais backups, e os que existem serão apagados em 30 dias.",
+    "Veja qual é na página Proteção. Se foi engano, a TI desfaz com plantao protect undelete.",
+];
 /// The officer asked for an erasure.
 pub const ERASURE_REQUESTED: Step = [
     "há um pedido de eliminação de pacientes",
@@ -317,9 +335,12 @@ pub fn ended(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
 #[must_use]
 pub fn report(month: &str, lines: &[Line]) -> (String, String) {
     let verdict = if lines.iter().all(|line| line.advice.is_none()) { "tudo em ordem" } else { "há pendências" };
-    let told = lines.iter().map(|Line { topic, answer, detail, advice }| match advice {
-        None => format!("✓ {topic}: {answer}. {detail}\n"),
-        Some(advice) => format!("! {topic}: {answer}. {detail}\n  {advice}\n"),
+    let told = lines.iter().map(|Line { topic, answer, detail, advice, items }| {
+        let items = String::from_iter(items.iter().map(|item| format!("  - {item}\n")));
+        match advice {
+            None => format!("✓ {topic}: {answer}. {detail}\n{items}"),
+            Some(advice) => format!("! {topic}: {answer}. {detail}\n{items}  {advice}\n"),
+        }
     });
     (format!("Relatório de {month}: {verdict}"), told.collect::<Vec<_>>().join("\n"))
 }

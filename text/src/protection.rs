@@ -8,6 +8,8 @@ use crate::pt_br::count;
 const DAY_MS: i64 = 86_400_000;
 /// Drills and backup disks are due monthly.
 const OVERDUE_MS: i64 = 35 * DAY_MS;
+/// More names would not fit on a card of the page.
+const COMPUTERS_NAMED_MAX: usize = 5;
 
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
@@ -31,6 +33,45 @@ pub struct Facts {
     pub people: Option<People>,
     /// The other programs whose exports are imported regularly.
     pub sources: Vec<Source>,
+    /// The other computers that restic backs up, without the removed ones.
+    pub computers: Vec<Computer>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Computer {
+    pub name: String,
+    /// The age of its newest protected backup.
+    pub protected_ms_ago: Option<i64>,
+    pub fault: Option<ComputerFault>,
+}
+
+/// Why a computer's backups need attention. Each cause explains those below it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ComputerFault {
+    NeedsRepair,
+    Expired,
+    Failed,
+    Late,
+}
+
+impl Computer {
+    /// A computer that was never protected is not in order, even before its first backup is due.
+    fn is_in_order(&self) -> bool {
+        self.fault.is_none() && self.protected_ms_ago.is_some()
+    }
+
+    fn sentence(&self) -> String {
+        let fault = self.fault.map_or("", |fault| match fault {
+            ComputerFault::NeedsRepair => " (precisa de reparo)",
+            ComputerFault::Expired => " (conta vencida)",
+            ComputerFault::Failed => " (o último backup falhou)",
+            ComputerFault::Late => " (atrasado)",
+        });
+        match self.protected_ms_ago {
+            Some(ago) => format!("{}{fault}: último backup protegido há {}.", self.name, duration(ago)),
+            None => format!("{}{fault}: nenhum backup protegido.", self.name),
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -114,6 +155,8 @@ pub struct Line {
     pub answer: String,
     pub detail: String,
     pub advice: Option<&'static str>,
+    /// A list that only the report prints.
+    pub items: Vec<String>,
 }
 
 fn line(
@@ -122,7 +165,7 @@ fn line(
     detail: impl Into<String>,
     advice: Option<&'static str>,
 ) -> Line {
-    Line { topic, answer: answer.into(), detail: detail.into(), advice }
+    Line { topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
 }
 
 fn depends_on(Hub { name, strands }: &Hub) -> Line {
@@ -197,7 +240,31 @@ impl Facts {
             ),
         ];
         let lines = lines.into_iter().chain(self.faulty_backups()).chain(self.hubs.iter().map(depends_on));
-        lines.chain(self.regular_imports()).chain(self.people.into_iter().flat_map(People::lines)).collect()
+        let lines = lines.chain(self.other_computers()).chain(self.regular_imports());
+        lines.chain(self.people.into_iter().flat_map(People::lines)).collect()
+    }
+
+    fn other_computers(&self) -> Option<Line> {
+        if self.computers.is_empty() {
+            return None;
+        }
+        let (topic, all) =
+            ("Backup dos computadores", count(self.computers.len() as u64, "computador", "computadores"));
+        let faulty: Vec<&str> =
+            self.computers.iter().filter(|one| !one.is_in_order()).map(|one| one.name.as_str()).collect();
+        let summary = if faulty.is_empty() {
+            line(topic, "Em dia", format!("{all} com backup em dois locais."), None)
+        } else {
+            let (named, others) = faulty.split_at(faulty.len().min(COMPUTERS_NAMED_MAX));
+            let more = if others.is_empty() { String::new() } else { format!(" e mais {}", others.len()) };
+            line(
+                topic,
+                count(faulty.len() as u64, "pede atenção", "pedem atenção"),
+                format!("De {all}: {}{more}.", named.join(", ")),
+                Some("Peça à TI para ver a causa: plantao protect list"),
+            )
+        };
+        Some(Line { items: self.computers.iter().map(Computer::sentence).collect(), ..summary })
     }
 
     fn regular_imports(&self) -> Option<Line> {
@@ -296,6 +363,46 @@ mod tests {
         let both = line(vec![source("norte", 1, false), source("sul", 3, true)]).filter(|line| line.advice.is_some());
         let detail = "norte: dados de 24 h atrás. sul (atrasada): dados de 3 dias atrás.";
         assert_eq!(both.map(|line| line.detail).as_deref(), Some(detail));
+    }
+
+    fn report_of(computers: Vec<Computer>) -> (String, String) {
+        let lines = Vec::from_iter(Facts { computers, ..Facts::default() }.other_computers());
+        crate::notices::report("maio", &lines)
+    }
+
+    fn computer(name: &str, protected_ms_ago: Option<i64>, fault: Option<ComputerFault>) -> Computer {
+        Computer { name: name.to_owned(), protected_ms_ago, fault }
+    }
+
+    #[test]
+    fn the_report_names_the_last_protected_backup_of_each_computer() {
+        assert_eq!(report_of(Vec::new()).1, "");
+        let (subject, body) = report_of(vec![computer("caixa", Some(DAY_MS), None)]);
+        assert_eq!(subject, "Relatório de maio: tudo em ordem");
+        assert_eq!(
+            body,
+            "✓ Backup dos computadores: Em dia. 1 computador com backup em dois locais.\n  \
+             - caixa: último backup protegido há 24 h.\n"
+        );
+    }
+
+    #[test]
+    fn a_protected_computer_does_not_hide_one_that_needs_attention() {
+        use ComputerFault::{Expired, Failed, Late, NeedsRepair};
+        for (protected_ms_ago, fault, sentence) in [
+            (Some(3 * DAY_MS), Some(Late), "raio-x (atrasado): último backup protegido há 3 dias."),
+            (Some(1_000), Some(Failed), "raio-x (o último backup falhou): último backup protegido há 1 s."),
+            (Some(1_000), Some(Expired), "raio-x (conta vencida): último backup protegido há 1 s."),
+            (None, Some(NeedsRepair), "raio-x (precisa de reparo): nenhum backup protegido."),
+            (None, None, "raio-x: nenhum backup protegido."),
+        ] {
+            let computers = vec![computer("caixa", Some(DAY_MS), None), computer("raio-x", protected_ms_ago, fault)];
+            let (subject, body) = report_of(computers);
+            assert_eq!(subject, "Relatório de maio: há pendências");
+            assert!(body.contains("1 pede atenção. De 2 computadores: raio-x.") && body.contains(sentence), "{body}");
+        }
+        let (_, body) = report_of((1..=7).map(|at| computer(&format!("pc{at}"), None, None)).collect());
+        assert!(body.contains("pc4, pc5 e mais 2.") && body.contains("- pc7: nenhum"), "{body}");
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Portuguese of Brazil. Which word stands for what says `terms.md`.
 
 use super::reasons::portuguese;
-use super::{Finding, Lang, Named, Say, Word, faults};
+use super::{Finding, Lang, Named, ProvedKind, Say, Word, faults};
 
 /// Titles and states.
 pub(crate) const fn word(word: Word) -> &'static str {
@@ -9,6 +9,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Archive(word) => word.say(Lang::PtBr),
         Word::Import(word) => word.say(Lang::PtBr),
         Word::Erasure(word) => word.say(Lang::PtBr),
+        Word::Protect(word) => word.say(Lang::PtBr),
         Word::Outbox(word) => word.say(Lang::PtBr),
         Word::See(word) => super::see::word(Lang::PtBr, word),
         Word::Lead(word) => word.text(Lang::PtBr),
@@ -345,9 +346,13 @@ pub(crate) fn say(say: &Say) -> String {
              {file} -sigfile {file}.sig"
         ),
         Say::ReportWritten { file, signed: false } => format!("Relatório: {file}"),
-        Say::ProofObjects { images: true, objects: 0, .. } => "Imagens: nenhuma.".to_owned(),
-        Say::ProofObjects { images, objects, copies, media, off_site, short } => {
-            let kind = if *images { "Imagens" } else { "Agenda, registros e auditoria (linhas)" };
+        Say::ProofObjects { kind: ProvedKind::Images, objects: 0, .. } => "Imagens: nenhuma.".to_owned(),
+        Say::ProofObjects { kind, objects, copies, media, off_site, short } => {
+            let kind = match kind {
+                ProvedKind::Images => "Imagens",
+                ProvedKind::State => "Agenda, registros e auditoria (linhas)",
+                ProvedKind::Backups => "Backups de computadores (partes)",
+            };
             let short = if *short == 0 { String::new() } else { format!("; {short} sem cópias suficientes") };
             let copies = count(*copies, "cópia", "cópias");
             let media = count(*media, "mídia", "mídias");

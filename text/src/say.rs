@@ -70,6 +70,15 @@ pub fn span(milliseconds: u64) -> String {
     }
 }
 
+/// What a proof of 3-2-1 counts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum ProvedKind {
+    Images,
+    State,
+    Backups,
+}
+
 /// A sentence for people, with its values.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
@@ -189,7 +198,7 @@ pub enum Say {
         signed: bool,
     },
     ProofObjects {
-        images: bool,
+        kind: ProvedKind,
         objects: u64,
         copies: u32,
         media: u32,

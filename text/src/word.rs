@@ -5,6 +5,7 @@ use crate::archive::ArchiveWord;
 use crate::erasure::ErasureWord;
 use crate::import::ImportWord;
 use crate::outbox::OutboxWord;
+use crate::protect::ProtectWord;
 use crate::see::SeeWord;
 
 /// A column, a field, a state: one or two words.
@@ -203,6 +204,13 @@ pub enum Word {
     Outbox(OutboxWord),
     Import(ImportWord),
     Erasure(ErasureWord),
+    Protect(ProtectWord),
+}
+
+impl From<ProtectWord> for Word {
+    fn from(word: ProtectWord) -> Self {
+        Self::Protect(word)
+    }
 }
 
 impl From<ErasureWord> for Word {

@@ -86,7 +86,11 @@ fn beside_errors() -> BTreeMap<u32, Beside> {
         let mut files = Vec::new();
         sources(&root().join(name), &mut files);
         for path in files {
-            let text = std::fs::read_to_string(path).unwrap();
+            let mut text = std::fs::read_to_string(&path).unwrap();
+            // The refusals of the rules have their sentences in the parent module.
+            if path.ends_with("outcome/codes.rs") {
+                text += &std::fs::read_to_string(path.with_file_name("../outcome.rs")).unwrap();
+            }
             let Some(codes) = body(&text, "fn entry(&self)").or_else(|| body(&text, "fn code(&self)")) else {
                 continue;
             };

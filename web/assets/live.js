@@ -1,6 +1,6 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
-/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number, privacy?: number}} Beat */
+/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number, privacy?: number, protection?: number}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
@@ -33,7 +33,7 @@ function showStanding(tone, word) {
 }
 
 /** Every page follows the banner and the counts in the menu, also one with a form. @param {Beat} beat @returns {void} */
-function showFrame({ banner = "", pending, privacy }) {
+function showFrame({ banner = "", pending, privacy, protection }) {
   const fresh = new DOMParser().parseFromString(banner, "text/html").body.firstElementChild;
   if (!fresh?.isEqualNode(part("banner").firstElementChild)) part("banner").replaceChildren(...(fresh ? [fresh] : []));
   if (pending === undefined) return;
@@ -41,10 +41,16 @@ function showFrame({ banner = "", pending, privacy }) {
   link.dataset.count = String(pending);
   link.textContent = pending > 0 ? `Pendências · ${pending}` : "Pendências";
   link.hidden = pending === 0 && !link.ariaCurrent;
-  const tab = document.getElementById("privacy");
+  showTasks("privacy", "Privacidade", privacy);
+  showTasks("protection", "Proteção", protection);
+}
+
+/** @param {string} id @param {string} title @returns {void} */
+function showTasks(id, title, count = 0) {
+  const tab = document.getElementById(id);
   if (!tab) return;
-  tab.dataset.count = String(privacy);
-  tab.textContent = privacy ? `Privacidade · ${privacy}` : "Privacidade";
+  tab.dataset.count = String(count);
+  tab.textContent = count ? `${title} · ${count}` : title;
 }
 
 /** The value of `data-live` says what a page's content follows. @param {Beat} beat @returns {boolean} */

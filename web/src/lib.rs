@@ -4,6 +4,7 @@
 //! ```text
 //! browser ─► transport ─► guard ─► Call ─► Visit (a person) ─► pages ─► client ─► node
 //!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
+//! restic  ─► transport ─► restic ─► client ─► the own node, which checks the computer's account
 //! ```
 
 mod banner;
@@ -11,6 +12,7 @@ mod call;
 mod desks;
 mod fields;
 mod guard;
+mod handover_tasks;
 mod imports;
 mod monitor;
 mod networks;
@@ -20,6 +22,7 @@ mod pages;
 mod privacy_tasks;
 mod problem;
 mod receipts;
+mod restic;
 mod sight;
 mod standing;
 mod transport;
@@ -48,6 +51,8 @@ struct App {
     imports: imports::Imports,
     receipts: receipts::Receipts,
     privacy: privacy_tasks::Cache,
+    handovers: handover_tasks::Cache,
+    restic: restic::Memory,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
 }
@@ -79,17 +84,21 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         imports: imports::Imports::default(),
         receipts: receipts::Receipts::default(),
         privacy: privacy_tasks::Cache::default(),
+        handovers: handover_tasks::Cache::default(),
+        restic: restic::Memory::default(),
         root_pem: certificate.root_pem(),
         sight,
         options,
     });
+    let secure_routes = guard::secure(pages::all(), &app).merge(restic::routes(&app));
     let mut terminate = signal(SignalKind::terminate())?;
     tokio::select! {
         () = other_page::follow(monitor.sight(), &app.options) => {}
         () = monitor.run() => {}
         () = app.imports.sweep() => {}
+        () = restic::offer(&app) => {}
         () = transport::serve(plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
-        () = transport::serve(secure, Some(certificate), &app.options.networks, guard::secure(pages::all(), &app)) => {}
+        () = transport::serve(secure, Some(certificate), &app.options.networks, secure_routes) => {}
         _ = terminate.recv() => {}
     }
     app.imports.discard_all();

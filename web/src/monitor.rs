@@ -73,6 +73,7 @@ impl Monitor {
             outbox: None,
             node_id: 0,
             nodes: connect(&tls, &options.node)?,
+            own_node: connect_for_backups(&tls, &options.node)?,
             best: 0,
             changes: BTreeMap::new(),
         });
@@ -279,6 +280,9 @@ impl Monitor {
             if let Ok(nodes) = connect(&self.tls, &addresses) {
                 sight.nodes = nodes;
             }
+            if let Ok(node) = connect_for_backups(&self.tls, &addresses) {
+                sight.own_node = node;
+            }
         });
     }
 }
@@ -319,6 +323,13 @@ fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {
     let credentials = Credentials::load(paths, SystemTime::now()).context(advice)?;
     ensure!(credentials.leaf().identity.kind() == Some(Kind::Web), advice);
     Ok(Arc::new(credentials))
+}
+
+/// To the first address only. A call waits while the node restarts, and ends before the node's own limit of 30 s.
+fn connect_for_backups(tls: &ClientTls, addresses: &[String]) -> anyhow::Result<Cluster> {
+    let time = Duration::from_secs(25);
+    let retry = RetryPolicy { read_deadline: time, attempt_timeout: time, ..RetryPolicy::default() };
+    Ok(connect(tls, addresses.get(..1).unwrap_or_default())?.with_policy(retry))
 }
 
 fn connect(tls: &ClientTls, addresses: &[String]) -> anyhow::Result<Cluster> {

@@ -24,6 +24,8 @@ pub(crate) struct Sight {
     pub(crate) node_id: u64,
     /// The own node comes first.
     pub(crate) nodes: Cluster,
+    /// A connection of its own for backups, so that no page waits behind their bytes.
+    pub(crate) own_node: Cluster,
     /// The place in `nodes` of the one that answers the pages.
     pub(crate) best: usize,
     /// Counts changes for each unit; the empty id counts those that concern all.

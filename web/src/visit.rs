@@ -6,6 +6,7 @@
 use crate::App;
 use crate::call::{Answer, Call, Cookie};
 use crate::fields::id_text;
+use crate::handover_tasks;
 use crate::privacy_tasks;
 use crate::problem::{NO_SESSION, Problem};
 use crate::standing::Standing;
@@ -49,6 +50,8 @@ pub(crate) struct Visit {
     pub(crate) draft_key: String,
     /// The decisions on *Privacidade* that wait for this person.
     pub(crate) privacy_tasks: usize,
+    /// The handovers on *Proteção* that wait for this person.
+    pub(crate) handover_tasks: usize,
     token: String,
     /// One of this request's writes only waits in the node's outbox.
     wrote_provisionally: AtomicBool,
@@ -110,10 +113,12 @@ impl Visit {
             cluster,
             draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
             privacy_tasks: 0,
+            handover_tasks: 0,
             token: desk.token,
             wrote_provisionally: AtomicBool::new(false),
         };
-        visit.privacy_tasks = privacy_tasks::count(&visit).await;
+        (visit.privacy_tasks, visit.handover_tasks) =
+            tokio::join!(privacy_tasks::count(&visit), handover_tasks::count(&visit));
         Ok(Some(visit))
     }
 
@@ -209,6 +214,15 @@ impl Visit {
     /// Address and title.
     pub(crate) fn menu(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         MENU.iter().filter(|(.., roles)| self.has_any_role(roles)).map(|(path, title, _)| (*path, *title))
+    }
+
+    /// For an entry of the menu that counts decisions: the id of its link, and the count.
+    pub(crate) fn tasks_at(&self, path: &str) -> Option<(&'static str, usize)> {
+        match path {
+            "/privacidade" => Some(("privacy", self.privacy_tasks)),
+            "/protecao" => Some(("protection", self.handover_tasks)),
+            _ => None,
+        }
     }
 
     pub(crate) fn offers(&self, path: &str) -> bool {

@@ -49,6 +49,7 @@ pub(crate) enum ModuleArg {
     People,
     Pending,
     Privacy,
+    Backups,
 }
 
 impl From<ModuleArg> for Module {
@@ -68,6 +69,7 @@ impl From<ModuleArg> for Module {
             ModuleArg::People => Self::People,
             ModuleArg::Pending => Self::Pending,
             ModuleArg::Privacy => Self::Privacy,
+            ModuleArg::Backups => Self::Backups,
         }
     }
 }
@@ -90,6 +92,7 @@ pub(crate) fn module_name(module: Module) -> &'static str {
         Module::People => "people",
         Module::Pending => "pending",
         Module::Privacy => "privacy",
+        Module::Backups => "backups",
     }
 }
 
@@ -212,7 +215,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
             entry.sequence.to_string().into(),
             zone.minute(entry.at_ms, lang).into(),
             keys::told(lang, module_name(entry.module())).into(),
-            keys::told(lang, &entry.action).into(),
+            keys::deed(lang, module_name(entry.module()), &entry.action).into(),
             keys::told(lang, &entry.object_kind).into(),
             object(entry, names).into(),
             keys::told(lang, &entry.role).into(),

@@ -14,7 +14,7 @@ use plantao_client::pki::ReportKey;
 use plantao_proto::admin::v1::{
     FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest, Verdict,
 };
-use plantao_text::{Finding, Lang, Say, Word, size};
+use plantao_text::{Finding, Lang, ProvedKind, Say, Word, size};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 
@@ -275,7 +275,11 @@ fn view(proof: &Proof, lang: Lang) -> Report {
         .iter()
         .map(|of| {
             lang.say(&Say::ProofObjects {
-                images: of.kind == "images",
+                kind: match of.kind.as_str() {
+                    "images" => ProvedKind::Images,
+                    "backups" => ProvedKind::Backups,
+                    _ => ProvedKind::State,
+                },
                 objects: of.objects,
                 copies: of.copies_least,
                 media: of.media_least,
@@ -411,6 +415,7 @@ pub(crate) mod samples {
 
     pub(crate) fn does_not_hold(lang: Lang) -> Report {
         let mut proof = proof();
+        proof.objects.push(ProofObjects { kind: "backups".into(), objects: 740, ..proof.objects[0].clone() });
         proof.verdict = Verdict::DoesNotHold.into();
         proof.objects[0].copies_least = 2;
         proof.objects[0].off_site_least = 0;

@@ -18,6 +18,8 @@ pub(crate) use ask::{Asked, ask};
 pub(crate) use pairs::Pair;
 pub(crate) use show::View;
 
+use super::archive::view::Reader;
+use super::protect;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -75,7 +77,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
     let known = crate::context::resolve(&session.global)?.context.nodes;
     let pause = args.interval.or(args.watch.then_some(WATCH_SECONDS)).map(Duration::from_secs);
     loop {
-        let asked = ask(&cluster).await;
+        let (asked, computers) = ask::with_computers(&cluster, session).await;
         let Some(mut status) = Status::merge(&asked) else {
             let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
             // A picture that repeats outlives a blackout; a single one does not.
@@ -95,6 +97,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         if status.has_lost_all_relays(&known) {
             report.table.footer.push(plantao_text::links::out_of_sight(session.out.lang));
         }
+        protect::view::add_to_status(&mut report, &Reader::of(session), &computers);
         session.out.report(&report)?;
         match pause {
             Some(pause) => tokio::time::sleep(pause).await,

@@ -77,6 +77,7 @@ fn module_of(object: Object, patient: Option<PatientId>) -> Module {
         Object::Consent(_) => Module::Consents,
         Object::Image(_) => Module::Images,
         Object::Pending(_) => Module::Pending,
+        Object::Computer(_) => Module::Backups,
         Object::Document(_) if patient.is_some() => Module::Documents,
         Object::Document(_) => Module::UnitDocuments,
         // A list of one patient's documents, or a search over patients.

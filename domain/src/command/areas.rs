@@ -180,6 +180,22 @@ impl Command {
             Self::LoadErasureList(command) => ask(command),
             Self::ReleasePatient(command) => ask(command),
             Self::DeclareDestroyed(command) => ask(command),
+            Self::AddComputer(command) => ask(command),
+            Self::ChangeComputer(command) => ask(command),
+            Self::RenewAccount(command) => ask(command),
+            Self::RemoveComputer(command) => ask(command),
+            Self::AskHandover(command) => ask(command),
+            Self::DecideHandover(command) => ask(command),
+            Self::CollectSecrets(command) => ask(command),
+            Self::StoreBackupFile(command) => ask(&**command),
+            Self::DeleteBackupFile(command) => ask(command),
+            Self::ReportBackupFailure(command) => ask(command),
+            Self::AllowPruning(command) => ask(command),
+            Self::RestoreDeleted(command) => ask(command),
+            Self::ExpireBackupFiles(command) => ask(command),
+            Self::NoteBackupCopied(command) => ask(command),
+            Self::NoteBackupLost(command) => ask(command),
+            Self::NoteBackupServer(command) => ask(command),
         }
     }
 

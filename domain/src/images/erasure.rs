@@ -1,7 +1,7 @@
-//! Deletes the files of an erased patient. Each upload becomes a closed one, whose chunks `gc` then buries.
+//! Deletes the files of an erased patient, and those that have left a restic repository. Each upload becomes a closed one, whose chunks `gc` then buries.
 
 use super::placement::Books;
-use super::rows::{self, ImageRow, PartOf, UploadRow, UploadState};
+use super::rows::{self, ImageRow, ImagesHead, PartOf, UploadRow, UploadState};
 use super::upload::close;
 use crate::id::{ImageId, UploadId};
 use crate::row::{PAGE_ROWS_MAX, delete, put};
@@ -13,21 +13,29 @@ pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> Result
     super::commit::list(&mut changes, id, row);
     changes.values_mut().for_each(|mark| *mark = None);
     delete(&mut changes, rows::image_key(id));
-
-    let upload = rows::upload(view, row.upload)?.ok_or(ViewFault::Row { prefix: rows::prefix::IMAGE })?;
-    let mut books = Books::new(view);
-    for (part, _) in rows::parts(view, row.upload, None, PAGE_ROWS_MAX)? {
-        for node in &upload.placement {
-            books.forget(&mut changes, *node, row.committed_at, PartOf { upload: row.upload, part })?;
-        }
-    }
-    books.write(&mut changes);
+    changes.extend(discard_upload(view, row.upload)?);
 
     let mut head = rows::images_head(view)?;
     head.images = head.images.saturating_sub(1);
     head.image_bytes = head.image_bytes.saturating_sub(row.bytes);
-    close(view, row.upload, upload, &mut head, &mut changes)?;
     put(&mut changes, rows::images_head_key(), &head);
+    Ok(changes)
+}
+
+/// Closes a committed upload. No node has to hold its chunks from then on.
+pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, ViewFault> {
+    let Some(upload @ UploadRow { state: UploadState::Committed(at), .. }) = rows::upload(view, id)? else {
+        return Err(ViewFault::Row { prefix: rows::prefix::UPLOAD });
+    };
+    let (mut books, mut changes) = (Books::new(view), Changes::new());
+    for (part, _) in rows::parts(view, id, None, PAGE_ROWS_MAX)? {
+        for node in &upload.placement {
+            books.forget(&mut changes, *node, at, PartOf { upload: id, part })?;
+        }
+    }
+    books.write(&mut changes);
+    // The head counts open uploads only.
+    close(view, id, upload, &mut ImagesHead::default(), &mut changes)?;
     Ok(changes)
 }
 

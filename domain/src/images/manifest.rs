@@ -51,6 +51,9 @@ pub enum MediaType {
     /// `image/bmp`. From level 5 on.
     #[n(7)]
     Bmp,
+    /// A file of a restic repository. Only an upload has this type, and never an image. From level 5 on.
+    #[n(8)]
+    Backup,
 }
 
 /// One chunk of a manifest.

@@ -14,6 +14,7 @@
 //! each tombstone that these chunks ever had *before* it verified the bytes (`gc_epoch`), after which it does not
 //! unlink them under that tombstone.
 
+mod backup;
 mod commit;
 mod consent;
 mod erasure;
@@ -30,14 +31,16 @@ mod upload;
 mod waiting;
 mod withdrawal;
 
+pub(crate) use backup::store_backup;
 pub(crate) use commit::CommitUpload;
-pub(crate) use erasure::{erase_file, erase_upload};
+pub(crate) use erasure::{discard_upload, erase_file, erase_upload};
 pub(crate) use gc::{DropPart, FinishGc, PutTombstones};
 pub(crate) use placement::RePlace;
 pub(crate) use receipts::PutReceipts;
 pub(crate) use rights::{document_scope, scope, unit_document_scope};
 pub(crate) use upload::{AbandonUpload, ExpireIntents, OpenUpload, PutManifestPart, RenewIntent};
 
+pub use backup::BackupUpload;
 pub use consent::{needs_consent, read_block};
 pub use gc::{ChunkEpoch, gc_epoch, may_unlink};
 pub use limits::*;

@@ -53,6 +53,9 @@ pub(super) fn upon(shelf: Shelf, id: ImageId, patient: Option<PatientId>, unit: 
 /// What is done to an upload is done to the image that it becomes.
 pub(super) fn upon_upload(view: &dyn View, upload: UploadId, action: Action) -> Result<Right, ViewFault> {
     Ok(match rows::upload(view, upload)? {
+        Some(row) if row.is_backup() => {
+            Right { unit: Some(row.unit), ..Right::new(Module::Backups, action, Object::Many) }
+        }
         Some(row) => upon(row.shelf(), row.image, row.patient, row.unit, action),
         None => Right::new(Module::Images, action, Object::Many),
     })

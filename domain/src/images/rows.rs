@@ -133,6 +133,18 @@ pub struct UploadRow {
     pub state: UploadState,
 }
 
+impl UploadRow {
+    /// Whether it holds a file of a restic repository.
+    pub fn is_backup(&self) -> bool {
+        self.media_type == MediaType::Backup
+    }
+
+    /// Whether nodes must hold its chunks.
+    pub const fn is_committed(&self) -> bool {
+        matches!(self.state, UploadState::Committed(_))
+    }
+}
+
 /// A committed image or document. Only its withdrawal ever changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImageRow {
@@ -291,6 +303,17 @@ pub fn upload_key(id: UploadId) -> Vec<u8> {
 /// An upload that is open, committed, or closed and not yet dropped.
 pub fn upload(view: &dyn View, id: UploadId) -> Result<Option<UploadRow>, ViewFault> {
     read(view, &upload_key(id))
+}
+
+/// Uploads of every state in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed ones
+/// are all that nodes must hold: images, documents and backups.
+pub fn uploads(
+    view: &dyn View,
+    after: Option<UploadId>,
+    limit: usize,
+) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+    let found = by_id(view, prefix::UPLOAD, after.map(|id| *id.as_bytes()), limit)?;
+    found.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
 /// Key of the mark of an open upload by the end of its lease.

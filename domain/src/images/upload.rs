@@ -68,6 +68,7 @@ impl NewImage {
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.image.is_nil()])?;
         hold(is_kind(&self.kind), Field::Kind)?;
+        hold(self.media_type != MediaType::Backup, Field::Kind)?;
         match self.shelf() {
             Shelf::Images => hold(self.patient.is_some(), Field::Id)?,
             Shelf::Documents | Shelf::UnitDocuments => hold(self.consent.is_none() || self.is_term(), Field::Kind)?,
@@ -116,7 +117,7 @@ impl Rule for OpenUpload<'_> {
         match self.image.media_type {
             _ if self.image.lacks_consent() => LEVEL_HISTORIES,
             MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
-            MediaType::Document | MediaType::Tiff | MediaType::Bmp => LEVEL_HISTORIES,
+            MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_HISTORIES,
         }
     }
 

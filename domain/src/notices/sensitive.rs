@@ -1,5 +1,5 @@
 //! Changes that the clinic must hear of: those with which an operator could take over a manager's login or hide that, and
-//! the steps of a key rotation and of an erasure.
+//! the steps of a key rotation and of an erasure, and who gets or ends a computer's backups.
 //!
 //! The entry that makes such a change also queues its announcement, so no later command can get in between.
 
@@ -81,6 +81,15 @@ pub enum Sensitive {
     /// There is a new erasure list, which the e-mail carries.
     #[n(13)]
     ErasuresListed,
+    /// An operator asked for the passwords of a computer's backups.
+    #[n(14)]
+    HandoverAsked,
+    /// The operator got them.
+    #[n(15)]
+    HandedOver,
+    /// A computer's backups will be deleted in 30 days.
+    #[n(16)]
+    ComputerRemoved,
 }
 
 /// As [`announce`], after the changes of `rows`.

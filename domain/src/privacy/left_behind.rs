@@ -28,6 +28,23 @@ pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Resul
     Ok(edit.into_changes())
 }
 
+/// Records a disk or a bucket from which the network is restored. A copy is noted in the rows only after its update, so
+/// one that was updated once does not know itself.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn note_source(view: &dyn View, copy: CopyId, mut place: String, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(view);
+    let is_known =
+        archive_copies(view)?.iter().any(|(id, _)| *id == copy) || view.get(&forgotten_copy_key(copy))?.is_some();
+    if level::level(view)? >= LEVEL_HISTORIES && !is_known {
+        place.retain(|sign| !sign.is_control());
+        let content = CopyContent { place, period: Interval { start: at, end: at }, bytes: 0, missing_chunks: 0 };
+        edit.put(forgotten_copy_key(copy), &CopyRow::new(content, at));
+    }
+    Ok(edit.into_changes())
+}
+
 /// Records the computers and the copies that came after the restored time.
 pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
     if level::level(edit)? < LEVEL_HISTORIES {

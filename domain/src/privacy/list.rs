@@ -5,6 +5,7 @@ use super::request::{done, stopped};
 use super::retention::retention;
 use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, ListSignature, PrivacyHead, Stage};
 use super::sweep::list_key;
+use crate::audit::rows::audit_of_patient;
 use crate::bounds::{hold, times};
 use crate::id::{KeyId, PatientId};
 use crate::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
@@ -13,10 +14,11 @@ use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
 use crate::patients::rows::is_erased;
-use crate::row::{Edit, KeyRange, decode, each, last_id};
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, each, last_id};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Role;
 use crate::time::ClusterTime;
-use crate::trail::{Action, Module, Object};
+use crate::trail::{Action, AuditEntry, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
@@ -78,8 +80,37 @@ pub(super) fn visible(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, 
     Ok(chosen)
 }
 
+/// Whether a restored network has written to this patient, or put them on hold, since it came back. The two people who
+/// decided the erasure knew nothing of that, so their decision does not cover it.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_changed_since(view: &dyn View, line: &Listed) -> Result<bool, ViewFault> {
+    let recoveries = cluster(view)?.and_then(|row| row.recoveries).unwrap_or_default();
+    let came_back = recoveries.iter().map(|row| row.at).find(|at| *at >= line.at);
+    let (Some(patient), Some(came_back)) = (line.patient, came_back) else { return Ok(false) };
+    if is_erased(view, patient)? {
+        return Ok(false);
+    }
+    if rows::hold(view, patient)?.is_some_and(|hold| hold.at > came_back) {
+        return Ok(true);
+    }
+    let is_change = |entry: &AuditEntry| {
+        let is_care = !matches!(entry.module, Module::Privacy | Module::People) && entry.actor.role != Role::Node;
+        is_care && entry.at > came_back && entry.action != Action::Read && entry.refusal == 0
+    };
+    let mut after = None;
+    while let page @ [.., (last, _)] = &audit_of_patient(view, patient, after, PAGE_ROWS_MAX)?[..] {
+        if page.iter().any(|(_, entry)| is_change(entry)) {
+            return Ok(true);
+        }
+        after = Some(*last);
+    }
+    Ok(false)
+}
+
 /// The officer loads a part of a list. Two people have already decided a list that the network signed, so its patients are
-/// erased at once. The version of the outcome is the number of the erasure that this opens, or 0.
+/// erased at once, except those of [`is_changed_since`]: the node sends their lines as unverified. The version of the outcome is the number of the erasure that this opens, or 0.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LoadList {
     /// None at all say that no newer list exists.
@@ -110,8 +141,11 @@ impl Rule for LoadList {
             let list_checked_in = cluster(case.view)?.map_or(0, |row| row.incarnation());
             edit.put(rows::privacy_head_key(), &PrivacyHead { list_checked_in, ..rows::privacy_head(case.view)? });
         }
-        if self.is_verified {
-            self.lines.iter().try_for_each(|line| list_key(&mut edit, line.key, line.at))?;
+        for line in self.lines.iter().filter(|_| self.is_verified) {
+            if is_changed_since(case.view, line)? {
+                return Err(Rejection::NotThisStep.into());
+            }
+            list_key(&mut edit, line.key, line.at)?;
         }
         let patients =
             if self.is_verified { living(case.view, &self.lines)? } else { visible(case.view, &self.lines)? };

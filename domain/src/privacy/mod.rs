@@ -24,8 +24,8 @@ pub(crate) use rights::scope;
 
 pub use erase::{DeclareDestroyed, Erase, Release, Sweep};
 pub use holds::{LiftHold, SetHold};
-pub use left_behind::replace_computer;
-pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders};
+pub use left_behind::{note_source, replace_computer};
+pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders, is_changed_since};
 pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
 pub use restore::{carry_over, erase_listed, hide, stop_waiting};
 pub use retention::{Retention, SetRetention, expired, retention};

@@ -219,6 +219,13 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
         prefix::PURGE => check::<purge::PurgeRow>(value),
         prefix::PURGED => check::<purge::Purged>(value),
         prefix::WAIT_CLOCK => check::<u64>(value),
+        prefix::COMPUTER => check::<computers::ComputerRow>(value),
+        prefix::REPOSITORY_FILE => check::<computers::FileRow>(value),
+        prefix::REPOSITORY_ARRIVAL => check::<computers::Arrival>(value),
+        prefix::REPOSITORY_DELETED => check::<computers::FileName>(value),
+        prefix::REPOSITORY_IN_USE => check::<ClusterTime>(value),
+        prefix::REPOSITORY_COPIED => check::<computers::rows::Copied>(value),
+        prefix::REPOSITORY_SERVER => check::<computers::ServerRow>(value),
         prefix::UPLOAD_LEASE
         | prefix::IMPORT_BY_TIME
         | prefix::PENDING_BY_UNIT

@@ -116,12 +116,15 @@ fn network_command(chance: &mut Chance, now: i64) -> Command {
     }
 }
 
-/// An envelope with one bit flipped, if it still is one.
+/// An envelope with one bit flipped, if it still is one for the programs that wrote the golden file.
 fn flipped(chance: &mut Chance, envelope: &Envelope) -> Option<Envelope> {
     let mut bytes = encode_envelope(envelope);
     let bit = 72 + chance.below(bytes.len() as u64 * 8 - 72) as usize;
     bytes[bit / 8] ^= 1 << (bit % 8);
-    decode_envelope(&bytes).ok()
+    decode_envelope(&bytes).ok().filter(|envelope| match &envelope.command {
+        Command::NoteReads { reads, .. } => !reads.iter().any(|read| matches!(read.object, audit::Object::Computer(_))),
+        _ => true,
+    })
 }
 
 fn entry(chance: &mut Chance, world: &mut World, before: &[Envelope]) -> Envelope {

@@ -10,6 +10,7 @@ mod certificates;
 mod chart;
 mod clinical;
 mod cluster;
+mod computers;
 mod desk;
 mod documents;
 mod erasure;

@@ -106,6 +106,7 @@ fn items() -> BTreeSet<String> {
         (crate::documents::network(), crate::imports::samples()),
         (crate::erasure::clinic(), crate::erasure::samples()),
         (crate::erasure::clinic(), crate::rotation::samples()),
+        (crate::erasure::clinic(), crate::computers::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -164,6 +165,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::certificates::REFUSALS);
     refusals.extend(crate::erasure::refusals());
     refusals.extend(crate::upkeep::refusals());
+    refusals.extend(crate::computers::refusals());
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));

@@ -48,7 +48,7 @@ fn switch(epoch: u8) -> Command {
     }))
 }
 
-fn switch_to(world: &mut World, epoch: u8) {
+pub(crate) fn switch_to(world: &mut World, epoch: u8) {
     done(world, [propose(epoch, Cause::Exposed), type_paper(epoch), note_root(epoch), confirm(epoch), switch(epoch)]);
 }
 
@@ -63,7 +63,7 @@ fn batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
 }
 
 /// Gives the number of entries that it took.
-fn rewrap_all(world: &mut World) -> usize {
+pub(crate) fn rewrap_all(world: &mut World) -> usize {
     let mut entries = 0;
     while let Some(keys) = batch(world) {
         done(world, [Command::RewrapKeys(Rewrap(keys))]);

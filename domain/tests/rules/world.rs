@@ -174,6 +174,11 @@ pub(crate) fn signed_in(n: u8, role: Role) -> Actor {
     }
 }
 
+/// How the first computer of unit 1 appears in requests.
+pub(crate) fn computer_actor() -> Actor {
+    Actor { id: ActorId::from_bytes(id(18, 1)), ..who(Role::Integration, Some(1)) }
+}
+
 /// An identity of the whole network that may do this.
 pub(crate) fn entitled(command: &Command) -> Actor {
     use Command::*;
@@ -207,6 +212,11 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         SetRetention(_) | SetHold(_) | LoadErasureList(_) | ReleasePatient(_) => Role::Dpo,
         RequestErasure(_) | LiftHold(_) => return signed_in(2, Role::Dpo),
         ConfirmRotation(_) | ConfirmErasure(_) | CancelErasure(_) => return signed_in(1, Role::Manager),
+        AddComputer(_) | ChangeComputer(_) | RenewAccount(_) | RemoveComputer(_) => Role::Operator,
+        AskHandover(_) | CollectSecrets(_) | AllowPruning(_) | RestoreDeleted(_) => Role::Operator,
+        ExpireBackupFiles(_) | NoteBackupCopied(_) | NoteBackupLost(_) | NoteBackupServer(_) => Role::Node,
+        DecideHandover(_) => return signed_in(1, Role::Manager),
+        StoreBackupFile(_) | DeleteBackupFile(_) | ReportBackupFailure(_) => return computer_actor(),
         _ => Role::Clinician,
     };
     who(role, None)

@@ -356,6 +356,7 @@ fn keeping_options(config: &Config) -> KeepingOptions {
         compare_interval: config.chunks.compare_interval,
         delete_after: config.chunks.delete_after,
         orphan_after: config.chunks.orphan_after,
+        backup_free_bytes_min: config.chunks.backup_free_bytes_min(),
     }
 }
 

@@ -3,9 +3,10 @@
 use crate::about::About;
 use crate::backups::Backup;
 use crate::plugged_disk::PluggedDisk;
-use crate::{links, sources};
+use crate::{computers, links, sources};
 use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
+use plantao_domain::computers::{ComputerRow, Standing, State as BackupState, rows as computer_rows};
 use plantao_domain::notices::stoppages;
 use plantao_domain::{ClusterTime, Interval, View, rows};
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -13,7 +14,7 @@ use plantao_node_data::archive::State;
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::proof::{self, Prover};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::protection::{BackupFault, Certificates, Copies, Drill, Facts, People};
+use plantao_text::protection::{BackupFault, Certificates, Computer, ComputerFault, Copies, Drill, Facts, People};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,6 +64,8 @@ impl Protection {
             emergencies: self.requests.unreviewed_emergencies()?.len(),
         };
         let backups = Backup::all(view, now)?;
+        let mut computers = computers::standings(&self.requests, computer_rows::computers(view)?)?;
+        computers.retain(|(_, standing)| standing.state != BackupState::Removed);
         let status = self.requests.consensus().status();
         Ok(Facts {
             hubs: links::hubs(&status, &links::known(self.requests.consensus(), &status)),
@@ -81,6 +84,7 @@ impl Protection {
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             certificates: self.certificates(view, now)?,
             sources: sources::regular(&self.requests)?,
+            computers: computers.into_iter().map(|(row, standing)| computer(row, standing, now)).collect(),
         })
     }
 
@@ -132,6 +136,20 @@ fn fault(backup: &Backup) -> Option<BackupFault> {
     let failed = backup.row.failure.map(|_| BackupFault::Failed);
     let overdue = backup.is_overdue().then(|| BackupFault::Overdue { ms: backup.age_ms() });
     failed.or(overdue).or(backup.plugged_too_long_ms().map(|ms| BackupFault::PluggedIn { ms }))
+}
+
+fn computer(row: ComputerRow, standing: Standing, now: ClusterTime) -> Computer {
+    let faults = [
+        (standing.state == BackupState::NeedsRepair, ComputerFault::NeedsRepair),
+        (standing.is_expired, ComputerFault::Expired),
+        (row.failed_at.is_some(), ComputerFault::Failed),
+        (standing.is_late, ComputerFault::Late),
+    ];
+    Computer {
+        name: row.name,
+        protected_ms_ago: standing.last_protected.map(|at| now.millis() - at.millis()),
+        fault: faults.into_iter().find_map(|(holds, fault)| holds.then_some(fault)),
+    }
 }
 
 fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<Drill>, Error> {

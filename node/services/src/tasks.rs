@@ -105,6 +105,7 @@ tasks! {
     Collect = "collect", Restart, "deletes left-over copies of images";
     PlaceAnew = "place_anew", Restart, "places images on further nodes";
     EndUploads = "end_uploads", Restart, "ends uploads whose time is over";
+    Repositories = "repositories", Restart, "follows the copies of other computers' backups";
     Tls = "tls", Restart, "takes new certificates and revocation lists";
     Leases = "leases", Restart, "extends and enforces the leases of certificates";
     Outages = "outages", Restart, "measures times without a majority";

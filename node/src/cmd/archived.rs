@@ -4,9 +4,12 @@ use super::unseal::read_phrase;
 use super::{erasures, histories};
 use crate::archive::{Loss, Secret, Sources};
 use crate::clock::{Clock as _, SystemClock};
+use crate::crypto::{Keyring, RootKey};
+use crate::entropy::SystemEntropy;
 use plantao_client::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
 use std::cell::Cell;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 
@@ -89,4 +92,11 @@ impl Progress {
             eprintln!("{}", super::console::Console::current().translate(line));
         }
     }
+}
+
+/// A keyring with the root key that opened the archive.
+pub(super) fn keyring(sources: &Sources) -> anyhow::Result<Keyring> {
+    let keyring = Keyring::sealed(sources.cluster(), Arc::new(SystemEntropy));
+    keyring.unseal(RootKey::from_bytes(&sources.root().to_bytes()))?;
+    Ok(keyring)
 }

@@ -22,6 +22,7 @@ pub mod probe;
 mod program;
 pub mod quorum;
 mod replay_check;
+mod repositories;
 pub mod restore;
 pub mod run;
 mod sandbox;

@@ -4,6 +4,7 @@ use super::archived::Progress;
 use super::console::Translated;
 use super::histories;
 use super::inspect::Output;
+use super::repositories;
 use super::unseal::read_phrase;
 use crate::archive::{Loss, Secret, Sources, chunks_of_image, replay, scratch_state};
 use crate::storage::scan::{Counts, scan};
@@ -41,7 +42,7 @@ impl ReplayArguments {
         let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let replayed =
             replay(&sources, None, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
-        read_images(&sources, &state, &progress)?;
+        read_chunks(&sources, &state, &progress)?;
         sources.revoked_certificates()?;
         sources.check_loss()?;
 
@@ -65,7 +66,7 @@ impl ReplayArguments {
     }
 }
 
-fn read_images(sources: &Sources, view: &dyn View, progress: &Progress) -> anyhow::Result<()> {
+fn read_chunks(sources: &Sources, view: &dyn View, progress: &Progress) -> anyhow::Result<()> {
     let (total, mut bytes) = (rows::images_head(view)?.image_bytes, 0);
     for image in scan::<ImageRow>(view, prefix::IMAGE) {
         let (_, image) = image?;
@@ -76,5 +77,7 @@ fn read_images(sources: &Sources, view: &dyn View, progress: &Progress) -> anyho
         bytes += image.bytes;
         progress.show(format_args!("images: {} of {} MiB", bytes >> 20, total >> 20));
     }
+    let unfinished = repositories::each_chunk(sources, view, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
+    repositories::warn_of_unfinished(unfinished);
     Ok(())
 }

@@ -3,7 +3,7 @@
 mod charts;
 mod erasure;
 mod released;
-mod rotation;
+pub(crate) mod rotation;
 mod runbooks;
 mod search;
 

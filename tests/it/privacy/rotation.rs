@@ -333,14 +333,14 @@ fn patient(id: Id) -> Owner {
     Owner::Patient(PatientId::from_bytes(*id.as_bytes()))
 }
 
-async fn propose(world: &World) -> ProposeRotationResponse {
+pub(crate) async fn propose(world: &World) -> ProposeRotationResponse {
     let paper = fs::read_to_string(world.network.recovery()).unwrap().trim().to_owned();
     let units = UNITS.map(|unit| world.network.node(unit).id()).to_vec();
     let request = ProposeRotationRequest { paper, stick_lost: false, units };
     world.network.admin("centro").propose_rotation(request).await.unwrap()
 }
 
-async fn type_back(world: &World, ProposeRotationResponse { rotation_id, paper }: ProposeRotationResponse) {
+pub(crate) async fn type_back(world: &World, ProposeRotationResponse { rotation_id, paper }: ProposeRotationResponse) {
     let (unit, request) = (world.network.admin("centro"), CheckPaperRequest { paper, rotation_id });
     until("the unit to take the new paper", || unit.check_paper(request.clone())).await;
 }

@@ -16,6 +16,7 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../domain/tests/upgrade.golden"),
         include_str!("../../../domain/tests/archive.golden"),
         include_str!("../../../domain/tests/privacy.golden"),
+        include_str!("../../../domain/tests/computers.golden"),
     ];
     let bytes = |text: &str| -> Vec<u8> {
         let digit = |c: &u8| char::from(*c).to_digit(16).and_then(|digit| u8::try_from(digit).ok()).unwrap_or(0);
@@ -166,6 +167,13 @@ pub(super) mod row {
             prefix::PURGE => check!(purge::PurgeRow),
             prefix::PURGED => check!(purge::Purged),
             prefix::WAIT_CLOCK => check!(u64),
+            prefix::COMPUTER => check!(computers::ComputerRow),
+            prefix::REPOSITORY_FILE => check!(computers::FileRow),
+            prefix::REPOSITORY_ARRIVAL => check!(computers::Arrival),
+            prefix::REPOSITORY_DELETED => check!(computers::FileName),
+            prefix::REPOSITORY_IN_USE => check!(ClusterTime),
+            prefix::REPOSITORY_COPIED => check!(computers::rows::Copied),
+            prefix::REPOSITORY_SERVER => check!(computers::ServerRow),
             _ => check!(command::ReadNote),
         }
     }

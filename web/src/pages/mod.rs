@@ -105,7 +105,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/importar/desfazer", get(import::undo::show).post(import::undo::apply))
         .route("/importacao", get(import::job::show).post(import::job::act))
         .route("/importacao.csv", get(import::job::download))
-        .route("/protecao", get(protection::show))
+        .route("/protecao", get(protection::show).post(protection::save))
         .route("/pessoas", get(people::list).post(people::change))
         .route("/pessoa", get(people::person::form).post(people::person::save))
         .route("/unidade", get(unit::show).post(unit::change))

@@ -73,6 +73,7 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
         beat["banner"] = unit_links::in_page(banner, &visit.unit.slug).into();
         beat["pending"] = visit.pending().into();
         beat["privacy"] = visit.privacy_tasks.into();
+        beat["protection"] = visit.handover_tasks.into();
     }
     Ok(json(&beat))
 }

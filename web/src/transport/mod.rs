@@ -30,6 +30,9 @@ const HEAD_TIME_MAX: Duration = Duration::from_secs(10);
 const IDLE_MAX: Duration = Duration::from_secs(30);
 const HEAD_BYTES_MAX: usize = 32 << 10;
 const STREAMS_MAX: u32 = 32;
+/// An upload that waits for memory holds its window. The windows of all streams together must not fill that of the connection,
+/// or the uploads that have memory would get no bytes.
+const STREAM_WINDOW_BYTES: u32 = 512 << 10;
 /// Then a connection takes no new requests, and has as long again for a download.
 const LIFETIME: Duration = Duration::from_secs(15 * 60);
 
@@ -90,6 +93,8 @@ async fn converse(
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEAD_TIME_MAX).max_buf_size(HEAD_BYTES_MAX);
     builder.http2().timer(TokioTimer::new()).keep_alive_interval(HEAD_TIME_MAX).max_concurrent_streams(STREAMS_MAX);
+    builder.http2().initial_stream_window_size(STREAM_WINDOW_BYTES);
+    builder.http2().initial_connection_window_size(STREAMS_MAX * STREAM_WINDOW_BYTES);
     let mut connection = Box::pin(builder.serve_connection(TokioIo::new(stream), TowerToHyperService::new(service)));
     // The builder's own limit begins only once it knows the protocol, and HTTP/2 has none.
     tokio::select! {

@@ -26,6 +26,9 @@ const TRIES_PER_NODE: usize = 3;
 const FLUSHES_MAX: usize = 40;
 const FLUSH_PAUSE: Duration = Duration::from_millis(250);
 
+/// Of nearly every chunk of a backup.
+const CHUNK_BYTES: u64 = 1 << 20;
+
 /// A copy after a run.
 pub(super) struct Fed {
     /// The node that fed it first.
@@ -70,6 +73,10 @@ pub(super) async fn feed_from_any(
         }
     }
     Err(first_error.map_or(Failure::NoArchive, Failure::from))
+}
+
+fn chunk_ids(wire: &[impl AsRef<[u8]>]) -> Vec<[u8; 32]> {
+    wire.iter().filter_map(|id| id.as_ref().try_into().ok()).collect()
 }
 
 /// Whether another node may succeed.
@@ -151,16 +158,18 @@ impl Run<'_> {
         let on_progress = |progress: Progress| bar.set_position(progress.held_bytes);
         self.copy.add_files(&catalog, node, &on_progress).await?;
         // Listed after the head was made, so they include every image of its rows.
-        let mut request = v1::ListImageChunksRequest::default();
+        let (mut request, mut of_backups) = (v1::ListImageChunksRequest::default(), Vec::new());
         loop {
             let page = node.list_image_chunks(request).await?;
-            let ids: Vec<[u8; 32]> = page.chunk_ids.iter().filter_map(|id| id.as_ref().try_into().ok()).collect();
-            self.copy.add_chunks(&ids, node, &on_progress).await?;
+            self.copy.add_chunks(&chunk_ids(&page.chunk_ids), node, &on_progress).await?;
+            of_backups.extend(chunk_ids(&page.backup_chunk_ids));
             if page.next_page_token.is_empty() {
                 break;
             }
             request = v1::ListImageChunksRequest { page_token: page.next_page_token };
         }
+        bar.inc_length(of_backups.len() as u64 * CHUNK_BYTES);
+        self.copy.add_chunks_after_head(&catalog, &of_backups, node, &on_progress).await?;
         let progress = self.copy.commit(&catalog).await?;
         if self.others == OtherHistories::SetAside {
             self.copy.set_others_aside(&catalog).await?;

@@ -178,7 +178,14 @@ pub(crate) mod samples {
             finding: String::new(),
             rpo_goal_ms: 900_000,
             rto_goal_ms: 900_000,
-            measures: [("agenda", 1_030, 1_048), ("records", 14_580, 14_592), ("images", 32, 32)].map(measure).into(),
+            measures: [
+                ("agenda", 1_030, 1_048),
+                ("records", 14_580, 14_592),
+                ("images", 32, 32),
+                ("backups", 740, 740),
+            ]
+            .map(measure)
+            .into(),
         };
         let (verdict, finding) = (DrillVerdict::Stopped.into(), "the clinic needs the memory".into());
         [late.clone(), Drill { number: 11, verdict, finding, measures: Vec::new(), ..late }]

@@ -206,7 +206,7 @@ pub(super) fn saved(lang: Lang, file: &str) -> Report {
 }
 
 pub(super) fn loaded(reader: &Reader<'_>, loaded: &LoadErasureListResponse) -> Report {
-    let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients }) = (reader.lang, loaded);
+    let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients, hidden }) = (reader.lang, loaded);
     let mut fields = vec![(Word::Outcome, lang.word(Word::Confirmed).into())];
     if *until_ms != 0 {
         fields.push((ErasureWord::Verified.into(), yes_or_no(lang, *verified)));
@@ -214,14 +214,15 @@ pub(super) fn loaded(reader: &Reader<'_>, loaded: &LoadErasureListResponse) -> R
     }
     fields.push((ErasureWord::Registrations.into(), patients.to_string().into()));
     fields.extend(erasures.iter().map(|number| (ErasureWord::Erasure.into(), number.to_string().into())));
-    let footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say::doubted(lang)));
+    let mut footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say::doubted(lang)));
+    footer.extend((*hidden > 0).then(|| say::changed_since_restore(lang, *hidden)));
     let until = rfc3339_if_set(*until_ms);
     Report {
         kind: "erasure_list_loaded",
         head: Map::new(),
         items: Items::One(
             "list",
-            json!({ "verified": verified, "until": until, "erasures": erasures, "patients": patients }),
+            json!({ "verified": verified, "until": until, "erasures": erasures, "patients": patients, "hidden": hidden }),
         ),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
@@ -294,7 +295,8 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn list_doubted(lang: Lang) -> Report {
-        let answer = LoadErasureListResponse { verified: false, until_ms: MOMENT, erasures: vec![4], patients: 2 };
+        let answer =
+            LoadErasureListResponse { verified: false, until_ms: MOMENT, erasures: vec![4], patients: 2, hidden: 0 };
         loaded(&Reader { lang, zone: &zone() }, &answer)
     }
 

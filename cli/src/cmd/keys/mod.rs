@@ -6,16 +6,19 @@ mod stick;
 pub(crate) mod view;
 
 use super::archive::view::Reader;
+use super::protect;
 use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::options::Write;
+use crate::output::Report;
 use crate::session::Session;
 use clap::Subcommand;
 use paper::Units;
 use plantao_proto::public::v1::{CancelRotationRequest, Keys, Rotation, RotationStage};
 use plantao_text::{install, keys as say};
 use std::path::{Path, PathBuf};
+use stick::Stick;
 
 /// The commands about keys.
 #[derive(Debug, Subcommand)]
@@ -53,7 +56,18 @@ pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit,
         },
         KeysCommand::CheckPaper { recovery_file } => check_paper(recovery_file.as_deref(), &cluster, session).await?,
     }
-    session.list(&view::status(&Reader::of(session), &keys(&cluster).await?, None))
+    session.list(&status(&keys(&cluster).await?, None, &cluster, session).await?)
+}
+
+async fn status(
+    keys: &Keys,
+    stick: Option<&Stick>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Report, Failure> {
+    let computers = protect::in_use(cluster).await?.into_iter();
+    let expired: Vec<String> = computers.filter(|one| one.account_expired).map(|one| one.name).collect();
+    Ok(view::status(&Reader::of(session), keys, stick, &expired))
 }
 
 async fn check_paper(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {

@@ -7,9 +7,9 @@
 use super::paper::{self, NewFile, Units};
 use super::stick::{self, Papers};
 use super::view::{self, short_id};
-use super::{cancel, is_before_switch, keys};
+use super::{cancel, is_before_switch, keys, status};
 use crate::cluster::ClusterCalls;
-use crate::cmd::archive::view::Reader;
+use crate::cmd::protect;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
@@ -77,12 +77,12 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
     let id = run.begin_or_resume(keys(cluster).await?).await?;
     let (found, rotation) = run.wait(&id).await?;
     if rotation.stage() != RotationStage::Done {
-        session.out.report(&view::status(&Reader::of(session), &found, None))?;
+        session.out.report(&status(&found, None, cluster, session).await?)?;
         return Ok(Exit::GoalNotMet);
     }
     let units = Units::of(&found, session);
     let stick = stick::follow(args.dir.as_deref(), rotation.cause(), run.papers, &units, session).await?;
-    session.out.report(&view::status(&Reader::of(session), &keys(cluster).await?, Some(&stick)))?;
+    session.out.report(&status(&keys(cluster).await?, Some(&stick), cluster, session).await?)?;
     Ok(if stick.is_awaited() { Exit::GoalNotMet } else { Exit::Done })
 }
 
@@ -128,6 +128,10 @@ impl Run<'_> {
     async fn begin(&mut self, found: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
         let (args, session, lang) = (self.args, self.session, self.session.out.lang);
         self.approve_units(found)?;
+        let computers: Vec<String> = protect::in_use(self.cluster).await?.into_iter().map(|one| one.name).collect();
+        if !computers.is_empty() {
+            session.advise(&plantao_text::protect::rotation_stops(lang, computers.join(", ")));
+        }
         session.confirm_text(args.yes, &say::ask_begin(lang, session.admin()?.1))?;
         let units = Units::of(found, session);
         if !args.paper_lost && self.papers.former.is_none() {

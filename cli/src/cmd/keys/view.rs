@@ -8,7 +8,7 @@ use crate::output::{Cell, Items, Report, Table};
 use crate::when::rfc3339_if_set;
 use plantao_proto::public::v1::{KeyHolder, Keys, Rotation, RotationCause, RotationStage};
 use plantao_text::erasure::ErasureWord;
-use plantao_text::{Lang, Word, keys as say};
+use plantao_text::{Lang, Word, keys as say, protect};
 use serde_json::{Map, Value, json};
 
 /// The digits that operator and manager compare.
@@ -45,8 +45,9 @@ fn may_destroy_old_paper(rotation: &Rotation, stick: Option<&Stick>) -> bool {
         && stick != Some(&Stick::NeedsFormerPaper)
 }
 
-/// `stick` is known only to `keys rotate`, which also prints the whole checklist.
-pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>) -> Report {
+/// `stick` is known only to `keys rotate`, which also prints the whole checklist. `expired` names the computers whose accounts a
+/// rotation has ended.
+pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, expired: &[String]) -> Report {
     let lang = reader.lang;
     let unit = |unit: &KeyHolder| match unit.answers {
         true => unit.name.clone(),
@@ -67,6 +68,7 @@ pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>) ->
         ]);
         footer.extend(next_steps(lang, keys, rotation, stick));
     }
+    footer.extend(expired.iter().map(|name| protect::renew_after_rotation(lang, name)));
     let authority = stick.map(|stick| match stick {
         Stick::Unknown | Stick::NeedsFormerPaper | Stick::Missing => "pending",
         Stick::Unprotected(_) => "unprotected",
@@ -75,7 +77,10 @@ pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>) ->
     });
     Report {
         kind: "keys",
-        head: Map::from_iter([("authority".to_owned(), json!(authority))]),
+        head: Map::from_iter([
+            ("authority".to_owned(), json!(authority)),
+            ("computers_to_renew".to_owned(), json!(expired)),
+        ]),
         items: Items::One("keys", value(keys, stick)),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
@@ -179,7 +184,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn awaits_manager(lang: Lang) -> Report {
-        status(&Reader { lang, zone: &zone() }, &keys(RotationStage::AwaitsManager), None)
+        status(&Reader { lang, zone: &zone() }, &keys(RotationStage::AwaitsManager), None, &[])
     }
 
     pub(crate) fn done(lang: Lang) -> Report {
@@ -190,7 +195,12 @@ pub(crate) mod samples {
             outdated_copies: vec!["/media/backup".into()],
             ..rotation
         });
-        status(&Reader { lang, zone: &zone() }, &keys, Some(&Stick::Reencrypted("/media/autoridade".into())))
+        status(
+            &Reader { lang, zone: &zone() },
+            &keys,
+            Some(&Stick::Reencrypted("/media/autoridade".into())),
+            &["servidor".into()],
+        )
     }
 
     #[test]

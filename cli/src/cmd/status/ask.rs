@@ -2,15 +2,20 @@
 
 use crate::cause::{MAJORITY_WAIT, hung_after};
 use crate::failure::chain;
+use crate::session::Session;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
+use plantao_proto::public::v1::{BackupState, Computer};
+use std::pin::pin;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// A node that runs was heard within this time: a heartbeat's interval, and a slow line.
 pub(super) const FRESH_MS: u64 = 500;
+/// How much longer than the admin ports a public port may take.
+const COMPUTERS_WAIT: Duration = Duration::from_secs(1);
 
 /// What one endpoint said.
 pub(crate) struct Asked {
@@ -38,6 +43,18 @@ pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
     // A node died this instant, or only its admin port is closed to us. A second look tells which.
     sleep(Duration::from_millis(FRESH_MS)).await;
     ask_once(cluster).await
+}
+
+/// As [`ask`], and the computers that make backups. Only the public port lists those, and a status must not depend on it.
+pub(super) async fn with_computers(cluster: &Cluster, session: &Session) -> (Vec<Asked>, Vec<Computer>) {
+    let mut listing = pin!(async { session.operator_cluster().ok()?.computers_of_any_node().await });
+    let mut asking = pin!(ask(cluster));
+    let (asked, computers) = tokio::select! {
+        computers = &mut listing => (asking.await, computers),
+        asked = &mut asking => (asked, timeout(COMPUTERS_WAIT, listing).await.ok().flatten()),
+    };
+    let in_use = computers.into_iter().flatten().filter(|computer| computer.state() != BackupState::Removed);
+    (asked, in_use.collect())
 }
 
 async fn ask_once(cluster: &Cluster) -> Vec<Asked> {

@@ -21,6 +21,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Files on their way at once, so that the network does not wait for each sync.
 const TRANSFERS_MAX: usize = 4;
+/// Chunks of one list. An interrupted run reads those of its last list again.
+const LISTED_CHUNKS_MAX: usize = 1_000;
 /// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
 const HEADS_MIN: usize = 2;
 
@@ -269,6 +271,31 @@ impl ArchiveCopy {
         }
         if !list.is_empty() {
             place.write(&chunk_lists::list_path(list.as_bytes()), list.into()).await?;
+        }
+        Ok(())
+    }
+
+    /// Copies chunks that may take days, or may not fit. If the copy lacks any, it first gets its head, which counts them as
+    /// missing until [`Self::commit`].
+    ///
+    /// # Errors
+    /// The place or the node fails.
+    pub async fn add_chunks_after_head(
+        &mut self,
+        catalog: &Catalog,
+        ids: &[[u8; 32]],
+        from: &dyn Files,
+        on_progress: &(dyn Fn(Progress) + Sync),
+    ) -> Result<(), Error> {
+        let lacking = ids.iter().filter(|id| !self.chunks.contains_key(*id)).count() as u64;
+        if lacking > 0 {
+            self.progress.missing_chunks += lacking;
+            let committed = self.commit(catalog).await;
+            self.progress.missing_chunks -= lacking;
+            committed?;
+        }
+        for list in ids.chunks(LISTED_CHUNKS_MAX) {
+            self.add_chunks(list, from, on_progress).await?;
         }
         Ok(())
     }

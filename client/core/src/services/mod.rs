@@ -12,6 +12,7 @@
 mod admin;
 mod archive;
 mod certificates;
+mod computers;
 mod health;
 mod history;
 mod keys;

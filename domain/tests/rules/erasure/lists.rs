@@ -153,3 +153,38 @@ fn an_older_erasure_does_not_end_the_hiding() {
     assert_eq!(world.send(confirm(1)), rejected(Rejection::NotThisStep));
     assert!(is_hidden(&world, 4));
 }
+
+#[test]
+fn a_signed_list_erases_nothing_that_came_after_the_restore() {
+    let mut world = clinic();
+    done(&mut world, [register_patient(5, 1, vec![tag(5)])]);
+    let reason = tag(9);
+    let recovery = recovery::Recovery {
+        incarnation: 2,
+        kept: vec![NodeId(1)],
+        last_term: 1,
+        last_index: 1,
+        dropped_voters: vec![],
+        reason,
+    };
+    done(&mut world, [Command::NoteRecovery { recovery }]);
+    world.now += 1_000;
+    done(&mut world, [hold(4), grant(5, 5, 1)]);
+    for changed in [4, 5] {
+        let command = load(&world, &[3, changed], true);
+        assert_eq!(world.send(command), rejected(Rejection::NotThisStep), "{changed}");
+    }
+    let command = load(&world, &[3], true);
+    done(&mut world, [command]);
+    assert_eq!([3, 4, 5].map(|n| has_key(&world.rows, n)), [false, true, true]);
+}
+
+#[test]
+fn a_restore_lists_a_source_that_does_not_know_itself() {
+    let (mut world, disk) = (clinic(), CopyId::from_bytes([7; 16]));
+    for _ in 0..2 {
+        world.rows.write(&privacy::note_source(&world.rows, disk, "/media/G".to_owned(), time(START)).unwrap());
+    }
+    let listed = rows::forgotten_copies(&world.rows).unwrap();
+    assert_eq!(Vec::from_iter(listed.iter().map(|(id, row)| (*id, &*row.content.place))), [(disk, "/media/G")]);
+}

@@ -176,6 +176,8 @@ impl App {
         self.tasks.supervise(Task::PlaceAnew, move || keeping::place_anew(keeper.clone()));
         let keeper = self.keeper.clone();
         self.tasks.supervise(Task::EndUploads, move || keeping::end_uploads(keeper.clone()));
+        let keeper = self.keeper.clone();
+        self.tasks.supervise(Task::Repositories, move || keeping::tend_repositories(keeper.clone()));
     }
 
     fn deliver_outbox(&mut self, identity: &Identity) {

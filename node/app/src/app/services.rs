@@ -7,6 +7,7 @@ use crate::config::Config;
 use anyhow::Context;
 use plantao_node_data::archive::PeerArchiveService;
 use plantao_node_data::images::chunk_service::PeerChunkService;
+use plantao_node_data::images::repositories::Repositories;
 use plantao_node_data::proof::evidence::convert::PeerEvidenceService;
 use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
 use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
@@ -16,7 +17,9 @@ use plantao_node_services::admin::{
     OutboxServices, ProofServices, QuorumServices, UpgradeServices,
 };
 use plantao_node_services::api::ConditionServices;
-use plantao_node_services::api::{self, ImageServices, PublicServices, add_reflection};
+use plantao_node_services::api::{
+    self, ComputerServices, ImageServices, PublicServices, RepositoryServices, add_reflection,
+};
 use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use plantao_node_services::join::Invitations;
 use plantao_node_services::join::JoinServer;
@@ -52,6 +55,7 @@ use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
 use plantao_proto::public::v1::agenda_service_server::AgendaServiceServer;
 use plantao_proto::public::v1::audit_service_server::AuditServiceServer;
 use plantao_proto::public::v1::change_service_server::ChangeServiceServer;
+use plantao_proto::public::v1::computer_service_server::ComputerServiceServer;
 use plantao_proto::public::v1::condition_service_server::ConditionServiceServer;
 use plantao_proto::public::v1::consent_service_server::ConsentServiceServer;
 use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
@@ -65,6 +69,7 @@ use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
 use plantao_proto::public::v1::privacy_service_server::PrivacyServiceServer;
 use plantao_proto::public::v1::record_service_server::RecordServiceServer;
+use plantao_proto::public::v1::repository_service_server::RepositoryServiceServer;
 use plantao_proto::public::v1::session_service_server::SessionServiceServer;
 use std::sync::Arc;
 use tonic::service::Routes;
@@ -94,7 +99,7 @@ impl App {
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let notices =
             self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, started)?;
-        let public = self.serve_public(health, &notices, certificates)?;
+        let public = self.serve_public(config, health, &notices, certificates)?;
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
         self.serve_peer(public, join);
@@ -104,6 +109,7 @@ impl App {
     /// Gives the services too: other nodes bring requests of their programs.
     fn serve_public(
         &mut self,
+        config: &Config,
         health: HealthReporter,
         notices: &Notices,
         certificates: CertificateServices,
@@ -116,6 +122,12 @@ impl App {
             outages: notices.outages.clone(),
             pages: None,
         };
+        let computers = ComputerServices {
+            requests: self.requests.clone(),
+            keeper: self.keeper.clone(),
+            confirms_handovers: config.privacy.confirms_handovers,
+        };
+        let repositories = Repositories::new(self.images.clone(), config.chunks.backup_free_bytes_min());
         let mut about = Routes::builder();
         add_reflection(&mut about, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
         let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
@@ -135,6 +147,8 @@ impl App {
             .add_service(HistoryServiceServer::new(services.clone()))
             .add_service(ImportServiceServer::new(services.clone()))
             .add_service(PrivacyServiceServer::new(services.clone()))
+            .add_service(ComputerServiceServer::new(computers))
+            .add_service(RepositoryServiceServer::new(RepositoryServices(repositories)))
             .add_service(
                 ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
             )

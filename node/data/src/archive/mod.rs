@@ -29,7 +29,7 @@ pub use error::ReadError;
 pub use lineage::tag_of_restore;
 pub use peers::{ArchivePeers, PeerArchiveService};
 pub use replay::{Replayed, replay, scratch_state};
-pub use sender::{ArchiveSender, chunks_of_image};
+pub use sender::{ArchiveSender, chunks_of_image, chunks_of_upload};
 pub use settings::ArchiveSettings;
 pub use sources::{Loss, Secret, Sources};
 

@@ -8,7 +8,7 @@ use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::archive::{self, FileName, Files, parse_chunk_path, sha256};
 use plantao_domain::rows::{self, ImageRow};
-use plantao_domain::{ChunkId, NodeId, View, ViewFault};
+use plantao_domain::{ChunkId, NodeId, UploadId, View, ViewFault};
 use tonic::Status;
 
 /// Half a second of a line of 1 Mbit/s: what Raft may have to wait behind.
@@ -100,6 +100,14 @@ impl Files for ArchiveSender {
 /// # Errors
 /// The rows cannot be read.
 pub fn chunks_of_image(view: &dyn View, image: &ImageRow) -> Result<Vec<ChunkId>, ViewFault> {
-    let parts = rows::parts(view, image.upload, None, rows::PAGE_ROWS_MAX)?;
+    chunks_of_upload(view, image.upload)
+}
+
+/// The chunks of an image, a document or a file of a backup, in order.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn chunks_of_upload(view: &dyn View, upload: UploadId) -> Result<Vec<ChunkId>, ViewFault> {
+    let parts = rows::parts(view, upload, None, rows::PAGE_ROWS_MAX)?;
     Ok(parts.into_iter().flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
 }

@@ -12,7 +12,7 @@ use plantao_client_core::archive::{
     self, Catalog, FileKind, FileName, Files as _, Head, Histories, History, Period, Place, Survey, Undecided,
     chunk_path, parse_chunk_path, sha256,
 };
-use plantao_domain::{Changes, ChunkId, ClusterId};
+use plantao_domain::{Changes, ChunkId, ClusterId, CopyId};
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
 use plantao_node_store::crypto::{RecoveryPhrase, RootKey, Slot, chunk_id};
 use std::collections::BTreeSet;
@@ -181,6 +181,19 @@ impl Sources {
     /// What the reads so far have shown about the buckets among the places.
     pub fn bucket_warnings(&self) -> Vec<archive::BucketWarning> {
         self.places.iter().flat_map(Place::read_warnings).collect()
+    }
+
+    /// The id and the name of each place that is a copy, and not a node's own archive.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn copies(&self) -> Result<Vec<(CopyId, String)>, ReadError> {
+        let mut copies = Vec::new();
+        for place in &self.places {
+            let id = self.runtime.block_on(place.copy_id())?;
+            copies.extend(id.map(|id| (CopyId::from_bytes(*id.as_bytes()), place.to_string())));
+        }
+        Ok(copies)
     }
 
     /// Records something that is needed and that no copy has.

@@ -51,6 +51,9 @@ pub struct Findings {
     pub bookings: Served,
     pub records: Served,
     pub images: Served,
+    pub backups: Served,
+    /// Files of all repositories that ever arrived.
+    pub backup_files: u64,
     /// How long the chunks of the samples took, their bytes, and those of all images.
     pub chunks_ms: u64,
     pub sample_bytes: u64,

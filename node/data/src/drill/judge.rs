@@ -6,7 +6,7 @@ use plantao_domain::archive::Measure;
 use plantao_domain::audit::{Action, Module};
 use plantao_domain::privacy::Stage;
 use plantao_domain::rows::{self, AuditFrom};
-use plantao_domain::{ClusterTime, View, ViewFault, codec, digest};
+use plantao_domain::{ClusterTime, View, ViewFault, codec, computers, digest};
 use plantao_node_store::storage::scan::Counts;
 use std::collections::BTreeMap;
 
@@ -60,7 +60,27 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
             is_estimated: is_sample,
         });
     }
+    if let Some(live) = backup_files(live)? {
+        let missed = missed.get(&Module::Backups).filter(|_| found.backup_files < live);
+        measures.push(Measure {
+            module: Module::Backups,
+            restored: found.backup_files,
+            live,
+            compared: found.backups.count,
+            rpo_ms: missed.map_or(0, |at| u64::try_from(watch.started_at.millis() - at.millis()).unwrap_or(0)),
+            rto_ms: watch.rows_ms + found.backups.after_ms,
+            is_estimated: true,
+        });
+    }
     Ok(measures)
+}
+
+/// How many files restic has ever stored; `None` in a network without computers.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn backup_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
+    Ok(computers::rows::computers(view)?.iter().map(|row| row.next_number).reduce(u64::saturating_add))
 }
 
 /// When each module first changed after a log index.
@@ -76,6 +96,7 @@ fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, Cluster
                 Module::Images | Module::Documents | Module::UnitDocuments => {
                     (Module::Images, entry.action == Action::Commit)
                 }
+                Module::Backups => (Module::Backups, entry.action == Action::Commit),
                 module => (module, entry.action != Action::Read),
             };
             if is_change && entry.refusal == 0 {

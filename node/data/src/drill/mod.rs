@@ -17,9 +17,10 @@ mod schedule;
 mod settings;
 
 pub use child::{Findings, Order, Served};
+pub use judge::backup_files;
 pub use report::{module_name, signed_report};
 pub use runner::{DrillOptions, Drills};
-pub use samples::{Sample, Samples};
+pub use samples::{BackupSample, Sample, Samples};
 pub use schedule::{DRILLS_READ_MAX, Record};
 pub use settings::DrillSettings;
 

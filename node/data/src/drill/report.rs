@@ -51,11 +51,12 @@ pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8
     Ok((report, signature, keys.signer().public()))
 }
 
-/// Drills measure these three.
+/// Drills measure these four.
 pub const fn module_name(module: Module) -> &'static str {
     match module {
         Module::Agenda => "agenda",
         Module::Images => "images",
+        Module::Backups => "backups",
         _ => "records",
     }
 }

@@ -1,9 +1,10 @@
 //! Draws random items for each drill. The restored node must serve them exactly as the network has them.
 
-use crate::archive::chunks_of_image;
+use crate::archive::{chunks_of_image, chunks_of_upload};
 use crate::requests::{Error, Plaintext};
 use minicbor::Decode;
 use plantao_client_core::archive::{Digest, sha256};
+use plantao_domain::computers::{self, Arrival, ComputerRow};
 use plantao_domain::rows::{self, AppointmentRow, ImageRow, RecordRow, prefix};
 use plantao_domain::{ChunkId, ClusterTime, ImageId, RecordId, View, ViewFault, images};
 use plantao_node_base::entropy::{Entropy, random};
@@ -25,11 +26,20 @@ pub struct Sample {
     pub sha256: Digest,
 }
 
+/// One file of a computer's repository.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct BackupSample {
+    pub computer: String,
+    /// Its place in the order of arrival.
+    pub number: u64,
+}
+
 #[derive(Default, Serialize, Deserialize)]
 pub struct Samples {
     pub bookings: Vec<Sample>,
     pub records: Vec<Sample>,
     pub images: Vec<Sample>,
+    pub backups: Vec<BackupSample>,
 }
 
 impl Samples {
@@ -66,8 +76,32 @@ impl Samples {
                 bytes += row.bytes;
             }
         }
+        for computer in computers::rows::computers(view)? {
+            for file in backup_files(view, &computer, entropy)? {
+                let of_file = chunks_of_upload(view, file.upload)?;
+                if of_file.iter().all(&is_reachable) {
+                    samples.backups.push(BackupSample { computer: computer.name.clone(), number: file.number });
+                    chunks.extend(of_file);
+                }
+            }
+        }
         Ok((samples, chunks))
     }
+}
+
+/// The oldest file of a repository, which every copy of the archive has, and a random one. A file that has not left its unit
+/// yet is no sample: `protect list` reports that.
+fn backup_files(view: &dyn View, computer: &ComputerRow, entropy: &dyn Entropy) -> Result<Vec<Arrival>, ViewFault> {
+    let waiting = computers::waiting(view, &images::Holders::read(view)?, computer.id, 1)?;
+    let end = waiting.first().map_or(computer.next_number, |first| first.number);
+    let mut files = Vec::new();
+    for from in [0, u64::from_be_bytes(random(entropy)) % end.max(1)] {
+        files.extend(
+            computers::rows::arrivals(view, computer.id, from, 1)?.into_iter().filter(|file| file.number < end),
+        );
+    }
+    files.dedup();
+    Ok(files)
 }
 
 fn unless_erased<T>(opened: Result<T, Error>) -> Result<Option<T>, Error> {

@@ -127,7 +127,7 @@ impl Bandwidth {
                 link.gate().enter(bytes, Instant::now());
                 return BulkPass { link, bytes };
             }
-            Lane::Fresh | Lane::Backlog => link.gate().arrive(lane, newest),
+            Lane::Fresh | Lane::Backlog | Lane::Backup => link.gate().arrive(lane, newest),
         };
         let waiter = Waiter { link: &link, rank };
         loop {
@@ -189,7 +189,7 @@ impl Link {
 impl Gate {
     fn arrive(&mut self, lane: Lane, newest: ClusterTime) -> Rank {
         self.arrivals += 1;
-        let rank = (lane, newest.millis().saturating_neg(), self.arrivals);
+        let rank = (lane, lane.rank(newest), self.arrivals);
         self.waiting.insert(rank);
         rank
     }

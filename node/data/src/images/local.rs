@@ -10,6 +10,7 @@ use super::notes::{Note, Notes};
 use super::peer_wire::{HeldPartition, HeldReport, ListedChunk, page};
 use bytes::Bytes;
 use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, ViewFault, images, rows};
+use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
 use plantao_node_store::storage::state::StateStore;
 use std::sync::Arc;
@@ -83,6 +84,11 @@ impl LocalChunks {
         let here = store.directory().incarnation();
         let row = rows::live_store(&*self.0.state, self.0.node)?;
         Ok(row.filter(|row| row.incarnation == here).map(|_| here))
+    }
+
+    /// Whether the disk of the directory has at least so many bytes free.
+    pub(super) fn has_free(&self, bytes: u64) -> bool {
+        self.store().and_then(|store| free_bytes(store.directory().path())).is_some_and(|free| free >= bytes)
     }
 
     /// Makes a chunk durable here; `of` is the upload that it belongs to, and its number in it.

@@ -6,6 +6,7 @@
 //!        └► single_call_upload, resume (earlier tries), sites (other nodes, further copies), thumbnails
 //! api ─► read, verify ─► local directory, else a node of this site, else others, hedged ─► verified, opened, healed
 //! api ─► waiting: the outbox of a unit that is cut off ─► upload, when the link is back
+//! api ─► repositories: files of restic, acknowledged from this disk ─► keeping fetches them on the other nodes
 //! peer plane ─► local (receipts of a registered directory only)
 //! ```
 //! Acknowledging a chunk only tells the client to send the next one. The node acknowledges an image after it has
@@ -24,6 +25,7 @@ pub mod peers;
 mod placement;
 mod read;
 mod registration;
+pub mod repositories;
 mod resume;
 mod session;
 mod single_call_upload;
@@ -212,6 +214,6 @@ pub const fn content_type(media_type: MediaType) -> ContentType {
         MediaType::Heic => ContentType::Heic,
         MediaType::Tiff => ContentType::Tiff,
         MediaType::Bmp => ContentType::Bmp,
-        MediaType::Document => ContentType::Document,
+        MediaType::Document | MediaType::Backup => ContentType::Document,
     }
 }

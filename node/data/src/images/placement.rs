@@ -36,6 +36,22 @@ pub(super) fn choose_nodes(
     Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })
 }
 
+/// The nodes for a file that `holder` has already. It takes the place of a unit, of its own site if there is one.
+///
+/// # Errors
+/// The state cannot be read.
+pub(super) fn choose_nodes_with(view: &dyn View, file: ImageId, holder: NodeId) -> Result<Vec<NodeId>, ViewFault> {
+    let (mut nodes, holders) = (choose_nodes(view, file, |_| false)?, Holders::read(view)?.0);
+    if !nodes.contains(&holder) {
+        let site = |node: &NodeId| holders.get(node).map(|found| &found.site);
+        let units = nodes.iter().copied().filter(|node| holders.get(node).is_some_and(|found| !found.off_site));
+        let replaced = units.min_by_key(|node| site(node) != site(&holder));
+        nodes.retain(|node| Some(*node) != replaced);
+        nodes.push(holder);
+    }
+    Ok(nodes)
+}
+
 /// Whether the log refused an upload because of the nodes that were chosen for it. The rows of a node that lags still have the
 /// stores of members that were removed, and lack those of members that joined.
 pub(super) fn is_refused(outcome: &Outcome) -> bool {
@@ -108,6 +124,18 @@ mod tests {
         let three = with(&[(1, true), (2, true), (4, false)]);
         for away in [1, 2, 4].map(NodeId) {
             assert_eq!(choose_nodes(&three, image, |node| *node == away).unwrap(), [1, 2, 4].map(NodeId));
+        }
+    }
+
+    #[test]
+    fn a_backup_stays_on_the_node_that_took_it_and_keeps_its_off_site_copy() {
+        let mut rows = Rows::default();
+        for node in 1..=6 {
+            rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+        }
+        for holder in (1..=5).map(NodeId) {
+            let chosen = choose_nodes_with(&rows.0, ImageId::from_bytes([7; 16]), holder).unwrap();
+            assert!(chosen.len() == 3 && chosen.contains(&holder) && chosen.contains(&NodeId(6)), "{chosen:?}");
         }
     }
 

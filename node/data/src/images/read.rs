@@ -10,7 +10,7 @@ use crate::requests::{self, ImageContent};
 use bytes::Bytes;
 use futures_util::stream::{self, FuturesUnordered, Stream, StreamExt, TryStreamExt};
 use plantao_domain::images::{Copies, FRAME_BYTES, Holders, PART_OF_THUMBNAIL};
-use plantao_domain::rows::{self, ImageRow, PAGE_ROWS_MAX, UploadRow};
+use plantao_domain::rows::{self, ImageRow, KeyOwner, PAGE_ROWS_MAX, UploadRow};
 use plantao_domain::{Actor, ChunkId, ImageId, NodeId};
 use plantao_node_base::work;
 use plantao_node_store::chunks::content_type::ContentType;
@@ -169,7 +169,7 @@ impl Images {
     async fn open_from(&self, source: &Source, row: &ImageRow, chunk: u32) -> Result<Bytes, Error> {
         match source {
             Source::Stores { key, chunks, holders } => {
-                self.open(row, key, *chunks.get(chunk as usize).ok_or(requests::Error::Damaged)?, holders).await
+                self.open(row.owner(), key, *chunks.get(chunk as usize).ok_or(requests::Error::Damaged)?, holders).await
             }
             Source::Outbox { parts, first } => Ok(self.requests().read_part(parts, first + chunk).await?),
         }
@@ -272,12 +272,12 @@ impl Images {
     /// A chunk's plaintext.
     pub(super) async fn open(
         &self,
-        row: &ImageRow,
+        owner: KeyOwner,
         key: &Arc<DataKey>,
         id: ChunkId,
         holders: &[NodeId],
     ) -> Result<Bytes, Error> {
-        let (cluster, owner, key) = (self.requests().keyring().cluster(), row.owner(), Arc::clone(key));
+        let (cluster, key) = (self.requests().keyring().cluster(), Arc::clone(key));
         let opening = move |frame: Vec<u8>| open_chunk(cluster, owner, &key, frame);
         let is_held_here = holders.contains(&self.node());
         let here = if is_held_here {

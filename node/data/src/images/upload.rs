@@ -470,7 +470,7 @@ impl Images {
         rows::upload(&**self.requests().state(), upload)?.ok_or(requests::Error::NotFound(What::Upload).into())
     }
 
-    async fn wait_applied(&self, index: u64) -> Result<(), Error> {
+    pub(super) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
         let consensus = self.requests().consensus();
         if consensus.progress().index < index {
             // A leader that is asked tells at once how far entries are committed.

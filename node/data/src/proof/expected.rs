@@ -28,12 +28,25 @@ pub(super) struct Amount {
     pub(super) bytes: u64,
 }
 
+/// What a file is, and where it should be.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Placed {
+    pub(super) is_backup: bool,
+    pub(super) nodes: Vec<NodeId>,
+}
+
+impl Placed {
+    fn of(upload: &rows::UploadRow) -> Self {
+        Self { is_backup: upload.is_backup(), nodes: upload.placement.clone() }
+    }
+}
+
 /// What all nodes should hold.
 #[derive(Default)]
 pub(super) struct Expected {
     pub(super) nodes: BTreeMap<NodeId, ExpectedOf>,
     /// By the nodes that they are placed on.
-    pub(super) placements: BTreeMap<Vec<NodeId>, Amount>,
+    pub(super) placements: BTreeMap<Placed, Amount>,
 }
 
 impl Expected {
@@ -67,13 +80,11 @@ impl Expected {
         }
         let mut after = None;
         loop {
-            let page = rows::images(view, after, ROWS_MAX)?;
-            for (_, image) in &page {
-                let upload = rows::upload(view, image.upload)?;
-                let placement = upload.map(|row| row.placement).unwrap_or_default();
-                let amount = expected.placements.entry(placement).or_default();
+            let page = rows::uploads(view, after, ROWS_MAX)?;
+            for (_, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
+                let amount = expected.placements.entry(Placed::of(upload)).or_default();
                 amount.images += 1;
-                amount.bytes += image.bytes;
+                amount.bytes += upload.bytes;
             }
             match page.last() {
                 Some((last, _)) if page.len() == ROWS_MAX => after = Some(*last),
@@ -98,7 +109,7 @@ pub(super) struct Gap {
     /// Whether it gave a receipt for it once, with the directory that it has now.
     pub(super) lost: bool,
     /// The images that are placed on the node and name the chunk, with their placements.
-    pub(super) images: Vec<(ImageId, Vec<NodeId>, u64)>,
+    pub(super) images: Vec<(ImageId, Placed, u64)>,
 }
 
 /// Looks up what a missing chunk belongs to.
@@ -110,14 +121,14 @@ pub(super) fn gap(view: &dyn View, node: NodeId, id: ChunkId) -> Result<Gap, Vie
         let page = rows::parts_of_chunk(view, id, after, ROWS_MAX)?;
         for (of, _) in &page {
             let Some(upload) = rows::upload(view, of.upload)? else { continue };
-            if !matches!(upload.state, rows::UploadState::Committed(_)) || !upload.placement.contains(&node) {
+            if !upload.is_committed() || !upload.placement.contains(&node) {
                 continue;
             }
             let part = rows::part(view, *of)?;
             if let (Some(receipt), Some(store), Some(part)) = (rows::receipt(view, *of, node)?, &store, part) {
                 gap.lost |= receipt.incarnation == store.incarnation && receipt.gc_epoch >= part.epoch;
             }
-            gap.images.push((upload.image, upload.placement, upload.bytes));
+            gap.images.push((upload.image, Placed::of(&upload), upload.bytes));
         }
         match page.last() {
             Some((last, _)) if page.len() == ROWS_MAX => after = Some(*last),

@@ -4,7 +4,7 @@ use super::challenge::{Challenged, challenge};
 use super::copies::{CopiesOf, CopiesPage};
 use super::copy_source::CopySource;
 use super::evidence::{EvidencePeers, StateEvidence, States};
-use super::expected::{self, Expected};
+use super::expected::{self, Expected, Placed};
 use super::report::{Answer, FindingKind, Findings, HolderReport, ObjectsReport, Report};
 use super::safety::Place;
 use crate::images::PeerError;
@@ -182,7 +182,9 @@ impl ImageProver {
             .filter(|holder| holder.answer == Answer::Answered)
             .map(|holder| (holder.place.node, holder.place.clone()))
             .collect();
-        let objects = vec![images(&expected, &short, &places), state_copies(&facts, &states)];
+        let [images, backups] = files(&expected, &short, &places);
+        let mut objects = vec![images, state_copies(&facts, &states)];
+        objects.extend((backups.objects > 0).then_some(backups));
         for node in &members {
             if !states.agree.contains(node) {
                 findings.add(FindingKind::State, *node, None, None);
@@ -322,7 +324,8 @@ impl ImageProver {
             for (id, gap) in plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::CutOff)?? {
                 let kind = if gap.lost { FindingKind::Lost } else { FindingKind::Awaited };
                 *(if gap.lost { &mut one.lost } else { &mut one.awaited }) += 1;
-                findings.add(kind, node, gap.images.first().map(|(image, ..)| *image), Some(id));
+                let image = gap.images.iter().find(|(_, placed, _)| !placed.is_backup).map(|(image, ..)| *image);
+                findings.add(kind, node, image, Some(id));
                 for (image, placement, bytes) in gap.images {
                     let entry = short.entry(image).or_insert_with(|| IncompleteImage {
                         placement,
@@ -342,7 +345,7 @@ impl ImageProver {
 
 /// An image of which some node lacks chunks.
 struct IncompleteImage {
-    placement: Vec<NodeId>,
+    placement: Placed,
     bytes: u64,
     without: BTreeSet<NodeId>,
 }
@@ -415,27 +418,29 @@ fn holders(
     holders
 }
 
-/// Images by placement, and those with gaps one by one.
-fn images(
+/// Images, and the files of backups: by placement, and those with gaps one by one.
+fn files(
     expected: &Expected,
     short: &BTreeMap<ImageId, IncompleteImage>,
     places: &BTreeMap<NodeId, Place>,
-) -> ObjectsReport {
+) -> [ObjectsReport; 2] {
     let mut whole = expected.placements.clone();
-    let mut report = ObjectsReport::new("images");
+    let mut reports = ["images", "backups"].map(ObjectsReport::new);
     for image in short.values() {
         // An image that came after the placements were counted is not among them.
         if let Some(amount) = whole.get_mut(&image.placement) {
             amount.images = amount.images.saturating_sub(1);
             amount.bytes = amount.bytes.saturating_sub(image.bytes);
         }
-        let holding = image.placement.iter().filter(|node| !image.without.contains(*node));
+        let holding = image.placement.nodes.iter().filter(|node| !image.without.contains(*node));
+        let report = &mut reports[usize::from(image.placement.is_backup)];
         report.add(1, image.bytes, holding.filter_map(|node| places.get(node)));
     }
     for (placement, amount) in &whole {
-        report.add(amount.images, amount.bytes, placement.iter().filter_map(|node| places.get(node)));
+        let report = &mut reports[usize::from(placement.is_backup)];
+        report.add(amount.images, amount.bytes, placement.nodes.iter().filter_map(|node| places.get(node)));
     }
-    report
+    reports
 }
 
 /// The replicated state is one object, whole on each node that agrees.

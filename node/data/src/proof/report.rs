@@ -93,7 +93,7 @@ pub struct HolderReport {
 /// All objects of one kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ObjectsReport {
-    /// `images` or `state`.
+    /// `images`, `state` or `backups`.
     pub kind: &'static str,
     pub objects: u64,
     /// Their size; 0 where that is not known.
@@ -156,7 +156,7 @@ pub struct Report {
     pub linearizable: bool,
     /// Nodes that should hold copies.
     pub holders: Vec<HolderReport>,
-    /// Images, and the state.
+    /// Images, the state, and the files of backups if there are any.
     pub objects: Vec<ObjectsReport>,
     /// What is wrong: the first [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,

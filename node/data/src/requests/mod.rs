@@ -12,6 +12,7 @@ pub mod accesses;
 pub mod caller;
 mod chart;
 mod clock_ahead;
+pub mod computers;
 mod content;
 pub mod days;
 mod directory;

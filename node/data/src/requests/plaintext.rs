@@ -1,6 +1,7 @@
 //! Opens the content of any row, without access checks and without audit entries. `plantaod extract` uses it, whose
 //! caller has the paper passphrase, and so do drills, which show the content to nobody.
 
+use super::computers::{ComputerSecrets, FILE_VERSION};
 use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 use super::images::{CONTENT_VERSION, FOUND_VERSION, REASON_VERSION};
 use super::outbox::{Entry, step_binding};
@@ -10,6 +11,7 @@ use super::{Error, keys};
 use bytes::Bytes;
 use minicbor::Decode;
 use plantao_domain::command::{KeyOwner, Sealed};
+use plantao_domain::computers::ComputerRow;
 use plantao_domain::rows::{self, ImageRow, PendingRow, PersonRow};
 use plantao_domain::{AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
 use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
@@ -81,6 +83,17 @@ impl<'a> Plaintext<'a> {
             decoded(&self.keyring.open(&*self.key(step.owner)?, &context, &step.content).map_err(|_| Error::Damaged)?)
         };
         rows::pending_steps(self.view, item.id)?.into_iter().map(open).collect()
+    }
+
+    /// The passwords of a computer.
+    pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+        let (owner, account) = (KeyOwner::Unit(row.unit), &row.account);
+        decoded(&self.open(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
+    }
+
+    /// The config, a key or a lock of a computer's repository.
+    pub fn small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, Kind::Computer, frame)
     }
 
     /// A piece of an image or a document.

@@ -9,7 +9,7 @@ use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::{KeyOwner, Tag};
 use plantao_domain::outcome::What;
-use plantao_domain::privacy::{self, HoldRow, LISTED_MAX, LoadList, Retention, SetHold};
+use plantao_domain::privacy::{self, HoldRow, LISTED_MAX, Listed, LoadList, Retention, SetHold};
 use plantao_domain::rows::{self, ListSignature};
 use plantao_domain::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault};
 use plantao_node_base::work::blocking;
@@ -37,6 +37,8 @@ pub struct Loaded {
     /// The numbers of the erasures that it opened.
     pub erasures: Vec<u32>,
     pub patients: usize,
+    /// Those of a verified list who are only hidden, because they changed after a restore.
+    pub hidden: usize,
 }
 
 impl Requests {
@@ -176,6 +178,9 @@ impl Requests {
             let (state, keys) = (self.state().clone(), by_key(&list.keys));
             lines = blocking(move || privacy::holders(&*state, &keys)).await.map_err(|_| Error::Busy)??;
         }
+        if loaded.is_verified {
+            lines = self.hide_changed(actor, lines, &mut loaded).await?;
+        }
         // The last, empty part ends the warning.
         for part in lines.chunks(LISTED_MAX).chain([[].as_slice()]) {
             let load = LoadList { lines: part.to_vec(), is_verified: loaded.is_verified };
@@ -187,6 +192,26 @@ impl Requests {
             }
         }
         Ok(loaded)
+    }
+
+    /// Gives the other lines. Each changed patient gets a doubted erasure of their own, because each is a decision of its own.
+    async fn hide_changed(&self, actor: Actor, lines: Vec<Listed>, loaded: &mut Loaded) -> Result<Vec<Listed>, Error> {
+        let state = self.state().clone();
+        let judging = blocking(move || {
+            let judge = |line| privacy::is_changed_since(&*state, &line).map(|is_changed| (line, is_changed));
+            lines.into_iter().map(judge).collect::<Result<Vec<_>, _>>()
+        });
+        let mut others = Vec::new();
+        for (line, is_changed) in judging.await.map_err(|_| Error::Busy)?? {
+            if is_changed {
+                let load = LoadList { lines: vec![line], is_verified: false };
+                self.applied(self.propose_once(actor, Command::LoadErasureList(load)).await?).await?.confirmed()?;
+                loaded.hidden += 1;
+            } else {
+                others.push(line);
+            }
+        }
+        Ok(others)
     }
 
     /// Wipes the keys and the names of patients from this node's memory.

@@ -112,6 +112,7 @@ impl AdminServices {
         super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
         super::outbox::warnings(&self.requests, &mut warn);
         super::keys::warnings(&self.requests, &mut warn);
+        crate::computers::warnings(&self.requests, &mut warn);
         // Rows that cannot be read stop the node.
         for name in crate::sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
             warn(

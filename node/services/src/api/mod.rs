@@ -5,6 +5,7 @@ mod agenda;
 mod audit;
 mod changes;
 mod check;
+mod computers;
 mod condition;
 mod consents;
 pub mod convert;
@@ -18,11 +19,14 @@ mod patients;
 mod people;
 mod privacy;
 mod records;
+mod repositories;
 
 pub use about::{Serving, add_reflection};
+pub use computers::ComputerServices;
 pub use condition::ConditionServices;
 pub use images::ImageServices;
 pub use outbox::OutboxServices;
+pub use repositories::RepositoryServices;
 
 use plantao_node_data::requests::Caller;
 use plantao_node_data::requests::{Asked, Error, Requests};

@@ -1,4 +1,4 @@
-//! The events about managers, mail settings, key rotations and erasures. They are no warnings of `status`, because the network is in order.
+//! The events about managers, mail settings, key rotations, erasures and computers. They are no warnings of `status`, because the network is in order.
 
 use crate::outages::earlier;
 use plantao_domain::notices::Sensitive;
@@ -13,6 +13,7 @@ const MAIL_CHANGED: u32 = 2345;
 const DUTIES_CHANGED: u32 = 2349;
 const ROTATION: u32 = 2355;
 const ERASURE: u32 = 2356;
+const COMPUTER: u32 = 2365;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
@@ -36,6 +37,9 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::ErasureWaits => (ERASURE, "a confirmed erasure waits"),
         Sensitive::ErasureCancelled => (ERASURE, "an erasure was cancelled"),
         Sensitive::ErasuresListed => (ERASURE, "the erasure list has changed"),
+        Sensitive::HandoverAsked => (COMPUTER, "an operator asked for the passwords of a computer"),
+        Sensitive::HandedOver => (COMPUTER, "the passwords of a computer were handed over"),
+        Sensitive::ComputerRemoved => (COMPUTER, "a computer was removed"),
     };
     changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
 }

@@ -30,6 +30,9 @@ pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
         Sensitive::ErasureWaits => say::step(say::ERASURE_WAITS, &at),
         Sensitive::ErasureCancelled => say::step(say::ERASURE_CANCELLED, &at),
         Sensitive::ErasuresListed => say::step(say::ERASURES_LISTED, &at),
+        Sensitive::HandoverAsked => say::step(say::HANDOVER_ASKED, &at),
+        Sensitive::HandedOver => say::step(say::HANDED_OVER, &at),
+        Sensitive::ComputerRemoved => say::step(say::COMPUTER_REMOVED, &at),
     };
     Notice { subject, body, ..notice }
 }

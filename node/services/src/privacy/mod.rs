@@ -17,6 +17,8 @@ pub use settings::PrivacySettings;
 pub use steward::Steward;
 
 use plantao_domain::{ActorId, ClusterTime, Role, View, ViewFault, rows};
+use plantao_node_base::config::address::is_loopback;
+use plantao_node_data::requests::Requests;
 
 /// Whether the officer still has to say that no erasure list is newer than the archive or the node that the network came
 /// back from. A network that never had an officer has erased nobody.
@@ -53,4 +55,9 @@ pub(crate) fn exposed_people(view: &dyn View) -> Result<Vec<ActorId>, ViewFault>
         return Ok(Vec::new());
     }
     Ok(rows::people(view)?.into_iter().filter(|row| row.access.is_exposed.is_some()).map(|row| row.id).collect())
+}
+
+/// Whether every member has a loopback address, as in the demo. No single node of a real network can make this true.
+pub(crate) fn is_on_one_machine(requests: &Requests) -> bool {
+    requests.consensus().status().members.iter().all(|member| is_loopback(&member.member.peer_address))
 }

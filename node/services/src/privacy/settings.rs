@@ -1,13 +1,15 @@
-//! Settings of erasures and key rotations.
+//! Settings of erasures, key rotations and handovers.
 
-use plantao_node_base::config::forms::duration;
+use plantao_node_base::config::forms::{boolean, duration};
 use plantao_node_base::config::settings;
 use std::time::Duration;
 
 settings! {
-    /// The waits before an erasure and before a key rotation.
+    /// The waits and confirmations that a trial may skip.
     pub struct PrivacySettings in "privacy" {
         /// How long a minute of those waits lasts, for trials. It counts only if every member has a loopback address.
         minute: Duration = "minute", default("\"60s\""), duration(Duration::ZERO..=Duration::from_secs(60));
+        /// Whether a manager confirms each handover of a computer's passwords. `false` is for the demo, and counts only if every member has a loopback address.
+        confirms_handovers: bool = "confirm_handovers", default("true"), boolean();
     }
 }

@@ -4,7 +4,6 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::privacy::{self, CountMinutes, DRAINED_MS_MAX, Erase, NoteDrained, Stage, Sweep};
 use plantao_domain::waits::{self, DAY_MINUTES, STEP_MINUTES};
 use plantao_domain::{Command, View, rows};
-use plantao_node_base::config::address::is_loopback;
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -81,9 +80,7 @@ impl Steward {
 
     /// The setting of one node, perhaps a stolen one, must not shorten the waits of a real network.
     fn minute(&self) -> Duration {
-        let members = self.requests.consensus().status().members;
-        let is_trial = self.is_trial || members.iter().all(|member| is_loopback(&member.member.peer_address));
-        if is_trial { self.minute } else { MINUTE }
+        if self.is_trial || super::is_on_one_machine(&self.requests) { self.minute } else { MINUTE }
     }
 
     /// `minute` was read before the outbox is looked at.

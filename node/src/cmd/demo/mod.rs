@@ -109,7 +109,7 @@ async fn show(
 
 /// Three nodes of one computer can only play that they have a disk each.
 fn settings() -> Vec<String> {
-    vec!["chunks.simulated_media=true".to_owned()]
+    ["chunks.simulated_media=true", "privacy.confirm_handovers=false"].map(str::to_owned).into()
 }
 
 /// The network in `directory`, running: the one that is there, or a new one. Gives whether it is new.

@@ -6,6 +6,7 @@
 //! directory ─► rows + log ──┴► walk: every item, opened ─► output: documents as stored, FHIR (fhir), tables
 //! ```
 
+mod computer;
 mod directory;
 mod fhir;
 mod output;
@@ -45,6 +46,9 @@ pub struct Extract {
     /// Also write every earlier version of patients, records and bookings.
     #[arg(long)]
     versions: bool,
+    /// Write only the backups of this computer, as a restic repository with its password.
+    #[arg(long, value_name = "NAME", conflicts_with = "versions")]
+    computer: Option<String>,
 }
 
 /// Runs it.
@@ -141,8 +145,13 @@ impl Extract {
     ) -> anyhow::Result<Vec<String>> {
         let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
         keyring.unseal(root)?;
+        let plain = Plaintext::new(&keyring, view)?;
+        if let Some(name) = &self.computer {
+            return computer::write(&plain, name, chunks, &self.out);
+        }
+        let computers = computer::names(&plain)?;
         let versions = if self.versions { Versions::All } else { Versions::Current };
-        let walk = Walk::new(Plaintext::new(&keyring, view)?, Output::create(&self.out, zone()?)?, chunks, versions);
+        let walk = Walk::new(plain, Output::create(&self.out, zone()?)?, chunks, versions);
         let (found, mut out) = (walk.run()?, Translated::default());
         let counts = found.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
@@ -156,6 +165,9 @@ impl Extract {
                 "{} open pending items are in pending.ndjson, and in no chart or agenda",
                 found.pending_items
             )?;
+        }
+        if !computers.is_empty() {
+            writeln!(out, "backups of computers are left out; --computer writes one of: {}", computers.join(", "))?;
         }
         Ok(found.incomplete_images.iter().map(|image| format!("image {image}")).collect())
     }

@@ -2,13 +2,10 @@
 
 use crate::archive::Sources;
 use crate::cmd::console::Console;
-use crate::crypto::{Keyring, RootKey};
-use crate::entropy::SystemEntropy;
 use crate::requests::{Plaintext, role_of};
 use plantao_client::identity::Kind;
 use plantao_domain::{View, rows};
 use serde::Serialize;
-use std::sync::Arc;
 
 const END: &str = "`plantao person end LOGIN`";
 
@@ -23,8 +20,7 @@ pub(super) struct Person {
 
 /// By login.
 pub(super) fn people(sources: &Sources, view: &dyn View) -> anyhow::Result<Vec<Person>> {
-    let keyring = Keyring::sealed(sources.cluster(), Arc::new(SystemEntropy));
-    keyring.unseal(RootKey::from_bytes(&sources.root().to_bytes()))?;
+    let keyring = crate::cmd::archived::keyring(sources)?;
     let (plain, mut people) = (Plaintext::new(&keyring, view)?, Vec::new());
     for row in rows::people(view)?.iter().filter(|row| row.ended_at.is_none()) {
         // A name that does not open must not stop a restore.

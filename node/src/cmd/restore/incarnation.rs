@@ -21,7 +21,7 @@ use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
-use plantao_domain::{Changes, ClusterTime, privacy};
+use plantao_domain::{Changes, ClusterTime, computers, privacy};
 use std::path::Path;
 
 /// What becomes of the restored mail settings.
@@ -72,12 +72,14 @@ impl Later {
             }
         }
         later.ended.extend(privacy::carry_over(restored, &newest, newest_at)?);
+        later.ended.extend(computers::carry_over(restored, &newest)?);
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)
     }
 
-    /// Cancels the erasures that wait, and hides the patients of lists that cannot be verified. Gives their number.
+    /// Cancels the erasures that wait, notes the sources for their reports, and hides the patients of lists that cannot be
+    /// verified. Gives their number.
     pub(super) fn keep_erasures(
         &mut self,
         sources: &Sources,
@@ -89,6 +91,9 @@ impl Later {
         rows.write(privacy::stop_waiting(&rows, at)?);
         let (changes, hidden) = privacy::hide(&rows, &sources.erasures().doubted, at)?;
         rows.write(changes);
+        for (copy, place) in sources.copies()? {
+            rows.write(privacy::note_source(&rows, copy, place, at)?);
+        }
         self.ended = rows.into_changes();
         Ok(hidden)
     }

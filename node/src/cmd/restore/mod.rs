@@ -35,7 +35,7 @@ use incarnation::Later;
 pub(super) use incarnation::Mailing;
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
-use plantao_domain::{NodeId, rows, upgrade};
+use plantao_domain::{NodeId, computers, rows, upgrade};
 use serde_json::json;
 use std::io::Write;
 use std::sync::Arc;
@@ -83,12 +83,14 @@ pub(super) fn restore(
     let sources = archive.open(runtime)?;
     let node = NewNode::from_archive(config, &sources, archive.at, mailing)?;
     put_chunks(config, &sources, &node.state, |_| true)?;
+    images::put_backups(config, &sources, &node.state)?;
     let revoked = sources.revoked_certificates()?;
     super::archived::warn_of_buckets(&sources);
     let lost = sources.check_loss()?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
     let hidden = node.hidden_patients;
+    let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
     let people = access::people(&sources, &node.state)?;
     let recipients = rows::mail(&node.state)?.to.len();
     let identity = node.finish(runtime)?;
@@ -102,13 +104,16 @@ pub(super) fn restore(
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
             "history": sources.history().id.to_string(), "people_to_review": people,
-            "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
+            "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
         });
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, node, name, .. } = identity;
     writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
     writeln!(out, "{counts}")?;
+    if !computers.is_empty() {
+        writeln!(out, "backups of computers: {}", computers.join(", "))?;
+    }
     histories::describe(&sources);
     for (count, what) in [
         (consents, "consents revoked since then stay revoked"),
@@ -119,6 +124,11 @@ pub(super) fn restore(
         }
     }
     erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
+    let newest = format_rfc3339(sources.newest().until_ms).unwrap_or_default();
+    writeln!(
+        out,
+        "if the clinic changed its keys after {newest}, this network has the former keys and paper again: run plantao keys rotate"
+    )?;
     match revoked {
         Some(Ok(count)) => writeln!(out, "{count} revoked certificates stay revoked")?,
         Some(Err(error)) => writeln!(

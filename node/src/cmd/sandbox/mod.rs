@@ -4,17 +4,20 @@
 mod client;
 mod machine;
 
+use super::repositories;
 use super::restore::{Mailing, NewNode, put_chunks};
 use crate::app::{App, Platform};
 use crate::archive::{Loss, ReadError, Secret, Sources, chunks_of_image};
 use crate::crypto::RootKey;
 use crate::crypto::keys::KEY_BYTES;
-use crate::drill::{Findings, Order, Samples, Served};
+use crate::drill::{BackupSample, Findings, Order, Samples, Served, backup_files};
+use crate::requests::Plaintext;
 use crate::storage::scan::{Counts, scan};
 use anyhow::Context;
 use machine::Machine;
 use plantao_client::archive::{DAY_MS, ErasedKey, chunk_path};
 use plantao_domain::command::AppointmentState;
+use plantao_domain::computers::{self, Arrival};
 use plantao_domain::rows::{self, AppointmentRow, AuditPlace, ImageRow, prefix};
 use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
 use std::collections::BTreeMap;
@@ -65,6 +68,8 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
     let is_sample = |id: ImageId| order.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
     let sample_bytes = put_chunks(&machine.config, &sources, view, is_sample)?;
     let chunks_time = chunks_began.elapsed();
+    let backups = read_backups(&order.samples.backups, &sources, view)?;
+    let backup_files = backup_files(view)?.unwrap_or(0);
     if order.has_all_images {
         note_missing_chunks(&sources, view)?;
     }
@@ -86,6 +91,8 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
             bookings: served(client::read_bookings(&cluster, &order.samples.bookings).await?),
             records: served(client::read_records(&cluster, &order.samples.records).await?),
             images: served(client::read_images(&cluster, &order.samples.images).await?),
+            backups: served(backups),
+            backup_files,
             trail: (last.sequence, digest::of_bytes(&codec::encode_row(&last))),
             damaged_files: sources.damaged().len(),
             chunks_ms: millis(chunks_time),
@@ -112,13 +119,34 @@ fn keep_restored(samples: &mut Samples, view: &dyn View) {
     });
 }
 
-fn note_missing_chunks(sources: &Sources, view: &dyn View) -> Result<(), ReadError> {
+fn note_missing_chunks(sources: &Sources, view: &dyn View) -> anyhow::Result<()> {
     let listed = sources.listed_chunks()?;
     for image in scan::<ImageRow>(view, prefix::IMAGE) {
         let missing = chunks_of_image(view, &image?.1)?.into_iter().filter(|chunk| !listed.contains(chunk));
         sources.note_loss(missing.map(|chunk| chunk_path(chunk.as_bytes())));
     }
-    Ok(())
+    repositories::each_chunk(sources, view, &mut |chunk| Ok(listed.contains(&chunk))).map(drop)
+}
+
+/// Opens the password and the sampled files of each computer, and gives the number of files. A sample that is newer than
+/// the archive shows in the RPO.
+fn read_backups(samples: &[BackupSample], sources: &Sources, view: &dyn View) -> anyhow::Result<u64> {
+    let keyring = super::archived::keyring(sources)?;
+    let (plain, mut count) = (Plaintext::new(&keyring, view)?, 0);
+    for sample in samples {
+        let Some(computer) = computers::rows::computer(view, &sample.computer)? else { continue };
+        plain.computer_secrets(&computer)?;
+        let arrival = computers::rows::arrivals(view, computer.id, sample.number, 1)?.pop();
+        let Some(Arrival { file, .. }) = arrival.filter(|arrival| arrival.number == sample.number) else { continue };
+        let row = computers::rows::file(view, computer.id, file)?.context("a file of a backup has no row")?;
+        let fetch = |chunk| Ok(sources.chunk(chunk)?.map(Vec::from));
+        let bytes = repositories::read(&plain, &computer, (file, &row), &fetch)?;
+        bytes.with_context(|| {
+            format!("missing or damaged: {} of the backups of {}", repositories::path(file), computer.name)
+        })?;
+        count += 1;
+    }
+    Ok(count)
 }
 
 /// The unit and the start of the day with the most open bookings.

@@ -5,6 +5,7 @@
 //! awaited   somebody waits for the acknowledgement and this copy is needed for it      in order of arrival, no cap
 //! fresh     an image that was taken lately                                             newest first
 //! backlog   everything else: repair, a node that joined                                newest first
+//! backup    a file of a restic repository                                              oldest first
 //! ```
 
 use plantao_domain::{ChunkId, ClusterTime};
@@ -17,13 +18,15 @@ pub enum Lane {
     Awaited,
     /// Today's patients.
     Fresh,
-    /// The rest.
+    /// The other images.
     Backlog,
+    /// A snapshot is protected only after every earlier file, so these go in the order of their arrival.
+    Backup,
 }
 
 impl Lane {
     /// All of them, in order.
-    pub const ALL: [Self; 3] = [Self::Awaited, Self::Fresh, Self::Backlog];
+    pub const ALL: [Self; 4] = [Self::Awaited, Self::Fresh, Self::Backlog, Self::Backup];
 
     /// One lowercase word, for metrics and reports.
     pub const fn word(self) -> &'static str {
@@ -31,6 +34,16 @@ impl Lane {
             Self::Awaited => "awaited",
             Self::Fresh => "fresh",
             Self::Backlog => "backlog",
+            Self::Backup => "backup",
+        }
+    }
+
+    /// Orders the chunks within the lane by the time of their file. The lowest goes first.
+    pub const fn rank(self, time: ClusterTime) -> i64 {
+        match self {
+            Self::Awaited => 0,
+            Self::Fresh | Self::Backlog => time.millis().saturating_neg(),
+            Self::Backup => time.millis(),
         }
     }
 }
@@ -62,7 +75,7 @@ impl Backlog {
     }
 }
 
-/// The place in the order: lane, then newest first (awaited: first come), then arrival.
+/// The place in the order: lane, then [`Lane::rank`], then arrival.
 type Rank = (Lane, i64, u64);
 
 /// The chunks that wait for one link, each once, bounded.
@@ -83,11 +96,7 @@ impl Lanes {
     /// A chunk comes to wait. One that waits already keeps the better of its two places. When there is no room, the
     /// last in the order goes, and is given back; that may be this one.
     pub fn push(&mut self, chunk: Waiting) -> Option<Waiting> {
-        let newest_first = match chunk.lane {
-            Lane::Awaited => 0,
-            Lane::Fresh | Lane::Backlog => chunk.taken_at.millis().saturating_neg(),
-        };
-        let rank = (chunk.lane, newest_first, self.arrivals);
+        let rank = (chunk.lane, chunk.lane.rank(chunk.taken_at), self.arrivals);
         self.arrivals += 1;
         if let Some((_, before)) = self.waiting.get(&chunk.id) {
             if (before.0, before.1) <= (rank.0, rank.1) {
@@ -148,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_waited_for_goes_first_then_the_newest() {
+    fn who_is_waited_for_goes_first_then_the_newest_image_then_the_oldest_backup() {
         let mut lanes = Lanes::new(100);
         for waiting in [
             chunk(1, Lane::Backlog, 500),
@@ -157,13 +166,15 @@ mod tests {
             chunk(4, Lane::Awaited, 1),
             chunk(5, Lane::Fresh, 300),
             chunk(6, Lane::Awaited, 999),
+            chunk(7, Lane::Backup, 999),
+            chunk(8, Lane::Backup, 2),
         ] {
             assert_eq!(lanes.push(waiting), None);
         }
         assert_eq!(lanes.next_lane(), Some(Lane::Awaited));
-        assert_eq!(lanes.backlog().chunks, [2, 2, 2]);
-        assert_eq!(lanes.backlog().bytes, [100, 70, 40]);
-        assert_eq!(ids(&mut lanes), [4, 6, 5, 2, 3, 1]);
+        assert_eq!(lanes.backlog().chunks, [2, 2, 2, 2]);
+        assert_eq!(lanes.backlog().bytes, [100, 70, 40, 150]);
+        assert_eq!(ids(&mut lanes), [4, 6, 5, 2, 3, 1, 8, 7]);
         assert_eq!(lanes.backlog(), Backlog::default());
     }
 
@@ -174,7 +185,7 @@ mod tests {
         lanes.push(chunk(2, Lane::Backlog, 400));
         lanes.push(chunk(2, Lane::Awaited, 400));
         lanes.push(chunk(2, Lane::Backlog, 900));
-        assert_eq!(lanes.backlog().chunks, [1, 0, 1]);
+        assert_eq!(lanes.backlog().chunks, [1, 0, 1, 0]);
         assert_eq!(ids(&mut lanes), [2, 1]);
     }
 

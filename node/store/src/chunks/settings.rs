@@ -17,6 +17,8 @@ settings! {
         directory: Option<PathBuf> = "directory", optional("\"/srv/plantao/chunks\""), path();
         /// Free space of that disk that images leave to the log and the state.
         reserve_bytes: u64 = "reserve", default("\"1 GiB\""), bytes(0..=1 << 50);
+        /// Further free space that backups of other computers leave to the agenda, the charts and images.
+        backup_reserve_bytes: u64 = "backup_reserve", default("\"5 GiB\""), bytes(0..=1 << 50);
         /// Chunks written, and as many read, at once.
         workers: usize = "workers", default("4"), number(1..=64);
         /// Bytes a second that are read again to find rot.
@@ -31,6 +33,13 @@ settings! {
         delete_after: Duration = "delete_after", default("\"3d\""), duration(SECOND..=YEAR);
         /// Age at which a chunk that no image names counts as left over.
         orphan_after: Duration = "orphan_after", default("\"8d\""), duration(SECOND..=YEAR);
+    }
+}
+
+impl ChunkSettings {
+    /// The free space below which the node stores no more backups of other computers.
+    pub const fn backup_free_bytes_min(&self) -> u64 {
+        self.reserve_bytes.saturating_add(self.backup_reserve_bytes)
     }
 }
 

@@ -92,6 +92,8 @@ kinds! {
     Person = 8, true;
     /// A provisional request, in an outbox or in a pending item.
     Request = 9, true;
+    /// The passwords of a computer, or a small file of its repository.
+    Computer = 10, true;
     /// A data key under an epoch key.
     WrappedDataKey = 16, false;
     /// An epoch key under the root key.

@@ -91,7 +91,7 @@ async fn change(visit: &Visit, change: impl Future<Output = Result<String, Probl
 }
 
 /// A step that cannot be undone needs the box `ciente`.
-fn check_tick(visit: &Visit) -> Result<(), Problem> {
+pub(super) fn check_tick(visit: &Visit) -> Result<(), Problem> {
     if visit.call.fields.has("ciente") {
         return Ok(());
     }
@@ -103,7 +103,7 @@ fn refusal(what: &str, fix: &str) -> Problem {
 }
 
 /// The page that shows this problem also shows the current state.
-fn problem(error: Error) -> Problem {
+pub(super) fn problem(error: Error) -> Problem {
     match error.code() {
         _ if error.is_unknown_method() => Problem::needs_upgrade(),
         Some(LEVEL_TOO_LOW) => Problem::needs_upgrade(),

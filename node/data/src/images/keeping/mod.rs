@@ -8,6 +8,7 @@
 //!        └─ collect: tombstones of the state, after days ─► unlink ─► FinishGc;  orphans ─► PutTombstones
 //! leader: ExpireIntents, DropPart                                              uploads
 //!         RePlace of images with fewer places than nodes could give            placing
+//!         NoteBackupCopied, NoteBackupLost, ExpireBackupFiles                  repositories
 //! ```
 //! Each node maintains only its own directory and pulls what it lacks; no node pushes. Other modules decide where an
 //! image is placed, what a chunk file looks like (`chunks`), and what makes a receipt valid or allows an unlink
@@ -19,6 +20,7 @@ mod fetch;
 mod place_anew;
 mod repair;
 mod report;
+mod repositories;
 mod scrubbing;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -29,6 +31,7 @@ pub use collect::collect;
 pub use place_anew::place_anew;
 pub use repair::repair;
 pub use report::{DirectoryState, ImagesReport, NodeCopies};
+pub use repositories::tend_repositories;
 pub use scrubbing::scrub;
 pub use uploads::end_uploads;
 
@@ -58,6 +61,8 @@ pub struct KeepingOptions {
     pub delete_after: Duration,
     /// Age at which a chunk that no part names counts as left over.
     pub orphan_after: Duration,
+    /// The node fetches no backups while less than this is free on the disk of its chunks.
+    pub backup_free_bytes_min: u64,
 }
 
 /// Counts since the start.

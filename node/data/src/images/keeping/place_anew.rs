@@ -74,19 +74,18 @@ fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<
     let has_off_site = holders.values().any(|holder| holder.off_site);
     let (mut found, mut after) = (Vec::new(), None);
     loop {
-        let page = rows::images(view, after, PAGE_ROWS_MAX)?;
+        let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { return Ok(found) };
         after = Some(*last);
-        for (image, row) in &page {
-            let Some(upload) = rows::upload(view, row.upload)? else { continue };
+        for (id, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
             let kept: Vec<_> = upload.placement.iter().filter_map(|node| holders.get(node)).collect();
             let is_poor = kept.len() < most || has_off_site && !kept.iter().any(|holder| holder.off_site);
             if !is_poor {
                 continue;
             }
-            let placement = choose_nodes(view, *image, |_| false)?;
+            let placement = choose_nodes(view, upload.image, |_| false)?;
             if placement != upload.placement {
-                found.push((row.upload, placement));
+                found.push((*id, placement));
                 if found.len() >= limit {
                     return Ok(found);
                 }

@@ -10,7 +10,7 @@
 //! one incarnation, and the smallest deletion epoch that was read before any of its chunks was verified.
 
 use super::fetch::{FetchError, PeerBackoff, Source, pause};
-use super::wanted::{self, CompareError, WantedPart};
+use super::wanted::{self, CompareError, Room, WantedPart};
 use super::{Keeper, named};
 use crate::images::ChunkReceipt;
 use crate::requests::Error;
@@ -31,6 +31,8 @@ use tracing::{info, warn};
 
 /// Chunks that wait here; what has no room is found again.
 const WAITING_MAX: usize = 4_096;
+/// Of these, chunks of backups. Images are listed only while less than half of the room is taken.
+const BACKUPS_WAITING_MAX: usize = WAITING_MAX / 4;
 /// Chunks on their way here: 4 MiB. Over a thin link one.
 const UNDER_WAY_MAX: usize = 4;
 /// Chunks that are looked at for one that need not wait for a thin link.
@@ -198,15 +200,19 @@ impl Repair {
         let (state, node) = (Arc::clone(self.keeper.chunks.state()), self.keeper.chunks.node());
         let registered = self.registered;
         let before = self.keeper.requests.consensus().time().millis().saturating_sub(GRACE_MS);
-        let mut room = WAITING_MAX.saturating_sub(self.waiting());
+        let backups = usize::try_from(self.lanes.backlog().chunks[Lane::Backup as usize]).unwrap_or(usize::MAX);
+        let room = Room {
+            images: WAITING_MAX.saturating_sub(self.waiting()),
+            backups: if self.has_room_for_backups() { BACKUPS_WAITING_MAX.saturating_sub(backups) } else { 0 },
+        };
         blocking_in(&mut self.jobs, move || {
             let before = ClusterTime::saturating_from_millis(before);
-            let enough = |part: &WantedPart| {
-                room = room.saturating_sub(part.row.chunks.len());
-                room == 0
-            };
-            Done::Listed(wanted::unreceived(&*state, node, registered, before, &skip, enough))
+            Done::Listed(wanted::unreceived(&*state, (node, registered), before, &skip, room))
         });
+    }
+
+    fn has_room_for_backups(&self) -> bool {
+        self.keeper.chunks.has_free(self.keeper.options.backup_free_bytes_min)
     }
 
     fn compare(&mut self, now: Instant) {
@@ -232,9 +238,15 @@ impl Repair {
 
     /// A part comes to wait with all its chunks.
     fn add(&mut self, part: WantedPart) {
-        let WantedPart { of, committed_at, row } = part;
+        let WantedPart { of, committed_at, row, is_backup } = part;
         let age = self.keeper.requests.consensus().time().millis().saturating_sub(committed_at.millis());
-        let lane = if age < FRESH_MS { Lane::Fresh } else { Lane::Backlog };
+        let lane = match (is_backup, age) {
+            (true, _) => Lane::Backup,
+            (false, ..FRESH_MS) => Lane::Fresh,
+            (false, _) => Lane::Backlog,
+        };
+        // Backups are listed a few at a time, so the next look lists again.
+        self.listed = self.listed.filter(|_| !is_backup);
         let sizes: BTreeMap<ChunkId, u32> = row.chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
         let remaining = sizes.keys().copied().collect();
         self.parts.insert(of, PartWork { digest: row.digest, remaining, incarnation: None, epoch: u64::MAX });
@@ -275,6 +287,10 @@ impl Repair {
         let mut held_back = Vec::new();
         while self.under_way.len() < UNDER_WAY_MAX && held_back.len() < HELD_BACK_MAX {
             let Some(chunk) = self.lanes.pop() else { break };
+            if chunk.lane == Lane::Backup && !self.has_room_for_backups() {
+                self.brought(chunk, Err(FetchError::NotWanted));
+                continue;
+            }
             let source = match self.keeper.source(&self.failing, chunk.id) {
                 Ok(source) => source,
                 Err(error) => {

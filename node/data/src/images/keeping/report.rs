@@ -90,6 +90,15 @@ impl Keeper {
         Ok(report)
     }
 
+    /// How long the first of the nodes that lack chunks takes to fetch them all, as far as this node knows the links.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn time_to_next_site(&self) -> Result<Option<Duration>, Error> {
+        let behind = self.rows_report(|_| true)?.nodes.into_iter().filter(|node| node.backlog.amount.bytes > 0);
+        Ok(behind.filter_map(|node| node.backlog.time).min())
+    }
+
     fn rows_report(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
         let state = &**self.chunks.state();
         let head = rows::images_head(state)?;

@@ -7,7 +7,7 @@ use plantao_domain::rows::{self, ExpectedChunks, ExpectedCursor, PAGE_ROWS_MAX, 
 use plantao_domain::view::Order;
 use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, View, ViewFault};
 use plantao_node_store::chunks::ChunkDirectory;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::io;
 
 /// Parts that are looked at to find who names a chunk: a chunk that more images share is still found by these.
@@ -19,42 +19,63 @@ pub(super) struct WantedPart {
     pub(super) of: PartOf,
     pub(super) committed_at: ClusterTime,
     pub(super) row: PartRow,
+    pub(super) is_backup: bool,
 }
 
-/// Parts without a receipt of the directory `registered`, newest first, committed before `before`, until `enough` says so of
-/// one. Those that `skip` names are passed over.
+/// How many chunks a listing may bring. The last part of each kind may lead past that.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Room {
+    pub(super) images: usize,
+    pub(super) backups: usize,
+}
+
+/// Parts without a receipt of the directory `registered`: the newest of images that were committed before `before`, and then the
+/// oldest of backups. Those that `skip` names are passed over.
 pub(super) fn unreceived(
     view: &dyn View,
-    node: NodeId,
-    registered: StoreIncarnation,
+    (node, registered): (NodeId, StoreIncarnation),
     before: ClusterTime,
     skip: &BTreeSet<PartOf>,
-    mut enough: impl FnMut(&WantedPart) -> bool,
+    mut room: Room,
 ) -> Result<Vec<WantedPart>, ViewFault> {
     let (mut found, mut after): (_, Option<ExpectedCursor>) = (Vec::new(), None);
     if planted(Bug::RepairForgets) {
         return Ok(found);
     }
+    let mut take = |ExpectedCursor { committed_at, of }, is_backup| {
+        let Some(row) = rows::part(view, of)? else { return Ok(0) };
+        let chunks = row.chunks.len();
+        found.push(WantedPart { of, committed_at, row, is_backup });
+        Ok::<_, ViewFault>(chunks)
+    };
+    let mut oldest_backups = VecDeque::new();
     loop {
         let page = rows::expected(view, node, Order::Descending, after, PAGE_ROWS_MAX)?;
-        let Some((last, _)) = page.last() else { return Ok(found) };
-        after = Some(*last);
-        for (ExpectedCursor { committed_at, of }, row) in &page {
-            if row.received == Some(registered) || *committed_at >= before || skip.contains(of) {
+        after = page.last().map(|(last, _)| *last);
+        for (place, row) in &page {
+            if row.received == Some(registered) || skip.contains(&place.of) {
                 continue;
             }
-            let Some(row) = rows::part(view, *of)? else { continue };
-            let part = WantedPart { of: *of, committed_at: *committed_at, row };
-            let is_enough = enough(&part);
-            found.push(part);
-            if is_enough {
-                return Ok(found);
+            if rows::upload(view, place.of.upload)?.is_some_and(|upload| upload.is_backup()) {
+                oldest_backups.push_front(*place);
+                oldest_backups.truncate(room.backups);
+            } else if place.committed_at < before {
+                room.images = room.images.saturating_sub(take(*place, false)?);
+                if room.images == 0 {
+                    return Ok(found);
+                }
             }
         }
         if page.len() < PAGE_ROWS_MAX {
-            return Ok(found);
+            break;
         }
     }
+    for place in oldest_backups {
+        if room.backups > 0 {
+            room.backups = room.backups.saturating_sub(take(place, true)?);
+        }
+    }
+    Ok(found)
 }
 
 /// Whether this node should hold a chunk: a committed image that is placed here names it.

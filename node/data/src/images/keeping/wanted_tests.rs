@@ -23,14 +23,14 @@ fn what_lacks_a_receipt_of_this_directory_is_wanted_newest_first() {
     // Of the directory that was lost.
     rows.image(3, 300, &[chunk(3).0], Some(incarnation(6)));
     rows.image(4, 400, &[chunk(4).0], None);
-    let list = |before_ms, skip: &[u8], enough: fn(&WantedPart) -> bool| {
+    let list = |before_ms, skip: &[u8], images| {
         let skip = skip.iter().map(|n| PartOf { upload: upload(*n), part: 0 }).collect();
-        numbers(&unreceived(&rows.0, US, ours, before(before_ms), &skip, enough).unwrap())
+        numbers(&unreceived(&rows.0, (US, ours), before(before_ms), &skip, Room { images, backups: 9 }).unwrap())
     };
-    assert_eq!(list(LATER, &[], |_| false), [4, 3, 1]);
-    assert_eq!(list(400, &[], |_| false), [3, 1], "what was committed just now is given by its sender");
-    assert_eq!(list(LATER, &[3], |_| false), [4, 1]);
-    assert_eq!(list(LATER, &[], |_| true), [4], "the newest has room first");
+    assert_eq!(list(LATER, &[], 9), [4, 3, 1]);
+    assert_eq!(list(400, &[], 9), [3, 1], "what was committed just now is given by its sender");
+    assert_eq!(list(LATER, &[3], 9), [4, 1]);
+    assert_eq!(list(LATER, &[], 1), [4], "the newest has room first");
 }
 
 #[test]

@@ -8,8 +8,8 @@ use plantao_domain::archive::{
     CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, NoteCopy, ReportCopy, Scenario, Verdict,
 };
 use plantao_domain::upgrade::LEVEL_HISTORIES;
-use plantao_domain::{ClusterTime, Command, CopyId, ImageId, Interval, Role, rows};
-use plantao_node_data::archive::{State, chunks_of_image};
+use plantao_domain::{ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
+use plantao_node_data::archive::{State, chunks_of_upload};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
 use plantao_node_data::images::keeping::ImagesReport;
 use plantao_node_data::requests::{Error, Requests};
@@ -103,13 +103,14 @@ const fn kind(kind: CopyKind) -> v1::CopyKind {
 }
 
 pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
-    let after = if token.is_empty() { None } else { Some(ImageId::from_bytes(id("page_token", token)?)) };
+    let after = if token.is_empty() { None } else { Some(UploadId::from_bytes(id("page_token", token)?)) };
     let mut page = v1::ListImageChunksResponse::default();
-    for (image, row) in rows::images(requests.state(), after, PAGE_IMAGES_MAX)? {
-        let chunks = chunks_of_image(requests.state(), &row)?;
-        page.chunk_ids.extend(chunks.iter().map(|chunk| Bytes::copy_from_slice(chunk.as_bytes())));
-        page.next_page_token = Bytes::copy_from_slice(image.as_bytes());
-        if page.chunk_ids.len() >= PAGE_CHUNKS {
+    for (upload, row) in rows::uploads(requests.state(), after, PAGE_IMAGES_MAX)? {
+        let chunks = if row.is_committed() { chunks_of_upload(requests.state(), upload)? } else { Vec::new() };
+        let ids = if row.is_backup() { &mut page.backup_chunk_ids } else { &mut page.chunk_ids };
+        ids.extend(chunks.iter().map(|chunk| Bytes::copy_from_slice(chunk.as_bytes())));
+        page.next_page_token = Bytes::copy_from_slice(upload.as_bytes());
+        if page.chunk_ids.len() + page.backup_chunk_ids.len() >= PAGE_CHUNKS {
             break;
         }
     }

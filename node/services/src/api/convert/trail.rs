@@ -2,7 +2,7 @@
 
 use super::*;
 
-const MODULES: [(audit::Module, v1::Module); 14] = [
+const MODULES: [(audit::Module, v1::Module); 15] = [
     (audit::Module::Directory, v1::Module::Directory),
     (audit::Module::Patients, v1::Module::Patients),
     (audit::Module::Agenda, v1::Module::Agenda),
@@ -17,6 +17,7 @@ const MODULES: [(audit::Module, v1::Module); 14] = [
     (audit::Module::People, v1::Module::People),
     (audit::Module::Pending, v1::Module::Pending),
     (audit::Module::Privacy, v1::Module::Privacy),
+    (audit::Module::Backups, v1::Module::Backups),
 ];
 
 pub(crate) fn module(module: audit::Module) -> i32 {
@@ -86,6 +87,7 @@ pub(crate) fn object(object: Object) -> (&'static str, Bytes) {
         Object::Person(id) => ("person", wire(id.as_bytes())),
         Object::Agenda { unit, .. } => ("agenda", wire(unit.as_bytes())),
         Object::Pending(id) => ("pending", wire(id.as_bytes())),
+        Object::Computer(id) => ("computer", wire(id.as_bytes())),
         Object::Many => ("many", Bytes::new()),
         Object::Document(id) => ("document", wire(id.as_bytes())),
         Object::Image(id) => ("image", wire(id.as_bytes())),

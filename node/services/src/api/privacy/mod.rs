@@ -62,6 +62,7 @@ writes! {
             until_ms: loaded.until_ms,
             patients: u32::try_from(loaded.patients).unwrap_or(u32::MAX),
             erasures: loaded.erasures,
+            hidden: u32::try_from(loaded.hidden).unwrap_or(u32::MAX),
         }))
     }
 

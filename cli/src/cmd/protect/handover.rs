@@ -1,0 +1,131 @@
+//! Gets a computer's passwords from the network. A confirmation counts once, so all that can fail comes before it.
+//!
+//! ```text
+//! find the page ─► ask ─► a manager confirms (not in a trial) ─► renew an expired account ─► collect
+//! ```
+
+use super::script::{self, Access};
+use super::{header, pick};
+use crate::cluster::ClusterCalls;
+use crate::failure::Failure;
+use crate::session::Session;
+use plantao_proto::public::v1::{self, Computer, RepositoryServer};
+use plantao_text::protect as say;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// A page repeats its offer every 15 seconds, and every 3 seconds until its node has taken it.
+const PAGE_WAIT_MAX: Duration = Duration::from_secs(18);
+
+/// The unit whose page is wanted.
+#[derive(Clone, Copy)]
+pub(super) struct Unit<'a> {
+    pub(super) id: &'a [u8],
+    pub(super) slug: &'a str,
+}
+
+impl<'a> Unit<'a> {
+    pub(super) fn of(computer: &'a Computer) -> Self {
+        Self { id: &computer.unit_id, slug: &computer.unit }
+    }
+}
+
+/// The page of the node `via`, or else that of the unit.
+pub(super) async fn find_page(
+    unit: Unit<'_>,
+    via: Option<&str>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<RepositoryServer, Failure> {
+    let (until, mut is_told) = (Instant::now() + PAGE_WAIT_MAX.min(session.patience()), false);
+    loop {
+        let servers = cluster.computers().await?.servers;
+        if let Some(server) = choose(&servers, unit, via) {
+            return script::check_server(server).map(|()| server.clone());
+        }
+        if Instant::now() >= until {
+            return Err(Failure::NoPage { nodes: servers.into_iter().map(|server| server.node).collect() });
+        }
+        if !std::mem::replace(&mut is_told, true) {
+            session.advise(&say::awaits_page(session.out.lang));
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+fn choose<'a>(servers: &'a [RepositoryServer], unit: Unit<'_>, via: Option<&str>) -> Option<&'a RepositoryServer> {
+    let named = |name: &str| servers.iter().find(|server| server.node == name);
+    match via {
+        Some(node) => named(node),
+        None => servers.iter().find(|server| server.unit_id == unit.id).or_else(|| named(unit.slug)),
+    }
+}
+
+/// Replaces the password of the account.
+pub(super) async fn renew(name: &str, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+    cluster.renew_account(&header(session)?, v1::RenewAccountRequest { header: None, name: name.into() }).await?;
+    session.advise(&say::account_renewed(session.out.lang, name));
+    Ok(())
+}
+
+/// Asks, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
+pub(super) async fn obtain(
+    (name, server): (&str, RepositoryServer),
+    wait_ms: u64,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Access, Failure> {
+    let request = v1::AskHandoverRequest { header: None, name: name.into() };
+    let number = cluster.ask_handover(&header(session)?, request).await?.version;
+    let (lang, until) = (session.out.lang, Instant::now() + Duration::from_millis(wait_ms));
+    let (clock, mut is_told) = (session.out.progress(0, "{spinner} {elapsed} {msg}"), false);
+    let waiting = async {
+        loop {
+            let list = cluster.computers().await?;
+            let computer = pick(list.computers, name)?;
+            let ours = computer.handover.as_ref().filter(|open| open.number == number);
+            if ours.ok_or(Failure::HandoverEnded)?.confirmed || list.trial {
+                return Ok(computer);
+            }
+            if !std::mem::replace(&mut is_told, true) {
+                clock.suspend(|| session.advise(&say::ask_manager(lang, name, number)));
+            }
+            if Instant::now() >= until {
+                return Err(Failure::HandoverWaits);
+            }
+            clock.set_message(say::awaits_manager(lang));
+            sleep(LOOK_EVERY).await;
+        }
+    };
+    let confirmed = waiting.await;
+    clock.finish_and_clear();
+    // This comes after the wait, because the keys may have been rotated meanwhile.
+    if confirmed?.account_expired {
+        renew(name, cluster, session).await?;
+    }
+    let secrets = cluster.collect_secrets(name).await?;
+    script::check_secrets(&secrets)?;
+    Ok(Access { computer: name.to_owned(), server, secrets })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_page_of_another_unit_is_used_only_when_it_is_named() {
+        let server = |(node, unit): (&str, &[u8])| RepositoryServer {
+            node: node.into(),
+            unit_id: unit.to_vec().into(),
+            ..RepositoryServer::default()
+        };
+        let servers = [("centro", &[][..]), ("jardins", &[]), ("servidor", &[1])].map(server);
+        let chosen = |id, slug, via| choose(&servers, Unit { id, slug }, via).map(|server| server.node.as_str());
+        assert_eq!(chosen(&[1], "centro", None), Some("servidor"));
+        assert_eq!(chosen(&[2], "jardins", None), Some("jardins"));
+        assert_eq!(chosen(&[3], "moema", None), None);
+        assert_eq!(chosen(&[3], "moema", Some("centro")), Some("centro"));
+        assert_eq!(chosen(&[1], "centro", Some("cofre")), None);
+    }
+}

@@ -1,0 +1,246 @@
+//! `plantao protect`: the clinic's other computers, which restic backs up into the network (docs/cli/protect.md).
+//!
+//! ```text
+//! add, renew, restore ─► handover (a manager confirms) ─► script (templates/) ─► the standard output
+//! list, set, prune, undelete, repair, remove ─► view
+//! ```
+
+mod args;
+mod handover;
+#[cfg(test)]
+pub(crate) mod samples;
+mod script;
+pub(crate) mod view;
+
+pub(crate) use args::ProtectCommand;
+
+use super::archive::view::Reader;
+use crate::cluster::{ClusterCalls, Header};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::ids;
+use crate::options::Write;
+use crate::session::Session;
+use args::{Delivery, Os, Sources, Terms};
+use handover::{Unit, find_page};
+use plantao_proto::public::v1::{self, BackupState, Computer};
+use plantao_text::protect::{self as say, ProtectWord};
+use plantao_text::{Word, size, span};
+use script::Access;
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::PermissionsExt as _;
+use view::Change;
+
+const QUOTA_BYTES_DEFAULT: u64 = 100 << 30;
+const EVERY_MS_DEFAULT: u64 = 24 * 3_600_000;
+/// The most that the network allows. A repair reads the header of every pack.
+const REPAIR_MS: u32 = 3_600_000;
+
+/// Runs one of them.
+pub(crate) async fn run(command: ProtectCommand, session: &Session) -> Result<Exit, Failure> {
+    let run = Run { cluster: &session.operator_cluster()?, session };
+    match command {
+        ProtectCommand::Add { computer, unit, terms, sources, delivery } => {
+            run.add((&computer, &unit), terms, &sources, &delivery).await
+        }
+        ProtectCommand::List => {
+            let list = run.cluster.computers().await?;
+            session.out.report(&view::list(&Reader::of(session), &list)).map(|()| Exit::Done)
+        }
+        ProtectCommand::Set { of, terms } => run.set(&of.computer, terms).await,
+        ProtectCommand::Restore { of, delivery } => run.restore(&of.computer, &delivery).await,
+        ProtectCommand::Prune { of, end: true, .. } => run.allow_pruning(&of.computer, 0, Change::PruningEnded).await,
+        ProtectCommand::Prune { of, for_ms, .. } => run.allow_pruning(&of.computer, for_ms, Change::Prune).await,
+        ProtectCommand::Undelete { of, since } => run.undelete(&of.computer, since.as_deref()).await,
+        ProtectCommand::Repair(of) => run.repair(&of.computer).await,
+        ProtectCommand::Renew { of, sources, delivery } => run.renew(&of.computer, &sources, &delivery).await,
+        ProtectCommand::Remove { of, yes } => run.remove(&of.computer, yes).await,
+    }
+}
+
+/// The computers that make backups, for other commands. A network of an earlier version has none.
+pub(crate) async fn in_use(cluster: &ClusterCalls) -> Result<Vec<Computer>, Failure> {
+    let mut computers = cluster.computers_if_known().await?.unwrap_or_default().computers;
+    computers.retain(|computer| computer.state() != BackupState::Removed);
+    Ok(computers)
+}
+
+fn pick(computers: Vec<Computer>, name: &str) -> Result<Computer, Failure> {
+    let found = computers.into_iter().find(|computer| computer.name == name);
+    found.ok_or_else(|| Failure::NotFound { what: ProtectWord::Computer.into(), text: name.to_owned() })
+}
+
+fn header(session: &Session) -> Result<Header, Failure> {
+    session.header(&Write::default())
+}
+
+/// One run of a command.
+struct Run<'a> {
+    cluster: &'a ClusterCalls,
+    session: &'a Session,
+}
+
+impl Run<'_> {
+    async fn add(
+        &self,
+        (name, unit): (&str, &str),
+        terms: Terms,
+        sources: &Sources,
+        delivery: &Delivery,
+    ) -> Result<Exit, Failure> {
+        let (cluster, session, lang) = (self.cluster, self.session, self.session.out.lang);
+        let list = script::list(sources, delivery.os)?;
+        let (unit_id, (_, units)) = (ids::unit(cluster, unit).await?.to_wire(), cluster.units().await?);
+        let found = units.iter().find(|one| one.id == unit_id);
+        let slug = &found.ok_or_else(|| Failure::NotFound { what: Word::Unit, text: unit.to_owned() })?.slug;
+        // This comes first, so that a mistake leaves no account that warns of late backups.
+        let server = find_page(Unit { id: &unit_id, slug }, delivery.via.as_deref(), cluster, session).await?;
+        let request = v1::AddComputerRequest {
+            header: None,
+            name: name.into(),
+            unit_id,
+            quota_bytes: terms.quota_bytes.unwrap_or(QUOTA_BYTES_DEFAULT),
+            every_ms: terms.every_ms.unwrap_or(EVERY_MS_DEFAULT),
+        };
+        cluster.add_computer(&header(session)?, request).await?;
+        let mut computer = self.find(name).await?;
+        if terms.quota_bytes.is_some_and(|bytes| bytes != computer.quota_bytes)
+            || terms.every_ms.is_some_and(|ms| ms != computer.every_ms)
+        {
+            self.change(name, terms).await?;
+            computer = self.find(name).await?;
+            session.advise(&say::terms_changed(lang, name, size(lang, computer.quota_bytes), span(computer.every_ms)));
+        }
+        let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
+        self.print_installer(&access, delivery.os, &list, computer.every_ms)
+    }
+
+    /// The old password ends at once, and not after the manager's answer: it may be in the wrong hands.
+    async fn renew(&self, name: &str, sources: &Sources, delivery: &Delivery) -> Result<Exit, Failure> {
+        let (cluster, session) = (self.cluster, self.session);
+        let (list, computer) = (script::list(sources, delivery.os)?, self.find(name).await?);
+        let server = find_page(Unit::of(&computer), delivery.via.as_deref(), cluster, session).await?;
+        handover::renew(name, cluster, session).await?;
+        let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
+        self.print_installer(&access, delivery.os, &list, computer.every_ms)
+    }
+
+    async fn restore(&self, name: &str, delivery: &Delivery) -> Result<Exit, Failure> {
+        let (cluster, session, lang) = (self.cluster, self.session, self.session.out.lang);
+        let computer = self.find(name).await?;
+        if computer.last_backup_ms == 0 {
+            return Err(Failure::NoBackup);
+        }
+        let server = find_page(Unit::of(&computer), delivery.via.as_deref(), cluster, session).await?;
+        match computer.state() {
+            BackupState::NeedsRepair => session.advise(&say::files_were_lost(lang)),
+            BackupState::OnlyInUnit if delivery.via.is_some() => {
+                let protected = view::time(&Reader::of(session), computer.last_protected_ms);
+                session.advise(&say::newest_may_be_missing(lang, protected));
+            }
+            _ => {}
+        }
+        let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
+        self.print(&access, &access.restorer((delivery.os, lang)))?;
+        session.advise(&say::run_restore(lang));
+        Ok(Exit::Done)
+    }
+
+    async fn set(&self, name: &str, terms: Terms) -> Result<Exit, Failure> {
+        let (before, is_changed) = (self.find(name).await?, self.change(name, terms).await?);
+        let has_other_period = terms.every_ms.is_some_and(|ms| ms != before.every_ms);
+        self.report(name, Change::Set { is_changed, has_other_period }).await
+    }
+
+    async fn repair(&self, name: &str) -> Result<Exit, Failure> {
+        // The network itself says why it refuses a removed computer.
+        if !matches!(self.find(name).await?.state(), BackupState::NeedsRepair | BackupState::Removed) {
+            return Err(Failure::NoRepairNeeded);
+        }
+        self.allow_pruning(name, REPAIR_MS, Change::Repair).await
+    }
+
+    async fn allow_pruning(&self, name: &str, for_ms: u32, change: Change) -> Result<Exit, Failure> {
+        self.find(name).await?;
+        let request = v1::AllowPruningRequest { header: None, name: name.into(), for_ms };
+        self.cluster.allow_pruning(&header(self.session)?, request).await?;
+        self.report(name, change).await
+    }
+
+    /// The first round also ends the time in which restic may delete, so the rounds come to an end.
+    async fn undelete(&self, name: &str, since: Option<&str>) -> Result<Exit, Failure> {
+        let session = self.session;
+        let since_ms = since.map(|text| session.zone.ago(text)).transpose()?.unwrap_or(0);
+        let (before, mut files) = (self.find(name).await?, 0);
+        loop {
+            let request = v1::RestoreDeletedRequest { header: None, name: name.into(), since_ms };
+            let written = self.cluster.restore_deleted(&header(session)?, request).await?;
+            if !written.changed {
+                break;
+            }
+            files += u64::from(written.version);
+        }
+        let is_reopened = before.state() == BackupState::Removed;
+        if files > 0 || is_reopened {
+            return self.report(name, Change::Undelete { files, is_reopened }).await;
+        }
+        if before.pruning_until_ms != 0 {
+            session.advise(&say::pruning_ended(session.out.lang, name));
+        }
+        Err(Failure::NothingDeleted)
+    }
+
+    async fn remove(&self, name: &str, yes: bool) -> Result<Exit, Failure> {
+        let session = self.session;
+        self.find(name).await?;
+        let context = crate::context::resolve(&session.global)?.context;
+        let label = if context.label.is_empty() { context.cluster } else { context.label };
+        session.confirm_text(yes, &say::ask_remove(session.out.lang, name, label))?;
+        let request = v1::RemoveComputerRequest { header: None, name: name.into() };
+        let is_changed = self.cluster.remove_computer(&header(session)?, request).await?.changed;
+        self.report(name, Change::Remove { is_changed }).await
+    }
+
+    async fn find(&self, name: &str) -> Result<Computer, Failure> {
+        pick(self.cluster.computers().await?.computers, name)
+    }
+
+    /// Returns whether anything changed.
+    async fn change(&self, name: &str, Terms { quota_bytes, every_ms }: Terms) -> Result<bool, Failure> {
+        let request = v1::ChangeComputerRequest { header: None, name: name.into(), quota_bytes, every_ms };
+        Ok(self.cluster.change_computer(&header(self.session)?, request).await?.changed)
+    }
+
+    async fn report(&self, name: &str, change: Change) -> Result<Exit, Failure> {
+        self.session.list(&view::changed(&Reader::of(self.session), &self.find(name).await?, change))
+    }
+
+    fn print_installer(&self, access: &Access, os: Os, list: &str, every_ms: u64) -> Result<Exit, Failure> {
+        let (session, lang) = (self.session, self.session.out.lang);
+        self.print(access, &access.installer((os, lang), list, every_ms))?;
+        if list.is_empty() {
+            session.advise(&say::no_sources(lang));
+        }
+        session.advise(&match os {
+            Os::Linux => say::install_linux(lang, &access.computer),
+            Os::Windows => say::install_windows(lang, &access.computer),
+        });
+        Ok(Exit::Done)
+    }
+
+    fn print(&self, access: &Access, script: &str) -> Result<(), Failure> {
+        make_output_private();
+        let out = &self.session.out;
+        if out.format.is_json() { out.report(&view::access(access, script)) } else { out.raw(script.as_bytes()) }
+    }
+}
+
+/// A shell creates the file of `> script.sh` readable for everybody. A file system without modes keeps it so.
+fn make_output_private() {
+    let output = std::io::stdout().as_fd().try_clone_to_owned().map(std::fs::File::from);
+    if let Ok(file) = output
+        && file.metadata().is_ok_and(|metadata| metadata.is_file())
+    {
+        let _ = file.set_permissions(std::fs::Permissions::from_mode(0o600));
+    }
+}

@@ -1,0 +1,94 @@
+//! Fixed computers for golden files: one in each state.
+
+use super::script::Access;
+use super::view::{self, Change};
+use crate::cmd::archive::view::Reader;
+use crate::golden::{MOMENT, at, id, zone};
+use crate::output::Report;
+use plantao_proto::public::v1::{
+    BackupState, Computer, ComputerSecrets, Handover, ListComputersResponse, RepositoryServer,
+};
+use plantao_text::Lang;
+
+const HOUR_MS: i64 = 3_600_000;
+
+fn computer(name: &str, state: BackupState) -> Computer {
+    Computer {
+        name: name.into(),
+        id: id(5),
+        unit_id: id(1),
+        unit: "centro".into(),
+        state: state.into(),
+        added_at_ms: MOMENT - 900 * HOUR_MS,
+        last_backup_ms: MOMENT - 18 * HOUR_MS,
+        last_protected_ms: MOMENT - 18 * HOUR_MS,
+        every_ms: 86_400_000,
+        quota_bytes: 100 << 30,
+        used_bytes: 12 << 30,
+        ..Computer::default()
+    }
+}
+
+fn damaged() -> Computer {
+    Computer { last_protected_ms: 0, lost_files: 3, ..computer("raio-x", BackupState::NeedsRepair) }
+}
+
+fn computers() -> Vec<Computer> {
+    let handover = Some(Handover { number: 1, asked_at_ms: MOMENT, asked_by: id(2), confirmed: false });
+    let (waiting_bytes, time_left_ms) = (700 << 20, Some(720_000));
+    vec![
+        Computer { restorable_until_ms: MOMENT + 700 * HOUR_MS, ..computer("antigo", BackupState::Removed) },
+        Computer { failed_at_ms: MOMENT, used_bytes: 95 << 30, ..computer("caixa", BackupState::Protected) },
+        Computer { last_backup_ms: MOMENT, waiting_bytes, time_left_ms, ..computer("exames", BackupState::OnlyInUnit) },
+        Computer {
+            last_backup_ms: 0,
+            last_protected_ms: 0,
+            used_bytes: 0,
+            handover,
+            ..computer("novo", BackupState::NoBackup)
+        },
+        damaged(),
+        computer("servidor", BackupState::Protected),
+    ]
+}
+
+pub(super) fn access() -> Access {
+    let server = RepositoryServer {
+        node: "centro".into(),
+        unit_id: id(1),
+        address: "centro.example:8443".into(),
+        ca_pem: "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n".into(),
+    };
+    let secrets = ComputerSecrets { account_password: "1a".repeat(20), restic_password: "2b".repeat(20) };
+    Access { computer: "servidor".into(), server, secrets }
+}
+
+pub(crate) fn list(lang: Lang) -> Report {
+    let list = ListComputersResponse { as_of: Some(at()), computers: computers(), ..ListComputersResponse::default() };
+    view::list(&Reader { lang, zone: &zone() }, &list)
+}
+
+pub(crate) fn added(_: Lang) -> Report {
+    view::access(&access(), "#!/bin/sh\n…\n")
+}
+
+pub(crate) fn pruning(lang: Lang) -> Report {
+    let open = Computer { pruning_until_ms: MOMENT + HOUR_MS, ..computer("servidor", BackupState::Protected) };
+    view::changed(&Reader { lang, zone: &zone() }, &open, Change::Prune)
+}
+
+pub(crate) fn repair(lang: Lang) -> Report {
+    let open = Computer { pruning_until_ms: MOMENT + HOUR_MS, ..damaged() };
+    view::changed(&Reader { lang, zone: &zone() }, &open, Change::Repair)
+}
+
+pub(crate) fn undeleted(lang: Lang) -> Report {
+    let change = Change::Undelete { files: 412, is_reopened: false };
+    view::changed(&Reader { lang, zone: &zone() }, &computer("servidor", BackupState::Protected), change)
+}
+
+pub(crate) fn status(lang: Lang) -> Report {
+    let mut report = crate::cmd::status::samples::good(lang);
+    view::add_to_status(&mut report, &Reader { lang, zone: &zone() }, &computers()[1..3]);
+    report
+}

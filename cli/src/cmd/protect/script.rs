@@ -1,0 +1,223 @@
+//! Fills in the scripts of `templates/`. There `{{português|English}}` is a text in both languages, and `@KEY@` a value.
+//!
+//! Users' paths and names never become code. Each is one line of a list, which the script holds in a literal block and reads
+//! as data. Every other value is limited to characters that need no quoting.
+
+use super::args::{Os, Sources};
+use crate::escape;
+use crate::failure::Failure;
+use plantao_proto::public::v1::{ComputerSecrets, RepositoryServer};
+use plantao_text::Lang;
+
+const DAY_MINUTES: u64 = 24 * 60;
+/// After the last patient, and before most computers are switched off for the night. A missed run follows the next start.
+const EVENING: &str = "20:00";
+/// Windows PowerShell reads a file without it in the computer's code page, which would change every path with an accent.
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// What restic needs to open the repository of a computer.
+pub(super) struct Access {
+    pub(super) computer: String,
+    pub(super) server: RepositoryServer,
+    pub(super) secrets: ComputerSecrets,
+}
+
+impl Access {
+    /// As restic takes it, with the password of the account.
+    pub(super) fn repository(&self) -> String {
+        let Self { computer, server, secrets } = self;
+        format!("rest:https://{computer}:{}@{}/restic/{computer}/", secrets.account_password, server.address)
+    }
+
+    /// The script that installs the backup. `list` comes from [`list`].
+    pub(super) fn installer(&self, (os, lang): (Os, Lang), list: &str, every_ms: u64) -> String {
+        let (installer, program) = match os {
+            Os::Linux => (include_str!("templates/install.sh"), include_str!("templates/program.sh")),
+            Os::Windows => (include_str!("templates/install.ps1"), include_str!("templates/program.ps1")),
+        };
+        let (program, (calendar, trigger)) = (self.render(program, lang, &[]), schedule(every_ms));
+        let more = [("SOURCES", list), ("PROGRAM", &program), ("CALENDAR", &calendar), ("TRIGGER", &trigger)];
+        as_file(os, self.render(installer, lang, &more))
+    }
+
+    /// The script that brings a backup back.
+    pub(super) fn restorer(&self, (os, lang): (Os, Lang)) -> String {
+        let template = match os {
+            Os::Linux => include_str!("templates/restore.sh"),
+            Os::Windows => include_str!("templates/restore.ps1"),
+        };
+        as_file(os, self.render(template, lang, &[]))
+    }
+
+    fn render(&self, template: &str, lang: Lang, more: &[(&str, &str)]) -> String {
+        let values = [
+            ("NAME", &*self.computer),
+            ("URL", &format!("https://{}/restic/{}/", self.server.address, self.computer)),
+            ("REPOSITORY", &self.repository()),
+            ("PASSWORD", &self.secrets.restic_password),
+            ("ACCOUNT_PASSWORD", &self.secrets.account_password),
+            ("CA_PEM", &self.server.ca_pem.replace('\r', "")),
+            ("TOOLS", &in_language(include_str!("templates/tools.ps1"), lang)),
+        ];
+        fill(&in_language(template, lang), &[&values, more].concat())
+    }
+}
+
+/// A page chooses its own address and certificate, and root will run the script that holds them.
+pub(super) fn check_server(server: &RepositoryServer) -> Result<(), Failure> {
+    if !server.address.is_empty() && is_made_of(&server.address, ".-_:[]") && is_made_of(&server.ca_pem, "+/=- \r\n") {
+        return Ok(());
+    }
+    Err(Failure::BadAnswer { why: "the address or the certificate of the page cannot go into a script".to_owned() })
+}
+
+pub(super) fn check_secrets(secrets: &ComputerSecrets) -> Result<(), Failure> {
+    if [&secrets.account_password, &secrets.restic_password].iter().all(|it| !it.is_empty() && is_made_of(it, "")) {
+        return Ok(());
+    }
+    Err(Failure::BadAnswer { why: "the passwords are not letters and digits".to_owned() })
+}
+
+fn is_made_of(text: &str, signs: &str) -> bool {
+    text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
+}
+
+/// One line for each source. It begins with its kind, so no line can end the block that holds the list.
+pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
+    let Sources { folder, postgres, mariadb, firebird } = sources;
+    let mut list = String::new();
+    for (field, names) in
+        [("--folder", folder), ("--postgres", postgres), ("--mariadb", mariadb), ("--firebird", firebird)]
+    {
+        let kind = field.trim_start_matches('-');
+        for name in names {
+            if let Some(why) = objection(kind, name, os) {
+                return Err(Failure::BadValue { field, why: why.to_owned() });
+            }
+            list.extend([kind, " ", name, "\n"]);
+        }
+    }
+    Ok(list)
+}
+
+fn objection(kind: &str, name: &str, os: Os) -> Option<&'static str> {
+    let is_whole_on_windows =
+        matches!(name.as_bytes(), [b'A'..=b'Z' | b'a'..=b'z', b':', b'\\' | b'/', ..] | [b'\\', b'\\', _, ..]);
+    // pg_dump would take it as a connection string, and show its password to every user of the computer.
+    let is_connection = kind == "postgres" && (name.contains('=') || name.contains("://"));
+    Some(match (kind, os) {
+        _ if name.trim().is_empty() || escape::shown(name) != name => {
+            "it is empty, or has a line break or another control character"
+        }
+        // Windows PowerShell does not escape it in the arguments of a program.
+        (_, Os::Windows) if name.contains('"') => "on Windows it cannot have a double quote",
+        ("folder", Os::Linux) if !name.starts_with('/') => {
+            "a folder on Linux needs its whole path, such as /srv/exames; for Windows, add --os windows"
+        }
+        ("folder", Os::Windows) if !is_whole_on_windows => {
+            "a folder on Windows needs its whole path, with its drive or its server"
+        }
+        _ if is_connection || name.starts_with('-') => {
+            "name only the database; its server and password go into the settings on the computer"
+        }
+        _ => return None,
+    })
+}
+
+/// For systemd's `OnCalendar` and for `New-ScheduledTaskTrigger`. Only a calendar catches up on a missed run, so the period is
+/// shortened to one that divides an hour or a day, to a day, or to a week.
+fn schedule(every_ms: u64) -> (String, String) {
+    let dividing = |whole: u64, most: u64| (1..=most).rev().find(|part| whole.is_multiple_of(*part)).unwrap_or(1);
+    let repeated = |minutes: u64| format!("-Once -At '00:00' -RepetitionInterval (New-TimeSpan -Minutes {minutes})");
+    match if every_ms == 0 { DAY_MINUTES } else { every_ms / 60_000 } {
+        minutes @ ..60 => (format!("*:0/{}", dividing(60, minutes)), repeated(dividing(60, minutes))),
+        minutes @ ..DAY_MINUTES => {
+            let hours = dividing(24, minutes / 60);
+            (format!("0/{hours}:00"), repeated(hours * 60))
+        }
+        minutes if minutes < 7 * DAY_MINUTES => (EVENING.to_owned(), format!("-Daily -At '{EVENING}'")),
+        _ => (format!("Fri {EVENING}"), format!("-Weekly -DaysOfWeek Friday -At '{EVENING}'")),
+    }
+}
+
+fn as_file(os: Os, script: String) -> String {
+    match os {
+        Os::Linux => script,
+        Os::Windows => format!("{BYTE_ORDER_MARK}{}", script.replace('\n', "\r\n")),
+    }
+}
+
+fn in_language(template: &str, lang: Lang) -> String {
+    let mut parts = template.split("{{");
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| {
+        let (both, rest) = part.split_once("}}").unwrap_or((part, ""));
+        let (portuguese, english) = both.split_once('|').unwrap_or((both, both));
+        text + if lang == Lang::PtBr { portuguese } else { english } + rest
+    })
+}
+
+/// In one pass, so that a path with `@PASSWORD@` in it stays that path.
+fn fill(template: &str, values: &[(&str, &str)]) -> String {
+    let (mut text, mut rest) = (String::new(), template);
+    while let Some((before, after)) = rest.split_once('@') {
+        let known = values.iter().find_map(|(key, value)| Some((*value, after.strip_prefix(key)?.strip_prefix('@')?)));
+        let (value, after) = known.unwrap_or(("@", after));
+        text.extend([before, value]);
+        rest = after;
+    }
+    text + rest
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::super::samples::access;
+    use super::*;
+
+    fn folder(path: &str, os: Os) -> Result<String, Failure> {
+        list(&Sources { folder: vec![path.to_owned()], ..Sources::default() }, os)
+    }
+
+    #[test]
+    fn no_mark_of_a_template_is_left_in_a_script() {
+        for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
+            for script in [access().installer(form, "", 0), access().restorer(form)] {
+                let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
+                assert_eq!(script.split('@').find(is_key), None, "{form:?}");
+                assert!(!script.contains("{{") && !script.contains("}}"), "{form:?}");
+                assert_eq!(script.contains("contém senhas"), form.1 == Lang::PtBr, "{form:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_path_goes_into_a_script_as_it_is() {
+        let path = "/srv/d'Ávila \"$HOME\" 100% `id` @PASSWORD@ {{a|b}}\\";
+        let script = access().installer((Os::Linux, Lang::En), &folder(path, Os::Linux).unwrap(), 0);
+        assert!(script.contains(&format!("<<'END_OF_SOURCES'\nfolder {path}\n\nEND_OF_SOURCES\n")));
+    }
+
+    #[test]
+    fn what_a_script_cannot_hold_is_refused() {
+        for path in ["", "exames", "C:\\Exames", "/a\nEND_OF_SOURCES", "/a\r", "/a\u{2028}"] {
+            assert!(folder(path, Os::Linux).is_err(), "{path:?}");
+        }
+        let on_windows = ["C:\\Exames", "\\\\nas\\exames", "/srv", "C:", "C:\\\"a"];
+        assert_eq!(on_windows.map(|path| folder(path, Os::Windows).is_ok()), [true, true, false, false, false]);
+        for name in ["postgres://ana:senha@host/db", "password=senha", "--help"] {
+            assert!(list(&Sources { postgres: vec![name.into()], ..Sources::default() }, Os::Linux).is_err(), "{name}");
+        }
+        let server = access().server;
+        assert!(check_server(&server).is_ok());
+        assert!(check_server(&RepositoryServer { address: "a'b:443".into(), ..server.clone() }).is_err());
+        assert!(check_server(&RepositoryServer { ca_pem: "END_OF_FILE\n".into(), ..server }).is_err());
+    }
+
+    #[test]
+    fn backups_run_at_least_as_often_as_the_network_expects() {
+        let calendars = [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| schedule(minutes * 60_000).0);
+        assert_eq!(calendars, ["20:00", "*:0/20", "0/1:00", "0/6:00", "20:00", "20:00", "Fri 20:00"]);
+        assert_eq!(schedule(1_000).0, "*:0/1");
+    }
+}

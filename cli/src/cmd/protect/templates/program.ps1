@@ -1,0 +1,147 @@
+# {{O backup de @NAME@ no Plantão. A próxima instalação substitui este arquivo.|The backup of @NAME@ into Plantão. The next installation replaces this file.}}
+$ErrorActionPreference = 'Stop'
+$config = $PSScriptRoot
+$dumps = Join-Path $config 'dumps'
+$log = Join-Path $config 'backup.log'
+$url = '@URL@'
+
+$env:RESTIC_REPOSITORY = $env:RESTIC_PASSWORD = $env:RESTIC_PASSWORD_COMMAND = $null
+$env:RESTIC_REPOSITORY_FILE = Join-Path $config 'repository'
+$env:RESTIC_PASSWORD_FILE = Join-Path $config 'password'
+$env:RESTIC_CACHE_DIR = Join-Path $config 'cache'
+$env:NO_PROXY = '*'
+$restic = Join-Path $config 'restic.exe'
+$ca = Join-Path $config 'ca.pem'
+$trust = @(if ([IO.File]::ReadAllText($ca).Trim()) { '--cacert', $ca })
+# {{O certificado da página não tem lista de revogação que o Windows possa consultar.|The certificate of the page has no revocation list that Windows could fetch.}}
+$page = @('-q', '--config', (Join-Path $config 'curl.conf'), '--ssl-no-revoke', '--globoff', '--silent', '--show-error', '--max-time', '60') + $trust
+
+@TOOLS@
+function Write-Log($text) {
+    Write-Host $text
+    [IO.File]::AppendAllText($log, "$(Get-Date -Format s) $text`r`n")
+}
+
+# {{Executa um programa e diz se deu certo. Com Stop, o Windows PowerShell pararia na primeira linha de stderr.|Runs a program, and says whether it succeeded. With Stop, Windows PowerShell would end at the first line on stderr.}}
+function Invoke-Tool($tool, [string[]]$arguments) {
+    $ErrorActionPreference = 'Continue'
+    $global:LASTEXITCODE = 1
+    & $tool @arguments 2>&1 | ForEach-Object { Write-Log "$_" }
+    $global:LASTEXITCODE -eq 0
+}
+
+function Invoke-Restic([string[]]$arguments) {
+    if (-not (Invoke-Tool $restic ($trust + $arguments))) { throw "restic $($arguments[0]): {{código de saída|exit code}} $LASTEXITCODE" }
+}
+
+# {{O restic insiste por minutos e mostra só o status HTTP; o curl mostra logo o motivo.|restic retries for minutes and shows only the HTTP status; curl shows the reason at once.}}
+function Initialize-Repository {
+    $answer = Join-Path $config 'answer'
+    $status = curl.exe @page --output $answer --write-out '%{http_code}' "${url}config"
+    if ($LASTEXITCODE -ne 0) { throw "{{sem conexão com $url (curl: $LASTEXITCODE); confira a rede e a página da unidade|cannot reach $url (curl: $LASTEXITCODE); check the network and the page of the unit}}" }
+    if ($status -eq '404') { Invoke-Restic 'init' }
+    elseif ($status -ne '200') { throw "HTTP ${status}: $([IO.File]::ReadAllText($answer))" }
+}
+
+function Get-Folder($name) {
+    if (-not [IO.Path]::IsPathRooted($name) -or -not (Test-Path -LiteralPath $name -PathType Container)) {
+        throw "{{a pasta $name não existe; conecte-a ou corrija sources.txt|the folder $name is missing; connect it, or correct sources.txt}}"
+    }
+    if ((Get-Item -LiteralPath $name -Force).LinkType) {
+        throw "{{$name é um link, e o restic guardaria só o link; escreva a pasta de destino em sources.txt|$name is a link, and restic would store only the link; write its target into sources.txt}}"
+    }
+    if (-not (Get-ChildItem -LiteralPath $name -Recurse -File -Force -ErrorAction SilentlyContinue | Select-Object -First 1)) {
+        throw "{{a pasta $name não tem arquivos; conecte-a ou corrija sources.txt|the folder $name has no files; connect it, or correct sources.txt}}"
+    }
+    $name
+}
+
+# {{Cada programa grava o próprio arquivo, pois o > do PowerShell estraga dados binários.|Each program writes its own file, because the > of PowerShell damages binary data.}}
+function Save-Dump($kind, $name, $folder) {
+    New-Item -ItemType Directory -Path $folder | Out-Null
+    [IO.File]::WriteAllText((Join-Path $folder 'name'), $name)
+    $dump = Join-Path $folder 'dump'
+    $failed = "{{o dump de $name falhou; confira o servidor, o nome e o acesso em $config|the dump of $name failed; check the server, the name, and the access in $config}}"
+    if ($kind -eq 'postgres') {
+        if (-not (Invoke-Tool (Find-Tool pg_dump) ('--no-password', '--format=custom', '--compress=0', "--file=$dump", "--dbname=$name"))) { throw $failed }
+        $roles = '--no-password', '--roles-only', "--file=$(Join-Path $folder 'roles.sql')", "--database=$name"
+        $tool = Find-Tool pg_dumpall
+        if (-not ((Invoke-Tool $tool $roles) -or (Invoke-Tool $tool ($roles + '--no-role-passwords')))) { throw $failed }
+        $hasData = @(& (Find-Tool pg_restore) --list $dump) -cmatch ' TABLE DATA '
+    } elseif ($kind -eq 'mariadb') {
+        $options = "--defaults-extra-file=$(Join-Path $config 'mariadb.cnf')", '--comments', '--single-transaction', '--routines', '--events', '--hex-blob'
+        if (-not (Invoke-Tool (Find-Tool mariadb-dump, mysqldump) ($options + "--result-file=$dump", '--databases', $name))) { throw $failed }
+        $hasData = (Select-String -LiteralPath $dump -Pattern '^CREATE TABLE' -Quiet) -and
+            ((Get-Content -LiteralPath $dump -Tail 1) -match '^-- Dump completed')
+    } else {
+        $report = Join-Path $folder 'log'
+        if (-not (Invoke-Tool (Find-Tool gbak) ('-backup_database', '-verify', '-y', $report, $name, $dump))) {
+            Get-Content -LiteralPath $report -Tail 5 -ErrorAction SilentlyContinue | ForEach-Object { Write-Log $_ }
+            throw $failed
+        }
+        $hasData = Select-String -LiteralPath $report -Pattern 'writing data for table' -Quiet
+    }
+    if (-not $hasData) { throw "{{o dump de $name está vazio ou incompleto; confira se este é o banco de dados certo|the dump of $name is empty or incomplete; check that this is the right database}}" }
+}
+
+function Remove-Dumps { if (Test-Path -LiteralPath $dumps) { Remove-Item -LiteralPath $dumps -Recurse -Force } }
+
+function Save-Snapshot([string[]]$options) {
+    . (Join-Path $config 'settings.ps1')
+    Initialize-Repository
+    Remove-Dumps
+    New-Item -ItemType Directory -Path $dumps | Out-Null
+    Copy-Item -LiteralPath (Join-Path $config 'sources.txt') -Destination $dumps
+    $paths, $count = @($dumps), 0
+    foreach ($line in [IO.File]::ReadAllLines((Join-Path $dumps 'sources.txt')) -notmatch '^\s*(#|$)') {
+        if ($line -cnotmatch '^(folder|postgres|mariadb|firebird) .') { throw "{{esta linha de sources.txt não foi entendida|this line of sources.txt is not understood}}: $line" }
+        $kind, $name = $line -split ' ', 2
+        if ($kind -eq 'folder') { $paths += Get-Folder $name } else { Save-Dump $kind $name (Join-Path $dumps "$count-$kind") }
+        $count++
+    }
+    if ($count -eq 0) { throw '{{não há nada para o backup; preencha sources.txt|there is nothing to back up; fill in sources.txt}}' }
+    $list = Join-Path $config 'paths'
+    [IO.File]::WriteAllLines($list, [string[]]$paths)
+    Invoke-Restic 'unlock', '--quiet'
+    # {{O VSS deixa ler arquivos abertos. O código 3 (arquivos ilegíveis) também é uma falha.|VSS lets restic read open files. Exit code 3 (unreadable files) is a failure too.}}
+    Invoke-Restic (@('backup', '--use-fs-snapshot', '--host', '@NAME@', '--files-from-verbatim', $list) + $options)
+}
+
+# {{Toda falha é avisada à rede. A resposta explica uma cota cheia, um disco cheio ou uma conta vencida.|The network hears of every failure. Its answer explains a full quota, a full disk or an expired account.}}
+function Start-Backup([string[]]$options) {
+    try { $lock = [IO.File]::Open((Join-Path $config 'lock'), 'OpenOrCreate', 'Write', 'None') }
+    catch { throw '{{outro backup está em andamento; espere o fim dele|another backup is running; wait for its end}}' }
+    try {
+        if ((Test-Path -LiteralPath $log) -and (Get-Item -LiteralPath $log).Length -gt 1MB) { Move-Item -LiteralPath $log -Destination "$log.old" -Force }
+        Save-Snapshot $options
+    } catch {
+        $null = Invoke-Tool curl.exe ($page + '--request', 'POST', '--header', 'Content-Length: 0', "${url}failed")
+        throw "{{O BACKUP FALHOU|THE BACKUP FAILED}}: $_"
+    } finally {
+        Remove-Dumps
+        $lock.Dispose()
+    }
+}
+
+$rest = @($args | Select-Object -Skip 1)
+try {
+    switch ("$($args[0])") {
+        'backup' { Start-Backup @() }
+        'init' { Initialize-Repository }
+        'repair' {
+            Invoke-Restic 'unlock'
+            if (@(& $restic help) -match '^ *repair ') { Invoke-Restic 'repair', 'index', '--read-all-packs' }
+            else { Invoke-Restic 'rebuild-index', '--read-all-packs' }
+            Start-Backup '--force'
+        }
+        'restic' {
+            & $restic @trust @rest
+            exit $LASTEXITCODE
+        }
+        default { throw '{{use um destes|use one of}}: backup, repair, restic snapshots' }
+    }
+} catch {
+    Write-Log "{{erro|error}}: $_"
+    exit 1
+}
+exit 0

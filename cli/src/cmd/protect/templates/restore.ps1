@@ -1,0 +1,112 @@
+# {{Restaura o backup de @NAME@ em um computador vazio. Instale antes o restic.exe e os servidores de banco de dados.
+# Execute como administrador. Este arquivo contém senhas: apague-o depois.
+#
+#   powershell -ExecutionPolicy Bypass -File ARQUIVO.ps1    os dois últimos passos abaixo, com o snapshot mais recente
+#   ... ARQUIVO.ps1 snapshots           lista os snapshots; depois de um ransomware, escolha um anterior ao ataque
+#   ... ARQUIVO.ps1 files [SNAPSHOT]    restaura as pastas e os dumps em .\plantao-restore-@NAME@, ou em -Target PASTA
+#   ... ARQUIVO.ps1 databases           carrega esses dumps; um banco de dados que já existe fica como está
+#
+# Defina antes as senhas dos servidores: $env:PGPASSWORD, $env:MYSQL_PWD, $env:ISC_PASSWORD.|Restores the backup of @NAME@ on an empty computer. Install restic.exe and the database servers first.
+# Run it as administrator. This file contains passwords: delete it afterwards.
+#
+#   powershell -ExecutionPolicy Bypass -File FILE.ps1    the last two steps below, with the newest snapshot
+#   ... FILE.ps1 snapshots           lists the snapshots; after ransomware, choose one from before the attack
+#   ... FILE.ps1 files [SNAPSHOT]    restores folders and dumps into .\plantao-restore-@NAME@, or into -Target FOLDER
+#   ... FILE.ps1 databases           loads those dumps; a database that exists already stays as it is
+#
+# First set the passwords of the servers: $env:PGPASSWORD, $env:MYSQL_PWD, $env:ISC_PASSWORD.}}
+#Requires -Version 5.1
+#Requires -RunAsAdministrator
+param(
+    [ValidateSet('all', 'snapshots', 'files', 'databases')][string]$Step = 'all',
+    [string]$Snapshot = 'latest',
+    [string]$Target = 'plantao-restore-@NAME@'
+)
+$ErrorActionPreference = 'Stop'
+$Target = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($Target)
+$env:PATH += [IO.Path]::PathSeparator + $PSScriptRoot
+if (-not $env:PGUSER) { $env:PGUSER = 'postgres' }
+if (-not $env:ISC_USER) { $env:ISC_USER = 'SYSDBA' }
+$pem = @'
+@CA_PEM@
+'@
+
+@TOOLS@
+function Invoke-Tool([string[]]$names, [string[]]$arguments) {
+    & (Find-Tool $names) @arguments
+    if ($LASTEXITCODE -ne 0) { throw "$($names[0]): {{código de saída|exit code}} $LASTEXITCODE" }
+}
+
+# {{Com --no-lock, o restic só lê, e por isso funciona mesmo sem a maioria dos nós.|With --no-lock, restic only reads, so it works without a majority of the nodes too.}}
+function Invoke-Restic([string[]]$arguments) {
+    $ca = [IO.Path]::GetTempFileName()
+    try {
+        [IO.File]::WriteAllText($ca, $pem)
+        $env:RESTIC_REPOSITORY_FILE = $env:RESTIC_PASSWORD_FILE = $env:RESTIC_PASSWORD_COMMAND = $null
+        $env:RESTIC_REPOSITORY = '@REPOSITORY@'
+        $env:RESTIC_PASSWORD = '@PASSWORD@'
+        $env:NO_PROXY = '*'
+        Invoke-Tool restic (@('--no-lock') + @(if ($pem.Trim()) { '--cacert', $ca }) + $arguments)
+    } finally {
+        $env:RESTIC_REPOSITORY = $env:RESTIC_PASSWORD = $null
+        Remove-Item -LiteralPath $ca
+    }
+}
+
+function Restore-Files {
+    if ((Test-Path -LiteralPath $Target) -and (Get-ChildItem -LiteralPath $Target -Force)) {
+        throw "{{$Target já tem arquivos; apague essa pasta ou escolha outra com -Target|$Target has files already; delete that folder, or choose another with -Target}}"
+    }
+    New-Item -ItemType Directory -Force -Path $Target | Out-Null
+    Invoke-Tool icacls ($Target, '/inheritance:r', '/grant:r', '*S-1-5-18:(OI)(CI)F', '*S-1-5-32-544:(OI)(CI)F') | Out-Null
+    Invoke-Restic 'restore', $Snapshot, '--target', $Target, '--verify'
+    Write-Host "{{As pastas estão em $Target, com seus caminhos completos. Confira-as, copie-as para o lugar e confira as permissões.|The folders are in $Target, under their whole paths. Check them, copy them into place, and check their permissions.}}"
+}
+
+function Import-Dump($kind, $name, $folder) {
+    $dump = Join-Path $folder 'dump'
+    $exists = "{{$name já existe, e fica como está|$name exists already, and stays as it is}}"
+    if ($kind -eq 'postgres') {
+        $psql = '--no-psqlrc', '--quiet', '--no-align', '--tuples-only', '--dbname=postgres'
+        if (@(Invoke-Tool psql ($psql + '--command=select datname from pg_database')) -ccontains $name) { throw $exists }
+        # {{Os usuários que este servidor já tem mantêm suas senhas.|The roles that this server has already keep their passwords.}}
+        $has = Invoke-Tool psql ($psql + '--command=select quote_ident(rolname) from pg_roles')
+        $roles = Join-Path $folder 'new-roles.sql'
+        $lines = [IO.File]::ReadAllLines((Join-Path $folder 'roles.sql')) | Where-Object { -not ($_ -match '^\w+ ROLE ([^ ;]+)' -and $has -ccontains $Matches[1]) }
+        [IO.File]::WriteAllLines($roles, [string[]]$lines)
+        Invoke-Tool psql ($psql + "--file=$roles") | Out-Null
+        Invoke-Tool pg_restore ('--create', '--exit-on-error', '--dbname=postgres', $dump)
+    } elseif ($kind -eq 'mariadb') {
+        if (@(Invoke-Tool mariadb, mysql ('--user=root', '--batch', '--raw', '--skip-column-names', '--execute=show databases')) -contains $name) { throw $exists }
+        # {{Um pipe do PowerShell mudaria a codificação do dump.|A pipe of PowerShell would change the encoding of the dump.}}
+        $client = Start-Process (Find-Tool mariadb, mysql) -ArgumentList '--user=root', '--binary-mode' -RedirectStandardInput $dump -NoNewWindow -Wait -PassThru
+        if ($client.ExitCode -ne 0) { throw "mariadb: {{código de saída|exit code}} $($client.ExitCode)" }
+        Write-Host '{{O dump não tem os usuários do MariaDB. Crie de novo o usuário do programa da clínica.|The dump has no users of MariaDB. Create the user of the clinic''s software again.}}'
+    } else {
+        Invoke-Tool gbak ('-create_database', $dump, $name)
+    }
+}
+
+function Restore-Databases {
+    $dumps = Get-ChildItem -LiteralPath $Target -Recurse -Directory -Filter dumps -ErrorAction SilentlyContinue |
+        Where-Object { $_.Parent.Name -eq '@NAME@' -and $_.Parent.Parent.Name -eq 'plantao-protect' } | Select-Object -First 1
+    if (-not $dumps) { throw "{{$Target não tem a pasta dos dumps; restaure antes os arquivos de um snapshot feito pelo script de backup|$Target has no folder of dumps; first restore the files of a snapshot that the backup script made}}" }
+    $failed = $false
+    foreach ($folder in Get-ChildItem -LiteralPath $dumps.FullName -Directory) {
+        $kind = ($folder.Name -split '-')[1]
+        $name = [IO.File]::ReadAllText((Join-Path $folder.FullName 'name'))
+        try {
+            Import-Dump $kind $name $folder.FullName
+            Write-Host "{{carregado|loaded}}: $kind $name"
+        } catch {
+            Write-Warning "{{NÃO carregado|NOT loaded}}: $kind $name ($($folder.FullName)): $_"
+            $failed = $true
+        }
+    }
+    if ($failed) { throw '{{há bancos de dados não carregados; corrija a causa e repita o passo databases|some databases are not loaded; correct the cause, and repeat the step databases}}' }
+    Write-Host "{{Ao terminar, apague este script e os dumps|When you are done, delete this script and the dumps}}: $($dumps.FullName)"
+}
+
+if ($Step -in 'all', 'snapshots') { Invoke-Restic 'snapshots' }
+if ($Step -in 'all', 'files') { Restore-Files }
+if ($Step -in 'all', 'databases') { Restore-Databases }

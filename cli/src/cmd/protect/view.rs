@@ -1,0 +1,245 @@
+//! Computers as tables and as JSON, with what to do about each.
+
+use super::script::Access;
+use crate::cmd::archive::view::Reader;
+use crate::ids;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::when::rfc3339_if_set;
+use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse};
+use plantao_text::protect::{self as say, ProtectWord};
+use plantao_text::{Lang, Word, size, span};
+use serde_json::{Map, Value, json};
+
+/// Every backup of a month, then fewer. Each rule counts time and not snapshots, so fake snapshots push out no recent one.
+const POLICY: &str = "--keep-within 30d --keep-within-weekly 6m --keep-within-monthly 2y";
+
+/// What a command did to a computer.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Change {
+    Set { is_changed: bool, has_other_period: bool },
+    Prune,
+    PruningEnded,
+    Repair,
+    Undelete { files: u64, is_reopened: bool },
+    Remove { is_changed: bool },
+}
+
+pub(super) fn list(reader: &Reader<'_>, list: &ListComputersResponse) -> Report {
+    let mut table = table(reader, &list.computers);
+    table.footer.extend(list.computers.is_empty().then(|| say::no_computers(reader.lang)));
+    Report {
+        kind: "computer_list",
+        head: list_head(list.as_of.as_ref()),
+        items: Items::Many("computers", list.computers.iter().map(value).collect()),
+        table,
+    }
+}
+
+pub(super) fn changed(reader: &Reader<'_>, computer: &Computer, change: Change) -> Report {
+    let (lang, name) = (reader.lang, &computer.name);
+    let program = format!("plantao-protect-{name}");
+    let on_windows =
+        format!(r#"powershell -ExecutionPolicy Bypass -File "C:\Program Files\plantao-protect\{name}\protect.ps1""#);
+    let mut table = table(reader, std::slice::from_ref(computer));
+    let mut commands = Vec::new();
+    let mut command = |arguments: &str| {
+        commands.push(format!("{program} {arguments}"));
+        format!("    {program} {arguments}")
+    };
+    let (action, is_changed, lines) = match change {
+        Change::Set { is_changed, has_other_period } => {
+            let lines = has_other_period.then(|| say::schedule_stays(lang, name, &computer.unit));
+            ("protect.set", is_changed, Vec::from_iter(lines))
+        }
+        Change::Prune => {
+            let lines = vec![
+                say::on_computer(lang, name),
+                say::look_at_snapshots(lang),
+                command("restic snapshots"),
+                say::try_policy(lang),
+                command(&format!("restic forget {POLICY} --dry-run")),
+                say::then_prune(lang),
+                command(&format!("restic forget {POLICY} --prune")),
+                say::on_windows(lang, &program, on_windows),
+                say::may_undelete(lang, name),
+            ];
+            ("protect.prune", true, lines)
+        }
+        Change::PruningEnded => ("protect.prune", true, vec![say::pruning_ended(lang, name)]),
+        Change::Repair => {
+            table.footer.retain(|line| *line != say::do_repair(lang, name));
+            let lines = vec![
+                say::on_computer(lang, name),
+                command("repair"),
+                say::repair_does(lang),
+                say::on_windows(lang, &program, on_windows),
+                say::after_repair(lang),
+            ];
+            ("protect.repair", true, lines)
+        }
+        Change::Undelete { files, is_reopened } => {
+            let lines = [is_reopened.then(|| say::reopened(lang, name)), Some(say::files_restored(lang, files))];
+            ("protect.undelete", true, lines.into_iter().flatten().collect())
+        }
+        Change::Remove { is_changed } => ("protect.remove", is_changed, vec![say::stop_schedule(lang, name)]),
+    };
+    table.footer.extend(lines);
+    let files = if let Change::Undelete { files, .. } = change { Some(files) } else { None };
+    let head = [
+        ("action", json!(action)),
+        ("changed", json!(is_changed)),
+        ("restored_files", json!(files)),
+        ("commands", json!(commands)),
+    ];
+    let head = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    Report { kind: "computer_change", head, items: Items::One("computer", value(computer)), table }
+}
+
+/// Only for programs: people get the script itself.
+pub(super) fn access(access: &Access, script: &str) -> Report {
+    let head = [
+        ("computer", json!(access.computer)),
+        ("node", json!(access.server.node)),
+        ("repository", json!(access.repository())),
+        ("password", json!(access.secrets.restic_password)),
+        ("ca_pem", json!(access.server.ca_pem)),
+    ];
+    let head: Map<_, _> = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    Report { kind: "computer_access", head, items: Items::One("script", script.into()), table: Table::default() }
+}
+
+/// Adds each computer to the report of `plantao status`. The leader's warnings there say what to do.
+pub(crate) fn add_to_status(report: &mut Report, reader: &Reader<'_>, computers: &[Computer]) {
+    if computers.is_empty() {
+        return;
+    }
+    report.head.insert("computers".to_owned(), computers.iter().map(value).collect());
+    report.table.footer.extend(computers.iter().map(|one| {
+        say::last_protected(reader.lang, &one.name, time(reader, one.last_protected_ms), state(reader.lang, one).text)
+    }));
+}
+
+pub(super) fn time(reader: &Reader<'_>, ms: i64) -> String {
+    if ms == 0 { ProtectWord::Never.say(reader.lang).to_owned() } else { reader.zone.minute(ms, reader.lang) }
+}
+
+fn table(reader: &Reader<'_>, computers: &[Computer]) -> Table {
+    let lang = reader.lang;
+    let row = |one: &Computer| {
+        let percent = one.used_bytes.saturating_mul(100).checked_div(one.quota_bytes).unwrap_or(0);
+        vec![
+            one.name.as_str().into(),
+            one.unit.as_str().into(),
+            state(lang, one),
+            time(reader, one.last_protected_ms).into(),
+            time(reader, one.last_backup_ms).into(),
+            if one.every_ms == 0 { "–".into() } else { span(one.every_ms).into() },
+            format!("{} ({percent} %)", size(lang, one.used_bytes)).into(),
+            size(lang, one.quota_bytes).into(),
+            size(lang, one.deleted_bytes).into(),
+        ]
+    };
+    let columns = vec![
+        Column::of(ProtectWord::Computer.into()),
+        Column::of(Word::Unit),
+        Column::of(Word::State),
+        Column::of(ProtectWord::LastProtected.into()),
+        Column::of(ProtectWord::LastBackup.into()).wide(),
+        Column::number(ProtectWord::Every.into()),
+        Column::number(ProtectWord::Used.into()),
+        Column::number(ProtectWord::Quota.into()),
+        Column::number(ProtectWord::Deleted.into()).wide(),
+    ];
+    let footer = computers.iter().flat_map(|one| advice(reader, one)).collect();
+    Table { footer, ..Table::new(columns, computers.iter().map(row).collect()) }
+}
+
+fn state_names(computer: &Computer) -> (&'static str, ProtectWord, Tone) {
+    match computer.state() {
+        BackupState::Protected => ("protected", ProtectWord::Protected, Tone::Good),
+        BackupState::OnlyInUnit => ("only_in_unit", ProtectWord::OnlyInUnit, Tone::Warn),
+        BackupState::NeedsRepair => ("needs_repair", ProtectWord::NeedsRepair, Tone::Bad),
+        BackupState::Removed => ("removed", ProtectWord::Removed, Tone::Plain),
+        BackupState::NoBackup | BackupState::Unspecified => ("no_backup", ProtectWord::NoBackup, Tone::Warn),
+    }
+}
+
+/// The state of the newest snapshot. A computer whose backups have stopped since then is not called protected.
+fn state(lang: Lang, computer: &Computer) -> Cell {
+    let (_, word, tone) = state_names(computer);
+    let mut text = word.say(lang).to_owned();
+    if let Some(ms) = computer.time_left_ms.filter(|_| computer.state() == BackupState::OnlyInUnit) {
+        text = format!("{text}, {}", say::time_left(lang, span(ms)));
+    }
+    let troubles = [
+        (computer.account_expired, ProtectWord::Expired),
+        (computer.failed_at_ms != 0, ProtectWord::Failed),
+        (computer.late, ProtectWord::Late),
+    ];
+    match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
+        Some((_, trouble)) if word == ProtectWord::Protected => {
+            Cell { text: trouble.say(lang).into(), tone: Tone::Bad }
+        }
+        Some((_, trouble)) => Cell { text: format!("{} ({text})", trouble.say(lang)), tone: Tone::Bad },
+        None => Cell { text, tone },
+    }
+}
+
+fn advice(reader: &Reader<'_>, one: &Computer) -> Vec<String> {
+    let (lang, name, waiting) = (reader.lang, &one.name, size(reader.lang, one.waiting_bytes));
+    let first = match one.state() {
+        BackupState::Removed => return vec![say::is_removed(lang, name, time(reader, one.restorable_until_ms))],
+        _ if one.account_expired => Some(say::do_renew(lang, name)),
+        _ if one.failed_at_ms != 0 => Some(say::do_read_log(lang, name, time(reader, one.failed_at_ms))),
+        BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
+            Some(say::do_look_at_links(lang, name, waiting))
+        }
+        BackupState::OnlyInUnit => Some(say::copies_follow(lang, name, waiting)),
+        BackupState::NoBackup => Some(say::do_first_backup(lang, name)),
+        BackupState::Protected if one.late => Some(say::do_look_at_computer(lang, name)),
+        _ => None,
+    };
+    let doubled = format!("{}GiB", one.quota_bytes.max(one.used_bytes).div_ceil(1 << 29));
+    let lines = [
+        (one.state() == BackupState::NeedsRepair).then(|| say::do_repair(lang, name)),
+        first,
+        (one.used_bytes > one.quota_bytes / 10 * 9).then(|| say::do_raise_quota(lang, name, doubled)),
+        (one.pruning_until_ms != 0).then(|| say::may_prune(lang, name, time(reader, one.pruning_until_ms))),
+        one.handover.as_ref().map(|open| match open.confirmed {
+            true => say::handover_confirmed(lang, name),
+            false => say::handover_waits(lang, name),
+        }),
+    ];
+    lines.into_iter().flatten().collect()
+}
+
+fn value(one: &Computer) -> Value {
+    let handover = one.handover.as_ref().map(|open| {
+        json!({ "number": open.number, "asked_at": rfc3339_if_set(open.asked_at_ms), "confirmed": open.confirmed })
+    });
+    json!({
+        "name": one.name,
+        "id": ids::text(&one.id),
+        "unit": one.unit,
+        "unit_id": ids::text(&one.unit_id),
+        "state": state_names(one).0,
+        "added_at": rfc3339_if_set(one.added_at_ms),
+        "last_backup_at": rfc3339_if_set(one.last_backup_ms),
+        "last_protected_at": rfc3339_if_set(one.last_protected_ms),
+        "every_ms": one.every_ms,
+        "late": one.late,
+        "failed_at": rfc3339_if_set(one.failed_at_ms),
+        "account_expired": one.account_expired,
+        "quota_bytes": one.quota_bytes,
+        "used_bytes": one.used_bytes,
+        "deleted_files": one.deleted_files,
+        "deleted_bytes": one.deleted_bytes,
+        "waiting_bytes": one.waiting_bytes,
+        "time_left_ms": one.time_left_ms,
+        "pruning_until": rfc3339_if_set(one.pruning_until_ms),
+        "restorable_until": rfc3339_if_set(one.restorable_until_ms),
+        "lost_files": one.lost_files,
+        "handover": handover,
+    })
+}

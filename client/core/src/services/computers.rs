@@ -1,0 +1,92 @@
+//! The clinic's other computers and their restic repositories: `ComputerService` and `RepositoryService`.
+
+use super::Written;
+use super::public::{reads, writes};
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::transport::MESSAGE_BYTES_MAX;
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::computer_service_client::ComputerServiceClient;
+use plantao_proto::public::v1::repository_service_client::RepositoryServiceClient;
+
+writes! {
+    /// Makes a computer's account and its restic password.
+    add_computer(ComputerServiceClient, AddComputerRequest);
+    /// Changes its quota, or how often a backup is expected.
+    change_computer(ComputerServiceClient, ChangeComputerRequest);
+    /// Closes its account. The repository stays for 30 days.
+    remove_computer(ComputerServiceClient, RemoveComputerRequest);
+    /// Replaces the password of its account.
+    renew_account(ComputerServiceClient, RenewAccountRequest);
+    /// Lets restic delete files for a while.
+    allow_pruning(ComputerServiceClient, AllowPruningRequest);
+    /// Brings back some deleted files. The version is their number; repeat it until nothing changes.
+    restore_deleted(ComputerServiceClient, RestoreDeletedRequest);
+    /// Asks for a computer's passwords. The version is the number of the handover.
+    ask_handover(ComputerServiceClient, AskHandoverRequest);
+    /// Confirms a handover, as a manager.
+    confirm_handover(ComputerServiceClient, ConfirmHandoverRequest);
+    /// Ends a handover that was not collected.
+    decline_handover(ComputerServiceClient, DeclineHandoverRequest);
+}
+
+reads! {
+    /// All computers with the state of their backups, and the pages that serve restic.
+    list_computers(ComputerServiceClient, ListComputersRequest) -> v1::ListComputersResponse;
+    /// Tells the network where restic reaches a page.
+    offer_repositories(RepositoryServiceClient, OfferRepositoriesRequest) -> v1::OfferRepositoriesResponse;
+    /// One page of a repository's files of one kind.
+    list_repository(RepositoryServiceClient, ListRepositoryRequest) -> v1::ListRepositoryResponse;
+    /// The size of a file, and at most 1 MiB of it.
+    read_repository_file(RepositoryServiceClient, ReadRepositoryFileRequest) -> v1::ReadRepositoryFileResponse;
+    /// Asks whether the node would take a file.
+    admit_repository_file(RepositoryServiceClient, AdmitRepositoryFileRequest) -> v1::AdmitRepositoryFileResponse;
+    /// Deletes a file. It is retried like a read, because a repetition is harmless.
+    delete_repository_file(RepositoryServiceClient, DeleteRepositoryFileRequest) -> v1::DeleteRepositoryFileResponse;
+    /// Reports that a computer's script has failed.
+    report_failed_backup(RepositoryServiceClient, ReportFailedBackupRequest) -> v1::ReportFailedBackupResponse;
+}
+
+impl Cluster {
+    /// Collects the passwords of a computer whose handover was confirmed.
+    ///
+    /// # Errors
+    /// As any write.
+    pub fn collect_secrets(&self, name: String) -> BoxFuture<'_, Result<v1::ComputerSecrets, Error>> {
+        Box::pin(async move {
+            let header = self.new_header()?;
+            let request = v1::CollectSecretsRequest { header: Some(header.clone()), name };
+            let calling = |channel, timeout| {
+                let mut message = self.request(request.clone());
+                message.set_timeout(timeout);
+                async move {
+                    let response = ComputerServiceClient::new(channel).collect_secrets(message).await?;
+                    Ok(response.map(|response| (response.outcome, response.secrets)))
+                }
+            };
+            let (_, secrets) = self.write_telling(&header, calling).await?;
+            secrets.ok_or(Error::Protocol("the secrets are missing"))
+        })
+    }
+
+    /// Stores a file of a repository. Each of its `pieces` but the last has 1 MiB.
+    ///
+    /// # Errors
+    /// As any read: a repetition is harmless.
+    pub fn put_repository_file(
+        &self,
+        head: v1::AdmitRepositoryFileRequest,
+        pieces: Vec<Bytes>,
+    ) -> BoxFuture<'_, Result<v1::PutRepositoryFileResponse, Error>> {
+        let mut head = Some(head);
+        let messages: Vec<_> =
+            pieces.into_iter().map(|data| v1::PutRepositoryFileRequest { head: head.take(), data }).collect();
+        Box::pin(self.read(move |channel, timeout| {
+            let mut request = self.request(tokio_stream::iter(messages.clone()));
+            request.set_timeout(timeout);
+            async move { RepositoryServiceClient::new(channel).put_repository_file(request).await }
+        }))
+    }
+}

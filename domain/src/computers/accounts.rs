@@ -1,0 +1,246 @@
+//! The life of a computer's account.
+
+use super::rights::{in_use, known, upon_computer};
+use super::rows::{self, Account, ComputerRow};
+use crate::bounds::{contents, hold, ids, is_name};
+use crate::directory;
+use crate::id::{ComputerId, UnitId};
+use crate::level::LEVEL_HISTORIES;
+use crate::members::rows::cluster;
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::{Field, Rejection, What};
+use crate::row::Edit;
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Ten for each of fifty units. They fit one page of rows.
+pub const COMPUTERS_MAX: usize = 500;
+/// A smaller quota is a mistake about the unit of measure.
+pub const QUOTA_BYTES_MIN: u64 = 1 << 20;
+const EVERY_MS_MAX: u64 = 366 * 24 * 60 * 60 * 1_000;
+
+/// Why a computer cannot use its account, whatever password it shows.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn check_account(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Rejection>, ViewFault> {
+    Ok(if row.removed_at.is_some() {
+        Err(Rejection::ComputerRemoved)
+    } else if is_current(view, &row.account)? {
+        Ok(())
+    } else {
+        Err(Rejection::AccountExpired)
+    })
+}
+
+pub(super) fn is_current(view: &dyn View, account: &Account) -> Result<bool, ViewFault> {
+    Ok(cluster(view)?.is_some_and(|network| network.epoch == account.epoch))
+}
+
+/// The computer that sends a command about its own repository.
+pub(super) fn sender(case: &Case<'_>, computer: &str) -> Result<ComputerRow, Stop> {
+    let row = known(case.view, computer)?;
+    if case.actor != row.actor() {
+        return Err(Rejection::Denied.into());
+    }
+    check_account(case.view, &row)??;
+    Ok(row)
+}
+
+/// The accounts of the newest rows, for rows that are restored to an earlier time. So a password that an operator has ended
+/// stays ended, and no handover or hour of pruning of that time is open.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn carry_over(restored: &dyn View, newest: &dyn View) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(restored);
+    for then in rows::computers(restored)? {
+        let account = match rows::computer(newest, &then.name)?.filter(|now| now.id == then.id) {
+            Some(now) if now.removed_at.is_none() => now.account,
+            // Its backups come back, and its account works only after a renewal.
+            _ => Account { epoch: 0, ..then.account.clone() },
+        };
+        edit.put(rows::computer_key(&then.name), &ComputerRow { account, handover: None, pruning_until: None, ..then });
+    }
+    Ok(edit.into_changes())
+}
+
+/// Writes a computer's row, unless it is as before.
+pub(super) fn save(before: &ComputerRow, row: &ComputerRow) -> Done {
+    if before == row { Done::unchanged(1) } else { Done::row(rows::computer_key(&row.name), row) }
+}
+
+fn check_terms(quota_bytes: Option<u64>, every_ms: Option<u64>) -> Result<(), Rejection> {
+    hold(quota_bytes.is_none_or(|bytes| bytes >= QUOTA_BYTES_MIN), Field::Quota)?;
+    hold(every_ms.is_none_or(|ms| ms <= EVERY_MS_MAX), Field::Period)
+}
+
+/// A new computer. The same name in the same unit again changes nothing, so it keeps its passwords.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Add {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Random.
+    #[n(1)]
+    pub id: ComputerId,
+    /// Where it stands.
+    #[n(2)]
+    pub unit: UnitId,
+    /// Its first passwords.
+    #[n(3)]
+    pub account: Account,
+    /// See [`ComputerRow::quota_bytes`].
+    #[n(4)]
+    pub quota_bytes: u64,
+    /// See [`ComputerRow::every_ms`].
+    #[n(5)]
+    pub every_ms: u64,
+}
+
+impl Rule for Add {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let id = rows::computer(view, &self.computer)?.map_or(self.id, |row| row.id);
+        Ok(Right { unit: Some(self.unit), ..Right::new(Module::Backups, Action::Create, Object::Computer(id)) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(is_name(&self.computer), Field::Slug)?;
+        ids(&[self.id.is_nil()])?;
+        contents(&[&self.account.secrets])?;
+        check_terms(Some(self.quota_bytes), Some(self.every_ms))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let all = rows::computers(case.view)?;
+        match all.iter().find(|row| row.name == self.computer || row.id == self.id) {
+            Some(row) if row.removed_at.is_some() => return Err(Rejection::ComputerRemoved.into()),
+            Some(row) if (&row.name, row.unit) == (&self.computer, self.unit) => return Ok(Done::unchanged(1)),
+            Some(_) => return Err(Rejection::Exists { what: What::Computer }.into()),
+            None if all.len() >= COMPUTERS_MAX => return Err(Rejection::TooManyComputers.into()),
+            None => {}
+        }
+        directory::rows::unit(case.view, self.unit)?.ok_or(Rejection::Unknown { what: What::Unit })?;
+        let row = ComputerRow {
+            id: self.id,
+            name: self.computer.clone(),
+            unit: self.unit,
+            added_at: case.at,
+            account: self.account.clone(),
+            quota_bytes: self.quota_bytes,
+            every_ms: self.every_ms,
+            ..ComputerRow::default()
+        };
+        Ok(Done::row(rows::computer_key(&row.name), &row))
+    }
+}
+
+/// Another quota or period. A quota below what is used refuses new files, and deletes none.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Change {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// `None` keeps it.
+    #[n(1)]
+    pub quota_bytes: Option<u64>,
+    /// `None` keeps it.
+    #[n(2)]
+    pub every_ms: Option<u64>,
+}
+
+impl Rule for Change {
+    upon_computer!(Amend);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_terms(self.quota_bytes, self.every_ms)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = in_use(case.view, &self.computer)?;
+        let quota_bytes = self.quota_bytes.unwrap_or(row.quota_bytes);
+        Ok(save(&row, &ComputerRow { quota_bytes, every_ms: self.every_ms.unwrap_or(row.every_ms), ..row.clone() }))
+    }
+}
+
+/// Another password for the account.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Renew {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The next version, with the same restic password.
+    #[n(1)]
+    pub account: Account,
+}
+
+impl Rule for Renew {
+    upon_computer!(Reset);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        contents(&[&self.account.secrets])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = in_use(case.view, &self.computer)?;
+        if self.account.version != row.account.version.saturating_add(1) {
+            return Err(Rejection::StaleVersion { current: row.account.version }.into());
+        }
+        Ok(save(&row, &ComputerRow { account: self.account.clone(), ..row.clone() }))
+    }
+}
+
+/// Closes the account. The repository can be restored for 30 days.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Remove {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for Remove {
+    upon_computer!(Withdraw);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = known(case.view, &self.computer)?;
+        if row.removed_at.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        let mut edit = Edit::new(case.view);
+        let row = ComputerRow { removed_at: Some(case.at), handover: None, pruning_until: None, ..row };
+        edit.put(rows::computer_key(&row.name), &row);
+        announce_in(case, &mut edit, Sensitive::ComputerRemoved)?;
+        Ok(Done::changed(1, edit.into_changes()))
+    }
+}
+
+/// The computer's script could not make its backup.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReportFailure {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for ReportFailure {
+    upon_computer!(Hold);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = sender(case, &self.computer)?;
+        Ok(save(&row, &ComputerRow { failed_at: Some(case.at), ..row.clone() }))
+    }
+}

@@ -1,0 +1,129 @@
+//! Follows how far a repository is at two sites, and records files that no site has.
+
+use super::deletion::drop_file;
+use super::rights::{known, upon_computer};
+use super::rows::{self, Arrival, Copied, Damage, FileKind};
+use crate::bounds::hold;
+use crate::id::ComputerId;
+use crate::images::rows::StoreOf;
+use crate::images::{Copies, Holders, SITES_MIN};
+use crate::outcome::{Field, Rejection};
+use crate::row::{Edit, read};
+use crate::rule::{Case, Done, Rule, Ruling};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Files whose receipts one entry counts.
+const COUNTED_MAX: usize = 256;
+/// Files that one entry declares lost.
+pub const LOST_MAX: usize = 64;
+
+/// How far the repository is at two sites. After the loss of a store the count begins again.
+pub(super) fn copied(view: &dyn View, holders: &Holders, computer: ComputerId) -> Result<Copied, ViewFault> {
+    let counts = |store: &StoreOf| holders.0.get(&store.node).is_some_and(|now| now.incarnation == store.incarnation);
+    let row = read::<Copied>(view, &rows::copied_key(computer))?;
+    Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
+}
+
+/// Every file with a lower number has reached two sites, though a store may have been lost since.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn copied_below(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFault> {
+    Ok(read::<Copied>(view, &rows::copied_key(computer))?.map_or(0, |row| row.below))
+}
+
+/// The files from the first one that is not known to be at two sites, at most `limit`.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn waiting(
+    view: &dyn View,
+    holders: &Holders,
+    computer: ComputerId,
+    limit: usize,
+) -> Result<Vec<Arrival>, ViewFault> {
+    rows::arrivals(view, computer, copied(view, holders, computer)?.below, limit)
+}
+
+/// Whether [`NoteCopied`] would pass this file.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn can_advance(view: &dyn View, holders: &Holders, file: &Arrival) -> Result<bool, ViewFault> {
+    Ok(Copies::of(view, holders, file.upload)?.sites >= SITES_MIN)
+}
+
+/// The leader asks the rule to count the receipts of the next files.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteCopied {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for NoteCopied {
+    upon_computer!(NoteCopies);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (computer, holders) = (known(case.view, &self.computer)?.id, Holders::read(case.view)?);
+        let mut last = None;
+        for file in waiting(case.view, &holders, computer, COUNTED_MAX)? {
+            if !can_advance(case.view, &holders, &file)? {
+                break;
+            }
+            last = Some(file);
+        }
+        let mut edit = Edit::new(case.view);
+        if let Some(Arrival { number, arrived_bytes, .. }) = last {
+            let stores = holders.0.iter().map(|(&node, holder)| StoreOf { node, incarnation: holder.incarnation });
+            let row = Copied { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
+            edit.put(rows::copied_key(computer), &row);
+        }
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}
+
+/// The leader has asked every member, and none has these files whole. They leave the repository, so that restic can see
+/// that they are missing.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteLost {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Their numbers.
+    #[n(1)]
+    pub numbers: Vec<u64>,
+}
+
+impl Rule for NoteLost {
+    upon_computer!(Expire);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.numbers.len() <= LOST_MAX, Field::Chunks)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (mut computer, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
+        let mut lost = 0;
+        for number in &self.numbers {
+            let Some(Arrival { file, .. }) = read(&edit, &rows::arrival_key(computer.id, *number))? else { continue };
+            drop_file(&mut edit, &mut computer, file)?;
+            lost += 1;
+            // No other file names a snapshot. A deleted file counts, because an undo would bring back what names it.
+            if file.kind != FileKind::Snapshot {
+                let files = computer.damage.map_or(0, |damage| damage.files).saturating_add(1);
+                computer.damage = Some(Damage { files, replace_below: None });
+            }
+        }
+        if lost == 0 {
+            return Ok(Done::unchanged(0));
+        }
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(Done::changed(lost, edit.into_changes()))
+    }
+}

@@ -1,0 +1,258 @@
+//! Deletes files in two steps. restic hides a file, in an hour that an operator allows. The leader drops it 30 days after that.
+//!
+//! The 30 days count from the deletion and not from the file's arrival, because a young snapshot needs old packs.
+
+use super::accounts::sender;
+use super::files::{charge, done, put_in_use};
+use super::rights::{in_use, known, upon_computer};
+use super::rows::{self, ComputerRow, Content, Damage, FileKind, FileName, FileRow};
+use crate::archive;
+use crate::bounds::hold;
+use crate::images::{self, RESTORABLE_MS};
+use crate::outcome::{Field, Rejection, What};
+use crate::row::Edit;
+use crate::rule::{Case, Done, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// The longest time for which one command allows pruning.
+pub const PRUNING_MS_MAX: u32 = 60 * 60 * 1_000;
+/// Files that one entry brings back. Bookings wait behind it.
+const RESTORED_MAX: usize = 256;
+/// Files that one entry drops.
+const EXPIRED_MAX: usize = 64;
+
+/// An operator lets restic delete.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AllowPruning {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// From now on; 0 ends it.
+    #[n(1)]
+    pub for_ms: u32,
+}
+
+impl Rule for AllowPruning {
+    upon_computer!(ChangeState);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.for_ms <= PRUNING_MS_MAX, Field::Period)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut row = in_use(case.view, &self.computer)?;
+        let until = ClusterTime::saturating_from_millis(case.at.millis().saturating_add(self.for_ms.into()));
+        row.pruning_until = (self.for_ms > 0).then_some(until);
+        if let Some(damage) = row.damage.as_mut().filter(|_| self.for_ms > 0) {
+            damage.replace_below = Some(row.next_number);
+        }
+        end_repair(case.view, &mut row)?;
+        Ok(Done::row(rows::computer_key(&row.name), &row))
+    }
+}
+
+/// Ends the damage once restic has deleted every index file that may name a lost pack.
+fn end_repair(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
+    if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
+        && rows::in_use(view, (row.id, FileKind::Index), 0..below, 1)?.is_empty()
+    {
+        (row.damage, row.whole_from, row.repaired_from) = (None, below, row.next_number);
+    }
+    Ok(())
+}
+
+/// restic deletes a file. A lock goes for good, at any time.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeleteFile {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Its name.
+    #[n(1)]
+    pub file: FileName,
+}
+
+impl Rule for DeleteFile {
+    upon_computer!(Revoke);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (mut computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
+        let FileName { kind, .. } = self.file;
+        if kind == FileKind::Config || kind != FileKind::Lock && !computer.may_prune(case.at) {
+            return Err(Rejection::AppendOnly.into());
+        }
+        let Some(row) = rows::file(case.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none()) else {
+            return Ok(Done::unlisted(edit.into_changes()));
+        };
+        if kind == FileKind::Lock {
+            drop_file(&mut edit, &mut computer, self.file)?;
+            return Ok(done(kind, edit));
+        }
+        computer.deleted_files = computer.deleted_files.saturating_add(1);
+        computer.deleted_bytes = computer.deleted_bytes.saturating_add(charge(kind, row.bytes));
+        take_out_of_use(&mut edit, &computer, kind, &row);
+        edit.put(rows::deleted_key(computer.id, case.at, row.number), &self.file);
+        edit.put(rows::file_key(computer.id, self.file), &FileRow { deleted_at: Some(case.at), ..row });
+        end_repair(&edit, &mut computer)?;
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(done(kind, edit))
+    }
+}
+
+fn take_out_of_use(edit: &mut Edit<'_>, computer: &ComputerRow, kind: FileKind, row: &FileRow) {
+    if kind != FileKind::Pack {
+        edit.delete(rows::in_use_key(computer.id, kind, row.number));
+    }
+}
+
+fn take_out_of_deleted(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: FileKind, row: &FileRow) {
+    let Some(at) = row.deleted_at else { return };
+    edit.delete(rows::deleted_key(computer.id, at, row.number));
+    computer.deleted_files = computer.deleted_files.saturating_sub(1);
+    computer.deleted_bytes = computer.deleted_bytes.saturating_sub(charge(kind, row.bytes));
+}
+
+/// Lets restic see a deleted file again. An index file from before a repair brings the damage back with it.
+pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
+    if file.kind == FileKind::Index && row.number < computer.whole_from {
+        computer.damage.get_or_insert(Damage::default());
+    }
+    take_out_of_deleted(edit, computer, file.kind, &row);
+    put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
+}
+
+/// Deletes a file's rows for good. `images` then buries its chunks.
+pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName) -> Result<(), ViewFault> {
+    let Some(row) = rows::file(edit, computer.id, file)? else { return Ok(()) };
+    if let Content::Chunks(upload) = row.content {
+        edit.write(images::discard_upload(edit, upload)?);
+        edit.delete(rows::arrival_key(computer.id, row.number));
+    }
+    take_out_of_use(edit, computer, file.kind, &row);
+    take_out_of_deleted(edit, computer, file.kind, &row);
+    edit.delete(rows::file_key(computer.id, file));
+    computer.used_bytes = computer.used_bytes.saturating_sub(charge(file.kind, row.bytes));
+    Ok(())
+}
+
+/// An operator undoes a removal, and some deletions. It also ends the time in which restic may delete.
+/// The version is the number of files.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RestoreDeleted {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Only what was deleted at this time or later.
+    #[n(1)]
+    pub since: ClusterTime,
+}
+
+impl Rule for RestoreDeleted {
+    upon_computer!(Restore);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (before, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
+        let at = ageing(case.view, case.at)?;
+        if is_gone(&before, at) {
+            return Err(Rejection::Unknown { what: What::Computer }.into());
+        }
+        let mut computer = ComputerRow { removed_at: None, pruning_until: None, ..before.clone() };
+        // restic deletes snapshots, then the index, then packs. In the opposite order no snapshot is back before its data.
+        let newest_first = (self.since.max(expired_before(at))..ClusterTime::MAX, Order::Descending);
+        let mut restored = 0;
+        for file in rows::deleted(case.view, computer.id, newest_first, RESTORED_MAX)? {
+            let row = rows::file(case.view, computer.id, file)?;
+            let row = row.ok_or(ViewFault::Row { prefix: rows::prefix::REPOSITORY_DELETED })?;
+            reinstate(&mut edit, &mut computer, file, row);
+            restored += 1;
+        }
+        if computer == before {
+            return Ok(Done::unchanged(0));
+        }
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(Done::changed(restored, edit.into_changes()))
+    }
+}
+
+/// The time by which deletions age. It stands at zero for 30 days after a restore of the network, so that an old disk
+/// does not lose its deleted files before an operator can bring them back.
+fn ageing(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
+    let is_recent = archive::restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
+    Ok(if is_recent { ClusterTime::default() } else { at })
+}
+
+/// What was deleted before this time cannot be restored at `at`.
+fn expired_before(at: ClusterTime) -> ClusterTime {
+    ClusterTime::saturating_from_millis(at.millis().saturating_sub(RESTORABLE_MS - 1))
+}
+
+fn is_gone(computer: &ComputerRow, at: ClusterTime) -> bool {
+    computer.restorable_until().is_some_and(|until| at >= until)
+}
+
+fn expired(view: &dyn View, computer: &ComputerRow, at: ClusterTime, limit: usize) -> Result<Vec<FileName>, ViewFault> {
+    if !is_gone(computer, at) {
+        return rows::deleted(view, computer.id, (ClusterTime::MIN..expired_before(at), Order::Ascending), limit);
+    }
+    let mut found = Vec::new();
+    for kind in FileKind::ALL {
+        if found.len() < limit {
+            let page = rows::files(view, (computer.id, kind), None, limit - found.len())?;
+            found.extend(page.into_iter().map(|(file, _)| file));
+        }
+    }
+    Ok(found)
+}
+
+/// Whether [`ExpireFiles`] would change anything at this time.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -> Result<bool, ViewFault> {
+    let at = ageing(view, at)?;
+    Ok(is_gone(computer, at) || computer.deleted_files > 0 && !expired(view, computer, at, 1)?.is_empty())
+}
+
+/// Drops some files whose 30 days are over. A removed computer goes with its last file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ExpireFiles {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for ExpireFiles {
+    upon_computer!(Expire);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (mut computer, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
+        let at = ageing(case.view, case.at)?;
+        let files = expired(case.view, &computer, at, EXPIRED_MAX)?;
+        for file in &files {
+            drop_file(&mut edit, &mut computer, *file)?;
+        }
+        if is_gone(&computer, at) && files.len() < EXPIRED_MAX {
+            edit.delete(rows::computer_key(&computer.name));
+            edit.delete(rows::copied_key(computer.id));
+        } else if files.is_empty() {
+            return Ok(Done::unchanged(0));
+        } else {
+            edit.put(rows::computer_key(&computer.name), &computer);
+        }
+        Ok(Done::changed(0, edit.into_changes()))
+    }
+}

@@ -1,0 +1,169 @@
+//! Stores a file of a repository. The node has compared its bytes with its name, and has its chunks on disk.
+
+use super::accounts::sender;
+use super::deletion::reinstate;
+use super::rights::upon_computer;
+use super::rows::{self, Arrival, ComputerRow, Content, FileKind, FileName, FileRow};
+use crate::bounds::{contents, hold};
+use crate::images::{self, BackupUpload};
+use crate::outcome::{Field, Rejection};
+use crate::row::Edit;
+use crate::rule::{Case, Done, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A pack of restic's `--pack-size 64` may end with one more blob of 8 MiB.
+pub const FILE_BYTES_MAX: u64 = 80 << 20;
+/// The config, a key and a lock have a few hundred bytes.
+pub const SMALL_FILE_BYTES_MAX: u64 = 4 << 10;
+/// Each file has rows on every node. So the quota limits their number too.
+const CHARGE_BYTES_MIN: u64 = 64 << 10;
+/// restic tries 20 keys and then gives up, so more could hide the right one.
+const KEYS_MAX: usize = 16;
+/// Each backup that was killed leaves a lock.
+const LOCKS_MAX: usize = 256;
+
+/// What a file takes of the quota. A lock takes nothing, so that a computer with a full quota can still restore and prune.
+pub(super) fn charge(kind: FileKind, bytes: u64) -> u64 {
+    if kind == FileKind::Lock { 0 } else { bytes.max(CHARGE_BYTES_MIN) }
+}
+
+/// What a repository makes of a file that is offered to it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Admission {
+    /// It has room for it.
+    New,
+    /// It has a file of this name, deleted or not.
+    Known(FileRow),
+}
+
+/// Whether a repository takes a file of this name and size.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn admit(
+    view: &dyn View,
+    computer: &ComputerRow,
+    file: FileName,
+    bytes: u64,
+) -> Result<Result<Admission, Rejection>, ViewFault> {
+    if let Some(row) = rows::file(view, computer.id, file)? {
+        return Ok(Ok(Admission::Known(row)));
+    }
+    let most = match file.kind {
+        FileKind::Key => Some(KEYS_MAX),
+        FileKind::Lock => Some(LOCKS_MAX),
+        _ => None,
+    };
+    if let Some(most) = most
+        && rows::in_use(view, (computer.id, file.kind), 0..u64::MAX, most)?.len() >= most
+    {
+        return Ok(Err(Rejection::TooManyKeysOrLocks));
+    }
+    let charge = charge(file.kind, bytes);
+    let fits = charge == 0 || computer.used_bytes.saturating_add(charge) <= computer.quota_bytes;
+    Ok(if fits { Ok(Admission::New) } else { Err(Rejection::QuotaFull) })
+}
+
+/// The bytes of a new file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum NewContent {
+    /// For the kinds of [`FileKind::is_small`].
+    #[n(0)]
+    Small(#[n(0)] Sealed),
+    /// For the others.
+    #[n(1)]
+    Chunks(#[n(0)] BackupUpload),
+    /// The node found the name among the deleted files.
+    #[n(2)]
+    Known,
+}
+
+/// Adds a file. A name is the digest of its bytes, so the same name again changes nothing, or brings a deleted file back.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StoreFile {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Its name.
+    #[n(1)]
+    pub file: FileName,
+    /// Its exact size.
+    #[n(2)]
+    pub bytes: u64,
+    /// Its bytes.
+    #[n(3)]
+    pub content: NewContent,
+}
+
+impl Rule for StoreFile {
+    upon_computer!(Commit);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let is_small = self.file.kind.is_small();
+        hold((1..=if is_small { SMALL_FILE_BYTES_MAX } else { FILE_BYTES_MAX }).contains(&self.bytes), Field::Size)?;
+        hold(self.file.kind != FileKind::Config || self.file.sha256 == [0; 32], Field::Id)?;
+        match &self.content {
+            NewContent::Small(frame) => hold(is_small, Field::Content).and(contents(&[frame])),
+            NewContent::Chunks(upload) => hold(!is_small, Field::Content).and(upload.check_limits()),
+            NewContent::Known => Ok(()),
+        }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (mut computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
+        let FileName { kind, .. } = self.file;
+        match admit(case.view, &computer, self.file, self.bytes)?? {
+            // Its name says nothing about its bytes.
+            Admission::Known(_) if kind == FileKind::Config => return Err(Rejection::AppendOnly.into()),
+            Admission::Known(row) if row.deleted_at.is_none() => return Ok(Done::unlisted(edit.into_changes())),
+            _ if kind == FileKind::Key && !takes_keys(case, &computer)? => return Err(Rejection::AppendOnly.into()),
+            Admission::Known(row) => reinstate(&mut edit, &mut computer, self.file, row),
+            Admission::New => {
+                let number = computer.next_number;
+                let content = match &self.content {
+                    NewContent::Known => return Err(Rejection::NotThisStep.into()),
+                    NewContent::Small(frame) => Content::Small(frame.clone()),
+                    NewContent::Chunks(new) => {
+                        edit.write(images::store_backup(case, new, computer.unit, self.bytes)?);
+                        computer.arrived_bytes = computer.arrived_bytes.saturating_add(self.bytes);
+                        let (upload, arrived_bytes) = (new.upload, computer.arrived_bytes);
+                        let arrival = Arrival { number, file: self.file, upload, arrived_bytes };
+                        edit.put(rows::arrival_key(computer.id, number), &arrival);
+                        Content::Chunks(upload)
+                    }
+                };
+                let row = FileRow { number, bytes: self.bytes, stored_at: case.at, content, deleted_at: None };
+                put_in_use(&mut edit, &computer, self.file, &row);
+                computer.next_number = number.saturating_add(1);
+                computer.used_bytes = computer.used_bytes.saturating_add(charge(kind, self.bytes));
+                computer.failed_at = computer.failed_at.filter(|_| kind != FileKind::Snapshot);
+            }
+        }
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(done(kind, edit))
+    }
+}
+
+/// restic stops at the first key that it cannot parse, so one more key could hide every snapshot.
+/// `restic init` stores its key before the config. A later key needs an allowed hour.
+fn takes_keys(case: &Case<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
+    Ok(computer.may_prune(case.at)
+        || rows::in_use(case.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
+}
+
+pub(super) fn put_in_use(edit: &mut Edit<'_>, computer: &ComputerRow, file: FileName, row: &FileRow) {
+    edit.put(rows::file_key(computer.id, file), row);
+    if file.kind != FileKind::Pack {
+        edit.put(rows::in_use_key(computer.id, file.kind, row.number), &row.stored_at);
+    }
+}
+
+/// The trail lists snapshots and keys, and not the thousands of files that they consist of.
+pub(super) fn done(kind: FileKind, edit: Edit<'_>) -> Done {
+    match kind {
+        FileKind::Config | FileKind::Key | FileKind::Snapshot => Done::changed(1, edit.into_changes()),
+        FileKind::Lock | FileKind::Index | FileKind::Pack => Done::unlisted(edit.into_changes()),
+    }
+}

@@ -1,0 +1,117 @@
+//! A computer's passwords open all that it has backed up. So an operator asks, a manager confirms, and the operator collects
+//! them once.
+
+use super::accounts::{check_account, save};
+use super::rights::{in_use, upon, upon_computer};
+use super::rows::{self, ComputerRow, Handover};
+use crate::level::LEVEL_HISTORIES;
+use crate::notices::{Sensitive, announce_in};
+use crate::outcome::Rejection;
+use crate::people;
+use crate::row::Edit;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::Action;
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+fn announced(case: &Case<'_>, row: &ComputerRow, kind: Sensitive, version: u32) -> Ruling {
+    let mut edit = Edit::new(case.view);
+    edit.put(rows::computer_key(&row.name), row);
+    announce_in(case, &mut edit, kind)?;
+    Ok(Done::changed(version, edit.into_changes()))
+}
+
+/// An operator asks for the passwords. This ends another operator's request. The version is the number of the handover.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AskHandover {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for AskHandover {
+    upon_computer!(Review);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = in_use(case.view, &self.computer)?;
+        if row.open_handover(case.at).is_some_and(|open| open.asked_by == case.actor.id) {
+            return Ok(Done::unchanged(row.handovers));
+        }
+        let handover = Some(Handover { asked_by: case.actor.id, asked_at: case.at, confirmed_by: None });
+        let row = ComputerRow { handovers: row.handovers.saturating_add(1), handover, ..row };
+        announced(case, &row, Sensitive::HandoverAsked, row.handovers)
+    }
+}
+
+/// A manager confirms a handover, or somebody ends it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DecideHandover {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The handover that the person saw.
+    #[n(1)]
+    pub number: u32,
+    /// The answer.
+    #[n(2)]
+    pub is_confirmed: bool,
+}
+
+impl Rule for DecideHandover {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon(view, &self.computer, if self.is_confirmed { Action::Confirm } else { Action::Discard })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        if self.is_confirmed {
+            people::check_own_session(case.view, &case.actor)?;
+        }
+        let row = in_use(case.view, &self.computer)?;
+        let open = row.open_handover(case.at).filter(|_| row.handovers == self.number);
+        let open = open.ok_or(Rejection::NotThisStep)?;
+        let confirmed = Handover { confirmed_by: open.confirmed_by.or(Some(case.actor.id)), ..open };
+        Ok(save(&row, &ComputerRow { handover: self.is_confirmed.then_some(confirmed), ..row.clone() }))
+    }
+}
+
+/// The node is about to give the passwords to the operator who asked. The version is that of the account.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CollectSecrets {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The node found that this network is a demo, which needs no manager.
+    #[n(1)]
+    pub is_trial: bool,
+}
+
+impl Rule for CollectSecrets {
+    upon_computer!(HandKey);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = in_use(case.view, &self.computer)?;
+        check_account(case.view, &row)??;
+        let own = row.open_handover(case.at).filter(|open| open.asked_by == case.actor.id);
+        if own.is_none_or(|open| open.confirmed_by.is_none() && !self.is_trial) {
+            return Err(Rejection::HandoverUnconfirmed.into());
+        }
+        let row = ComputerRow { handover: None, ..row };
+        announced(case, &row, Sensitive::HandedOver, row.account.version)
+    }
+}

@@ -1,0 +1,383 @@
+//! Rows of computers and of their repositories. Each file gets a *number* in the order of its arrival.
+//!
+//! ```text
+//! b8 name                                             ComputerRow
+//! b9 computer[16] | kind u8 | name[32]                FileRow
+//! ba computer[16] | number u64                        Arrival, for each file with chunks
+//! bb computer[16] | deleted at[8] | number u64        FileName
+//! bc computer[16] | kind u8 | number u64              ClusterTime of arrival, for each file in use but a pack
+//! bd computer[16]                                     Copied
+//! be node u64                                         ServerRow
+//! ```
+
+use crate::id::{ActorId, ComputerId, NodeId, UnitId, UploadId};
+use crate::images::RESTORABLE_MS;
+use crate::images::rows::StoreOf;
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, last_node, read};
+use crate::terms::{Actor, Role, Sealed, Tag};
+use crate::time::ClusterTime;
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::ops::Range;
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const COMPUTER: u8 = 0xb8;
+    pub const REPOSITORY_FILE: u8 = 0xb9;
+    pub const REPOSITORY_ARRIVAL: u8 = 0xba;
+    pub const REPOSITORY_DELETED: u8 = 0xbb;
+    pub const REPOSITORY_IN_USE: u8 = 0xbc;
+    pub const REPOSITORY_COPIED: u8 = 0xbd;
+    pub const REPOSITORY_SERVER: u8 = 0xbe;
+}
+
+/// A request for the passwords ends after a day, confirmed or not.
+const HANDOVER_MS: i64 = 24 * 60 * 60 * 1_000;
+
+/// A computer with its account, and the sums of its repository.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ComputerRow {
+    /// Another one each time that a name is used again.
+    #[n(0)]
+    pub id: ComputerId,
+    /// Lowercase letters, digits and hyphens, 1 to 32.
+    #[n(1)]
+    pub name: String,
+    /// The unit whose key seals its files.
+    #[n(2)]
+    pub unit: UnitId,
+    /// Its first backup is due from then on.
+    #[n(3)]
+    pub added_at: ClusterTime,
+    /// Its passwords.
+    #[n(4)]
+    pub account: Account,
+    /// The most that `used_bytes` may reach.
+    #[n(5)]
+    pub quota_bytes: u64,
+    /// How often a backup is expected; 0 for never.
+    #[n(6)]
+    pub every_ms: u64,
+    /// Deleted files count too, because they are still on the disks.
+    #[n(7)]
+    pub used_bytes: u64,
+    /// Files that can be restored.
+    #[n(8)]
+    pub deleted_files: u64,
+    /// Their share of `used_bytes`.
+    #[n(9)]
+    pub deleted_bytes: u64,
+    /// The number of the next file.
+    #[n(10)]
+    pub next_number: u64,
+    /// The bytes of all files with chunks that ever arrived.
+    #[n(11)]
+    pub arrived_bytes: u64,
+    /// Set from the loss of a file until the index is repaired.
+    #[n(12)]
+    pub damage: Option<Damage>,
+    /// An index file with a lower number may name a lost pack.
+    #[n(13)]
+    pub whole_from: u64,
+    /// The end of the last time in which restic was allowed to delete.
+    #[n(14)]
+    pub pruning_until: Option<ClusterTime>,
+    /// Set while its account is closed.
+    #[n(15)]
+    pub removed_at: Option<ClusterTime>,
+    /// When its script reported a failure. The next snapshot clears it.
+    #[n(16)]
+    pub failed_at: Option<ClusterTime>,
+    /// How many handovers were asked for, which is the number of the last one.
+    #[n(17)]
+    pub handovers: u32,
+    /// The last one, unless it was collected or declined.
+    #[n(18)]
+    pub handover: Option<Handover>,
+    /// A snapshot with a lower number arrived before the last repair ended, so it may need a lost file.
+    #[n(19)]
+    pub repaired_from: u64,
+}
+
+impl ComputerRow {
+    /// How the computer appears in requests and in the trail.
+    pub const fn actor(&self) -> Actor {
+        let id = ActorId::from_bytes(*self.id.as_bytes());
+        Actor { id, role: Role::Integration, unit: Some(self.unit), through: None }
+    }
+
+    /// Whether restic may delete at this time.
+    pub fn may_prune(&self, at: ClusterTime) -> bool {
+        self.pruning_until.is_some_and(|until| at < until)
+    }
+
+    /// When the repository of a removed computer is deleted.
+    pub fn restorable_until(&self) -> Option<ClusterTime> {
+        self.removed_at.map(restorable_until)
+    }
+
+    /// The handover that can still be confirmed or collected.
+    pub fn open_handover(&self, at: ClusterTime) -> Option<Handover> {
+        self.handover.filter(|handover| at.millis().saturating_sub(handover.asked_at.millis()) < HANDOVER_MS)
+    }
+}
+
+pub(super) fn restorable_until(deleted_at: ClusterTime) -> ClusterTime {
+    ClusterTime::saturating_from_millis(deleted_at.millis().saturating_add(RESTORABLE_MS))
+}
+
+/// The passwords of a computer.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Account {
+    /// From 1 on. The frame of `secrets` is bound to it.
+    #[n(0)]
+    pub version: u32,
+    /// The key epoch in which it was made. It works only in that epoch, so a rotation ends it.
+    #[n(1)]
+    pub epoch: u32,
+    /// Of the account's password, which is random and too long to guess.
+    #[n(2)]
+    pub digest: Tag,
+    /// That password and restic's, sealed under the unit's key.
+    #[n(3)]
+    pub secrets: Sealed,
+}
+
+/// Files were lost that restic's index may still name.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Damage {
+    /// How many.
+    #[n(0)]
+    pub files: u64,
+    /// The index is repaired once no index file below this number is in use. Allowing pruning sets it, and not the
+    /// loss: a backup that ran during the loss writes further index files that name lost packs.
+    #[n(1)]
+    pub replace_below: Option<u64>,
+}
+
+/// An operator's request for the passwords.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Handover {
+    /// Only this operator can collect them.
+    #[n(0)]
+    pub asked_by: ActorId,
+    /// It ends a day later.
+    #[n(1)]
+    pub asked_at: ClusterTime,
+    /// A manager.
+    #[n(2)]
+    pub confirmed_by: Option<ActorId>,
+}
+
+/// The directories of a restic repository.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+#[cbor(index_only)]
+#[expect(missing_docs, reason = "restic's names")]
+pub enum FileKind {
+    #[n(0)]
+    Config = 0,
+    #[n(1)]
+    Key = 1,
+    #[n(2)]
+    Lock = 2,
+    #[n(3)]
+    Snapshot = 3,
+    #[n(4)]
+    Index = 4,
+    #[n(5)]
+    Pack = 5,
+}
+
+impl FileKind {
+    /// All of them.
+    pub const ALL: [Self; 6] = [Self::Config, Self::Key, Self::Lock, Self::Snapshot, Self::Index, Self::Pack];
+
+    /// Whether its bytes are in its row. So no lost disk takes a key with it, and locks leave no chunks to delete.
+    pub const fn is_small(self) -> bool {
+        matches!(self, Self::Config | Self::Key | Self::Lock)
+    }
+}
+
+/// Names a file within its repository.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+pub struct FileName {
+    /// Its directory.
+    #[n(0)]
+    pub kind: FileKind,
+    /// Of its bytes, which restic has encrypted. All zero for the config.
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub sha256: [u8; 32],
+}
+
+/// A file of a repository. Only `deleted_at` ever changes.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct FileRow {
+    /// Its place in the order of arrival.
+    #[n(0)]
+    pub number: u64,
+    /// Its exact size.
+    #[n(1)]
+    pub bytes: u64,
+    /// When it arrived.
+    #[n(2)]
+    pub stored_at: ClusterTime,
+    /// Where its bytes are.
+    #[n(3)]
+    pub content: Content,
+    /// Set while restic does not see it.
+    #[n(4)]
+    pub deleted_at: Option<ClusterTime>,
+}
+
+/// Where the bytes of a file are. They are sealed under the unit's key.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Content {
+    /// Here.
+    #[n(0)]
+    Small(#[n(0)] Sealed),
+    /// In the chunks of this upload.
+    #[n(1)]
+    Chunks(#[n(0)] UploadId),
+}
+
+/// A file with chunks, in the order of arrival.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Arrival {
+    /// Its place in that order.
+    #[n(0)]
+    pub number: u64,
+    /// Its name.
+    #[n(1)]
+    pub file: FileName,
+    /// Its chunks.
+    #[n(2)]
+    pub upload: UploadId,
+    /// [`ComputerRow::arrived_bytes`] with this file.
+    #[n(3)]
+    pub arrived_bytes: u64,
+}
+
+/// How far a repository is at two sites.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Copied {
+    /// Every file with a lower number is.
+    #[n(0)]
+    pub(super) below: u64,
+    /// [`Arrival::arrived_bytes`] of the last of them.
+    #[n(1)]
+    pub(super) arrived_bytes: u64,
+    /// The stores that counted. Once one of them is gone, this row says nothing.
+    #[n(2)]
+    pub(super) stores: Vec<StoreOf>,
+}
+
+/// Where restic reaches the page of a node.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ServerRow {
+    /// As `host:port`.
+    #[n(0)]
+    pub address: String,
+    /// The root of the page's certificate; empty for a certificate of the clinic's own.
+    #[n(1)]
+    pub ca_pem: String,
+}
+
+pub(super) fn computer_key(name: &str) -> Vec<u8> {
+    key(prefix::COMPUTER, &[name.as_bytes()])
+}
+
+/// A computer, removed or not.
+pub fn computer(view: &dyn View, name: &str) -> Result<Option<ComputerRow>, ViewFault> {
+    read(view, &computer_key(name))
+}
+
+/// All computers, by name.
+pub fn computers(view: &dyn View) -> Result<Vec<ComputerRow>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::COMPUTER, &[])), Order::Ascending, PAGE_ROWS_MAX)
+}
+
+pub(super) fn file_key(computer: ComputerId, file: FileName) -> Vec<u8> {
+    key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[file.kind as u8], &file.sha256])
+}
+
+/// A file, deleted or not.
+pub fn file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Option<FileRow>, ViewFault> {
+    read(view, &file_key(computer, file))
+}
+
+/// Files of one kind by name, deleted ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn files(
+    view: &dyn View,
+    (computer, kind): (ComputerId, FileKind),
+    after: Option<[u8; 32]>,
+    limit: usize,
+) -> Result<Vec<(FileName, FileRow)>, ViewFault> {
+    let mut range = KeyRange::with_start(key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[kind as u8]]));
+    if let Some(sha256) = after {
+        range = range.after(&file_key(computer, FileName { kind, sha256 }));
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let named = |(key, value): &(Vec<u8>, Vec<u8>)| {
+        let sha256 = *key.last_chunk().ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_FILE })?;
+        Ok((FileName { kind, sha256 }, decode(key, value)?))
+    };
+    found.iter().map(named).collect()
+}
+
+pub(super) fn arrival_key(computer: ComputerId, number: u64) -> Vec<u8> {
+    key(prefix::REPOSITORY_ARRIVAL, &[computer.as_bytes(), &number.to_be_bytes()])
+}
+
+/// Files with chunks from a number on, deleted ones too, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn arrivals(view: &dyn View, computer: ComputerId, from: u64, limit: usize) -> Result<Vec<Arrival>, ViewFault> {
+    let range = KeyRange { from: arrival_key(computer, from), to: arrival_key(computer, u64::MAX) };
+    all(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
+}
+
+pub(super) fn deleted_key(computer: ComputerId, at: ClusterTime, number: u64) -> Vec<u8> {
+    key(prefix::REPOSITORY_DELETED, &[computer.as_bytes(), &at.to_key(), &number.to_be_bytes()])
+}
+
+/// Files that were deleted within a time, by that time.
+pub(super) fn deleted(
+    view: &dyn View,
+    computer: ComputerId,
+    (during, order): (Range<ClusterTime>, Order),
+    limit: usize,
+) -> Result<Vec<FileName>, ViewFault> {
+    let range = KeyRange { from: deleted_key(computer, during.start, 0), to: deleted_key(computer, during.end, 0) };
+    all(view, range, order, limit)
+}
+
+pub(super) fn in_use_key(computer: ComputerId, kind: FileKind, number: u64) -> Vec<u8> {
+    key(prefix::REPOSITORY_IN_USE, &[computer.as_bytes(), &[kind as u8], &number.to_be_bytes()])
+}
+
+/// When the files arrived that restic sees, of one kind and with these numbers, the newest first. Packs have no such rows.
+pub(super) fn in_use(
+    view: &dyn View,
+    (computer, kind): (ComputerId, FileKind),
+    numbers: Range<u64>,
+    limit: usize,
+) -> Result<Vec<ClusterTime>, ViewFault> {
+    if numbers.is_empty() {
+        return Ok(Vec::new());
+    }
+    let [from, to] = [numbers.start, numbers.end].map(|number| in_use_key(computer, kind, number));
+    all(view, KeyRange { from, to }, Order::Descending, limit)
+}
+
+pub(super) fn copied_key(computer: ComputerId) -> Vec<u8> {
+    key(prefix::REPOSITORY_COPIED, &[computer.as_bytes()])
+}
+
+pub(super) fn server_key(node: NodeId) -> Vec<u8> {
+    key(prefix::REPOSITORY_SERVER, &[&node.0.to_be_bytes()])
+}
+
+/// The page that last called each node, also of nodes that have left.
+pub fn servers(view: &dyn View) -> Result<Vec<(NodeId, ServerRow)>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::REPOSITORY_SERVER, &[]));
+    let found = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+}

@@ -1,0 +1,42 @@
+//! Records where restic reaches each node's page, so that any node can tell an operator.
+
+use super::rows::{self, ServerRow};
+use crate::bounds::hold;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Field, Rejection};
+use crate::row::Edit;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const ADDRESS_BYTES_MAX: usize = 260;
+const PEM_BYTES_MAX: usize = 4 << 10;
+
+/// The page of the node that sends this.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteServer(#[n(0)] pub ServerRow);
+
+impl Rule for NoteServer {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Backups, Action::NoteCopies, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    /// Both values end up in scripts that run as root, so neither may hold a quote or another sign of a shell.
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let only = |text: &str, signs: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c));
+        let ServerRow { address, ca_pem } = &self.0;
+        hold((1..=ADDRESS_BYTES_MAX).contains(&address.len()) && only(address, ".-:[]"), Field::Node)?;
+        hold(ca_pem.len() <= PEM_BYTES_MAX && only(ca_pem, "+/=- \n"), Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut edit = Edit::new(case.view);
+        edit.put(rows::server_key(case.via), &self.0);
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}

@@ -1,0 +1,73 @@
+//! Judges the backups of one computer by the rows.
+
+use super::accounts::is_current;
+use super::copies::{copied, waiting};
+use super::rows::{self, ComputerRow, FileKind};
+use crate::images::Holders;
+use crate::time::ClusterTime;
+use crate::view::{View, ViewFault};
+
+/// How safe the newest backup of a computer is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum State {
+    /// There is no snapshot, or none since the index was repaired.
+    NoBackup,
+    /// The newest snapshot, and every file before it, is at two sites.
+    Protected,
+    /// The newest snapshot still depends on one site.
+    OnlyInUnit,
+    /// Files were lost, and restic's index may still name them.
+    NeedsRepair,
+    /// The account is closed.
+    Removed,
+}
+
+/// What operators and managers learn of a computer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Standing {
+    /// Of the newest backup.
+    pub state: State,
+    /// When the newest snapshot arrived.
+    pub last_backup: Option<ClusterTime>,
+    /// When the newest protected one arrived.
+    pub last_protected: Option<ClusterTime>,
+    /// That is longer ago than one and a half periods. The half is for making the backup and for copying it.
+    pub is_late: bool,
+    /// A key rotation has ended the account.
+    pub is_expired: bool,
+    /// What is not yet known to be at two sites.
+    pub waiting_bytes: u64,
+}
+
+impl Standing {
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn of(view: &dyn View, holders: &Holders, row: &ComputerRow, now: ClusterTime) -> Result<Self, ViewFault> {
+        let copied = copied(view, holders, row.id)?;
+        let newest = |numbers| Ok(rows::in_use(view, (row.id, FileKind::Snapshot), numbers, 1)?.pop());
+        let last_protected = if row.damage.is_some() { None } else { newest(row.repaired_from..copied.below)? };
+        let state = if row.removed_at.is_some() {
+            State::Removed
+        } else if row.damage.is_some() {
+            State::NeedsRepair
+        } else if newest(row.repaired_from.max(copied.below)..u64::MAX)?.is_some() {
+            State::OnlyInUnit
+        } else if last_protected.is_some() {
+            State::Protected
+        } else {
+            State::NoBackup
+        };
+        let age_ms = u64::try_from(now.millis().saturating_sub(last_protected.unwrap_or(row.added_at).millis()));
+        let is_watched = row.every_ms > 0 && state != State::Removed;
+        let is_waiting = !waiting(view, holders, row.id, 1)?.is_empty();
+        let waiting_bytes = row.arrived_bytes.saturating_sub(copied.arrived_bytes).min(row.used_bytes);
+        Ok(Self {
+            state,
+            last_backup: newest(0..u64::MAX)?,
+            last_protected,
+            is_late: is_watched && age_ms.is_ok_and(|age_ms| age_ms > row.every_ms + row.every_ms / 2),
+            is_expired: !is_current(view, &row.account)?,
+            waiting_bytes: if is_waiting { waiting_bytes } else { 0 },
+        })
+    }
+}

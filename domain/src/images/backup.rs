@@ -1,0 +1,90 @@
+//! The bytes of a file of a restic repository: an upload that is committed at once, on one site, and becomes no image.
+//! The area `computers` names it. Repair, proof and the archive treat its chunks like any others.
+
+use super::limits::check_placement;
+use super::manifest::{ChunkEntry, MediaType, PART_CHUNKS_MAX};
+use super::placement::Books;
+use super::receipts::{Receipt, put_receipts};
+use super::rows::{self, PartOf, UploadRow, UploadState};
+use super::upload::put_part;
+use crate::bounds::{hold, ids};
+use crate::id::{ImageId, NodeId, UnitId, UploadId};
+use crate::members;
+use crate::outcome::{Field, Rejection, What};
+use crate::row::Edit;
+use crate::rule::{Case, Stop};
+use crate::terms::Sealed;
+use crate::view::{Changes, ViewFault};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// Chunks that one node has on its disk. They are one part.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct BackupUpload {
+    /// Random.
+    #[n(0)]
+    pub upload: UploadId,
+    /// In order.
+    #[n(1)]
+    pub chunks: Vec<ChunkEntry>,
+    /// The nodes that are to hold them. One site is enough, so that a restored network takes backups before it has grown.
+    #[n(2)]
+    pub placement: Vec<NodeId>,
+    /// Of the node that has them.
+    #[n(3)]
+    pub receipt: Receipt,
+}
+
+impl BackupUpload {
+    pub(crate) fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.upload.is_nil()])?;
+        hold(self.chunks.len() <= PART_CHUNKS_MAX, Field::Chunks)?;
+        hold((self.receipt.upload, self.receipt.part) == (self.upload, 0), Field::Receipts)?;
+        check_placement(&self.placement)
+    }
+}
+
+/// The rows of the committed upload.
+pub(crate) fn store_backup(case: &Case<'_>, new: &BackupUpload, unit: UnitId, bytes: u64) -> Result<Changes, Stop> {
+    let (id, mut edit) = (new.upload, Edit::new(case.view));
+    if rows::upload(case.view, id)?.is_some() {
+        return Err(Rejection::Exists { what: What::Upload }.into());
+    }
+    let placement: BTreeSet<NodeId> = new.placement.iter().copied().collect();
+    for node in &placement {
+        members::rows::live_store(case.view, *node)?.ok_or(Rejection::Unknown { what: What::Store })?;
+    }
+    let mut row = UploadRow {
+        // It only spreads the placement.
+        image: ImageId::from_bytes(*id.as_bytes()),
+        patient: None,
+        unit,
+        visit: None,
+        consent: None,
+        kind: String::new(),
+        media_type: MediaType::Backup,
+        bytes,
+        taken_at: case.at,
+        content: Sealed::default(),
+        placement: placement.into_iter().collect(),
+        opened_at: case.at,
+        opened_by: case.actor.id,
+        lease_until: case.at,
+        state: UploadState::Open,
+    };
+    edit.put(rows::upload_key(id), &row);
+    edit.write(put_part(&Case { view: &edit, ..*case }, id, 0, &new.chunks)?.changes);
+    edit.write(put_receipts(&Case { view: &edit, ..*case }, &[new.receipt])?.changes);
+
+    let of = PartOf { upload: id, part: 0 };
+    let part = rows::part(&edit, of)?.ok_or(ViewFault::Row { prefix: rows::prefix::PART })?;
+    let (mut books, mut changes) = (Books::new(&edit), Changes::new());
+    for node in &row.placement {
+        books.expect(&mut changes, *node, case.at, of, &part)?;
+    }
+    books.write(&mut changes);
+    edit.write(changes);
+    row.state = UploadState::Committed(case.at);
+    edit.put(rows::upload_key(id), &row);
+    Ok(edit.into_changes())
+}

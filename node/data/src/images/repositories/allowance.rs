@@ -1,0 +1,59 @@
+//! Limits how often a computer may do what its quota does not count: each such request leaves an entry in the log or the trail.
+
+use plantao_domain::ComputerId;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Each kind has its own allowance, so that refused deletions do not stop the next backup.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Use {
+    /// A list of keys, a new lock, or a report of a failure. A run of restic takes two or three.
+    Run,
+    /// A deletion that the log will refuse. The trail needs some of these, and not all.
+    RefusedDeletion,
+}
+
+impl Use {
+    /// How many may come at once, and how long one takes to be allowed again.
+    const fn rate(self) -> (u32, Duration) {
+        match self {
+            Self::Run => (1_000, Duration::from_secs(10)),
+            Self::RefusedDeletion => (10, Duration::from_secs(60)),
+        }
+    }
+}
+
+/// For each computer and kind, when its allowance is whole again.
+#[derive(Default)]
+pub(super) struct Allowances(Mutex<BTreeMap<(ComputerId, Use), Instant>>);
+
+impl Allowances {
+    /// Takes one, if one is left.
+    pub(super) fn take(&self, computer: ComputerId, kind: Use, now: Instant) -> bool {
+        let ((burst, each), mut all) = (kind.rate(), self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        all.retain(|_, whole_at| *whole_at > now);
+        let whole_at = all.entry((computer, kind)).or_insert(now);
+        let is_left = *whole_at - now + each <= each * burst;
+        if is_left {
+            *whole_at += each;
+        }
+        is_left
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flood_of_one_kind_by_one_computer_slows_nothing_else_and_ends_by_itself() {
+        let (allowances, now) = (Allowances::default(), Instant::now());
+        let [flooding, other] = [1, 2].map(|nth| ComputerId::from_bytes([nth; 16]));
+        let taken = |at| (0..100).filter(|_| allowances.take(flooding, Use::RefusedDeletion, at)).count();
+        assert_eq!(taken(now), 10);
+        assert!(allowances.take(flooding, Use::Run, now) && allowances.take(other, Use::RefusedDeletion, now));
+        assert_eq!(taken(now + Duration::from_secs(150)), 2);
+    }
+}

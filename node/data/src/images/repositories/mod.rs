@@ -1,0 +1,236 @@
+//! The restic repositories of the clinic's other computers. `plantao-web` speaks restic's protocol, and this module checks the
+//! account of each call.
+//!
+//! ```text
+//! admit: account, quota, disk ─► the bytes, in memory ─► SHA-256 = name? ─► chunks on this disk ─► one log entry ─► acknowledged
+//! read:  account ─► one chunk, from this disk or from another node
+//! ```
+//! Reading needs no majority, so a unit that is cut off can restore what its node holds.
+
+mod allowance;
+mod error;
+mod store;
+
+pub use error::RepositoryError;
+pub use store::Admitted;
+
+use super::Images;
+use crate::requests::computers::is_password_of;
+use crate::requests::{self, Requests};
+use allowance::{Allowances, Use};
+use bytes::Bytes;
+use plantao_domain::command::KeyOwner;
+use plantao_domain::computers::{
+    self, ComputerRow, Content, DeleteFile, FileKind, FileName, FileRow, NoteServer, ReportFailure, ServerRow,
+};
+use plantao_domain::images::{CHUNK_BYTES, Copies, Holders};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX, PartOf};
+use plantao_domain::{Command, NodeId, Outcome, Rejection, UploadId};
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+/// The files that are on their way in, together. The largest one must fit.
+const INTAKE_BYTES_MAX: usize = 96 << 20;
+
+/// What a request of restic named.
+pub struct Access {
+    pub repository: String,
+    pub user: String,
+    pub password: String,
+}
+
+/// One page of names and sizes.
+pub struct Listing {
+    pub files: Vec<([u8; 32], u64)>,
+    /// The next page begins after this name.
+    pub next: Option<[u8; 32]>,
+}
+
+/// Serves the repositories on this node. Cheap to clone.
+#[derive(Clone)]
+pub struct Repositories {
+    images: Images,
+    /// A new file must leave so much of the disk free.
+    free_bytes_min: u64,
+    /// A permit for each byte.
+    intake: Arc<Semaphore>,
+    allowances: Arc<Allowances>,
+}
+
+impl Repositories {
+    pub fn new(images: Images, free_bytes_min: u64) -> Self {
+        Self { images, free_bytes_min, intake: Arc::new(Semaphore::new(INTAKE_BYTES_MAX)), allowances: Arc::default() }
+    }
+
+    /// Records the page of this node, unless the rows have it already.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub async fn offer(&self, server: ServerRow) -> Result<(), RepositoryError> {
+        let known = computers::rows::servers(self.requests().view())?;
+        if !known.iter().any(|(node, row)| *node == self.images.node() && *row == server) {
+            self.images.propose(Command::NoteBackupServer(NoteServer(server))).await?.confirmed()?;
+        }
+        Ok(())
+    }
+
+    /// The files of one kind that restic sees. Each run of restic lists the keys, and the trail notes that.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn list(
+        &self,
+        access: &Access,
+        kind: FileKind,
+        after: Option<[u8; 32]>,
+    ) -> Result<Listing, RepositoryError> {
+        self.catch_up_if_possible().await;
+        let computer = self.computer(access)?;
+        if kind == FileKind::Key {
+            self.count_run(&computer)?;
+            self.requests().note_repository(&computer).await?;
+        }
+        let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
+        let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
+        let in_use = page.into_iter().filter(|(_, row)| row.deleted_at.is_none());
+        Ok(Listing { files: in_use.map(|(file, row)| (file.sha256, row.bytes)).collect(), next })
+    }
+
+    /// The size of a file, and at most `length` of its bytes from `offset` to the end of that chunk.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn read(
+        &self,
+        access: &Access,
+        file: FileName,
+        (offset, length): (u64, u64),
+    ) -> Result<(u64, Bytes), RepositoryError> {
+        // A restore reads each MiB with a call of its own, so only a refusal is worth a round trip to the leader.
+        let (computer, row) = match self.find(access, file) {
+            Ok(found) => found,
+            Err(_) => {
+                self.catch_up_if_possible().await;
+                self.find(access, file)?
+            }
+        };
+        if length == 0 || offset >= row.bytes {
+            return Ok((row.bytes, Bytes::new()));
+        }
+        let chunk = self.open(&computer, &row, offset / u64::from(CHUNK_BYTES)).await?;
+        let start = (offset % u64::from(CHUNK_BYTES)) as usize;
+        let rest = chunk.len().checked_sub(start).ok_or(requests::Error::Damaged)?;
+        Ok((row.bytes, chunk.slice(start..start + usize::try_from(length).map_or(rest, |length| length.min(rest)))))
+    }
+
+    /// The log decides, so the trail shows attempts that it refuses.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn delete(&self, access: &Access, file: FileName) -> Result<(), RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        let may_prune = computer.may_prune(self.requests().consensus().time()) && file.kind != FileKind::Config;
+        if may_prune || file.kind == FileKind::Lock {
+            let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+            if row.is_none_or(|row| row.deleted_at.is_some()) {
+                return Ok(());
+            }
+        } else if !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now()) {
+            return Err(Rejection::AppendOnly.into());
+        }
+        self.propose(&computer, Command::DeleteBackupFile(DeleteFile { computer: computer.name.clone(), file })).await
+    }
+
+    /// Records that the computer's script has failed.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn report_failure(&self, access: &Access) -> Result<(), RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        self.count_run(&computer)?;
+        self.propose(&computer, Command::ReportBackupFailure(ReportFailure { computer: computer.name.clone() })).await
+    }
+
+    fn requests(&self) -> &Requests {
+        self.images.requests()
+    }
+
+    fn count_run(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
+        if self.allowances.take(computer.id, Use::Run, Instant::now()) {
+            Ok(())
+        } else {
+            Err(requests::Error::Busy.into())
+        }
+    }
+
+    /// Without a leader, reads use the rows of this node.
+    async fn catch_up_if_possible(&self) {
+        if self.requests().consensus().status().leader.is_some() {
+            drop(self.requests().up_to_date().await);
+        }
+    }
+
+    async fn current_computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
+        self.requests().up_to_date().await?;
+        self.computer(access)
+    }
+
+    /// Only the right password learns more than that it is wrong.
+    fn computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
+        let view = self.requests().view();
+        let row = computers::rows::computer(view, &access.user)?;
+        let row = row.filter(|row| is_password_of(row, &access.password)).ok_or(RepositoryError::WrongPassword)?;
+        if access.repository != row.name {
+            return Err(RepositoryError::OtherRepository);
+        }
+        computers::check_account(view, &row)??;
+        Ok(row)
+    }
+
+    fn find(&self, access: &Access, file: FileName) -> Result<(ComputerRow, FileRow), RepositoryError> {
+        let computer = self.computer(access)?;
+        let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+        Ok((computer, row.filter(|row| row.deleted_at.is_none()).ok_or(RepositoryError::NoSuchFile)?))
+    }
+
+    /// One chunk of a file. A small file is its own only chunk.
+    async fn open(&self, computer: &ComputerRow, row: &FileRow, place: u64) -> Result<Bytes, RepositoryError> {
+        let (requests, owner) = (self.requests(), KeyOwner::Unit(computer.unit));
+        let key = requests.key_of_owner(owner).await?;
+        match &row.content {
+            Content::Small(frame) => Ok(Bytes::copy_from_slice(&requests.open_small_file(&key, computer, frame)?)),
+            Content::Chunks(upload) => {
+                let part = rows::part(requests.view(), PartOf { upload: *upload, part: 0 })?;
+                let entry = part.and_then(|part| part.chunks.get(usize::try_from(place).ok()?).copied());
+                let chunk = entry.ok_or(RepositoryError::NoSuchFile)?.chunk;
+                // This node counts only if it has the chunk. Else a restore would fill its disk past the reserve.
+                let is_here =
+                    self.images.chunks().store().is_some_and(|store| store.directory().held(&chunk).is_some());
+                let mut holders = self.other_holders(*upload)?;
+                holders.extend(is_here.then_some(self.images.node()));
+                Ok(self.images.open(owner, &key, chunk, &holders).await?)
+            }
+        }
+    }
+
+    /// Those with a receipt come first. After a restore of the network, a node may have chunks without one.
+    fn other_holders(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
+        let holders = Holders::read(self.requests().view())?;
+        let with_receipt = Copies::of(self.requests().view(), &holders, upload)?.nodes;
+        let mut nodes =
+            self.images.in_order(holders.0.into_keys().filter(|node| *node != self.images.node()).collect());
+        nodes.sort_by_key(|node| !(with_receipt.contains(node) && self.images.peers().is_reachable(*node)));
+        Ok(nodes)
+    }
+
+    /// Proposes in the computer's name, and waits until restic's next request would see the change.
+    async fn propose(&self, computer: &ComputerRow, command: Command) -> Result<(), RepositoryError> {
+        let written = self.requests().propose_once(computer.actor(), command).await?;
+        self.images.wait_applied(written.index).await?;
+        match written.outcome {
+            Outcome::Rejected(rejection) => Err(rejection.into()),
+            _ => Ok(()),
+        }
+    }
+}

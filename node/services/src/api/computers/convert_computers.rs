@@ -1,0 +1,151 @@
+//! Computers on the wire.
+
+use crate::api::convert::{self, Checked, wire};
+use crate::{computers, units};
+use plantao_domain::computers::{
+    AllowPruning, AskHandover, Change, CollectSecrets, ComputerRow, DecideHandover, Remove, RestoreDeleted, Standing,
+    State,
+};
+use plantao_domain::{ClusterTime, Command, NodeId, Outcome, rows};
+use plantao_node_data::images::keeping::Keeper;
+use plantao_node_data::requests::computers::NewComputer;
+use plantao_node_data::requests::{Asked, Draft, Error, Requests, Written};
+use plantao_proto::public::v1;
+
+fn name(text: &str) -> Checked<String> {
+    let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    if (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-') {
+        Ok(text.to_owned())
+    } else {
+        Err(Error::Invalid { field: "name", why: "must be 1 to 32 lowercase letters, digits and hyphens" })
+    }
+}
+
+pub(super) async fn add(requests: &Requests, message: &v1::AddComputerRequest) -> Checked<Draft> {
+    let (name, unit) = (name(&message.name)?, convert::unit_id("unit_id", &message.unit_id)?);
+    let new = NewComputer { name, unit, quota_bytes: message.quota_bytes, every_ms: message.every_ms };
+    requests.add_computer_draft(new).await
+}
+
+pub(super) async fn renew(requests: &Requests, message: &v1::RenewAccountRequest) -> Checked<Draft> {
+    requests.renew_account_draft(name(&message.name)?).await
+}
+
+pub(super) fn change(message: &v1::ChangeComputerRequest) -> Checked<Draft> {
+    let change =
+        Change { computer: name(&message.name)?, quota_bytes: message.quota_bytes, every_ms: message.every_ms };
+    Ok(Draft::Plain(Command::ChangeComputer(change)))
+}
+
+pub(super) fn remove(message: &v1::RemoveComputerRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::RemoveComputer(Remove { computer: name(&message.name)? })))
+}
+
+pub(super) fn prune(message: &v1::AllowPruningRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::AllowPruning(AllowPruning { computer: name(&message.name)?, for_ms: message.for_ms })))
+}
+
+pub(super) fn restore(message: &v1::RestoreDeletedRequest) -> Checked<Draft> {
+    let since = ClusterTime::saturating_from_millis(message.since_ms);
+    Ok(Draft::Plain(Command::RestoreDeleted(RestoreDeleted { computer: name(&message.name)?, since })))
+}
+
+pub(super) fn ask(message: &v1::AskHandoverRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::AskHandover(AskHandover { computer: name(&message.name)? })))
+}
+
+pub(super) fn confirm(message: &v1::ConfirmHandoverRequest) -> Checked<Draft> {
+    let decision = DecideHandover { computer: name(&message.name)?, number: message.number, is_confirmed: true };
+    Ok(Draft::Plain(Command::DecideHandover(decision)))
+}
+
+pub(super) fn decline(message: &v1::DeclineHandoverRequest) -> Checked<Draft> {
+    let decision = DecideHandover { computer: name(&message.name)?, number: message.number, is_confirmed: false };
+    Ok(Draft::Plain(Command::DecideHandover(decision)))
+}
+
+pub(super) fn collect(message: &v1::CollectSecretsRequest, is_trial: bool) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::CollectSecrets(CollectSecrets { computer: name(&message.name)?, is_trial })))
+}
+
+/// `None` if the log refused the handover.
+pub(super) async fn secrets(
+    requests: &Requests,
+    name: &str,
+    written: &Written,
+) -> Checked<Option<v1::ComputerSecrets>> {
+    let Outcome::Confirmed { version, .. } = written.outcome else { return Ok(None) };
+    let secrets = requests.handed_over(name, version).await?;
+    Ok(Some(v1::ComputerSecrets {
+        account_password: secrets.account_password.clone(),
+        restic_password: secrets.restic_password.clone(),
+    }))
+}
+
+pub(super) async fn list(
+    requests: &Requests,
+    keeper: &Keeper,
+    (actor, reading): Asked,
+) -> Checked<v1::ListComputersResponse> {
+    let (view, now) = (requests.view(), requests.consensus().time());
+    let time_left_ms = keeper.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
+    let mut list = v1::ListComputersResponse { as_of: convert::as_of(&reading, requests.node()), ..Default::default() };
+    for (row, standing) in computers::standings(requests, requests.computers(&actor).await?)? {
+        let (unit, time_left_ms) = (units::slug(view, row.unit)?, time_left_ms.filter(|_| standing.waiting_bytes > 0));
+        list.computers.push(v1::Computer { unit, time_left_ms, ..computer(&row, standing, now) });
+    }
+    let status = requests.consensus().status();
+    for (node, server) in plantao_domain::computers::rows::servers(view)? {
+        let Some(member) = status.member(node.0) else { continue };
+        list.servers.push(v1::RepositoryServer {
+            node: member.member.name.clone(),
+            unit_id: unit_of(requests, node)?,
+            address: server.address,
+            ca_pem: server.ca_pem,
+        });
+    }
+    Ok(list)
+}
+
+fn unit_of(requests: &Requests, node: NodeId) -> Checked<bytes::Bytes> {
+    Ok(rows::home_unit(requests.view(), node)?.map(|unit| wire(unit.as_bytes())).unwrap_or_default())
+}
+
+fn computer(row: &ComputerRow, standing: Standing, now: ClusterTime) -> v1::Computer {
+    let millis = |time: Option<ClusterTime>| time.map_or(0, ClusterTime::millis);
+    let state = match standing.state {
+        State::NoBackup => v1::BackupState::NoBackup,
+        State::Protected => v1::BackupState::Protected,
+        State::OnlyInUnit => v1::BackupState::OnlyInUnit,
+        State::NeedsRepair => v1::BackupState::NeedsRepair,
+        State::Removed => v1::BackupState::Removed,
+    };
+    v1::Computer {
+        name: row.name.clone(),
+        id: wire(row.id.as_bytes()),
+        unit_id: wire(row.unit.as_bytes()),
+        state: state.into(),
+        added_at_ms: row.added_at.millis(),
+        last_backup_ms: millis(standing.last_backup),
+        last_protected_ms: millis(standing.last_protected),
+        every_ms: row.every_ms,
+        late: standing.is_late,
+        failed_at_ms: millis(row.failed_at),
+        account_expired: standing.is_expired,
+        quota_bytes: row.quota_bytes,
+        used_bytes: row.used_bytes,
+        deleted_files: row.deleted_files,
+        deleted_bytes: row.deleted_bytes,
+        waiting_bytes: standing.waiting_bytes,
+        pruning_until_ms: millis(row.pruning_until.filter(|_| row.may_prune(now))),
+        restorable_until_ms: millis(row.restorable_until()),
+        lost_files: row.damage.map_or(0, |damage| damage.files),
+        handover: row.open_handover(now).map(|open| v1::Handover {
+            number: row.handovers,
+            asked_at_ms: open.asked_at.millis(),
+            asked_by: wire(open.asked_by.as_bytes()),
+            confirmed: open.confirmed_by.is_some(),
+        }),
+        ..v1::Computer::default()
+    }
+}

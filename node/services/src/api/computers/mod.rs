@@ -1,0 +1,89 @@
+//! The clinic's other computers: their accounts, and the handover of their passwords.
+
+mod convert_computers;
+
+use super::{caller, convert, refuse};
+use crate::privacy::is_on_one_machine;
+use convert_computers as wire;
+use plantao_node_data::images::keeping::Keeper;
+use plantao_node_data::requests::{Draft, Error, Requests, Written};
+use plantao_proto::public::v1;
+use tonic::{Request, Response, Status};
+
+#[derive(Clone)]
+pub struct ComputerServices {
+    pub requests: Requests,
+    pub keeper: Keeper,
+    /// The setting `privacy.confirm_handovers`.
+    pub confirms_handovers: bool,
+}
+
+impl ComputerServices {
+    fn is_trial(&self) -> bool {
+        !self.confirms_handovers && is_on_one_machine(&self.requests)
+    }
+
+    async fn write<T: prost::Message>(
+        &self,
+        request: &Request<T>,
+        (method, header): (&'static str, &Option<v1::RequestHeader>),
+        draft: Result<Draft, Error>,
+    ) -> Result<Written, Status> {
+        let (who, canonical) = (caller(request)?, request.get_ref().encode_to_vec());
+        let header = convert::header(header.as_ref(), self.requests.clock().now()).map_err(refuse)?;
+        let written = match draft {
+            Ok(draft) => self.requests.write(&who, header, method, &canonical, draft).await,
+            Err(error) => Err(error),
+        };
+        written.map_err(refuse)
+    }
+}
+
+/// Writes whose answer is only the outcome. Each draft may use the names that the first line gives.
+macro_rules! service {
+    (|$own:ident, $message:ident| $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
+        #[tonic::async_trait]
+        impl v1::computer_service_server::ComputerService for ComputerServices {
+            $(async fn $method(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
+                let ($own, $message) = (self, request.get_ref());
+                let written = $own.write(&request, ($label, &$message.header), $draft).await?;
+                Ok(Response::new(v1::$response { outcome: convert::outcome(written) }))
+            })*
+            $($rest)*
+        }
+    };
+}
+
+service! {
+    |own, message|
+    add_computer: AddComputerRequest -> AddComputerResponse, "AddComputer", wire::add(&own.requests, message).await;
+    change_computer: ChangeComputerRequest -> ChangeComputerResponse, "ChangeComputer", wire::change(message);
+    remove_computer: RemoveComputerRequest -> RemoveComputerResponse, "RemoveComputer", wire::remove(message);
+    renew_account: RenewAccountRequest -> RenewAccountResponse, "RenewAccount", wire::renew(&own.requests, message).await;
+    allow_pruning: AllowPruningRequest -> AllowPruningResponse, "AllowPruning", wire::prune(message);
+    restore_deleted: RestoreDeletedRequest -> RestoreDeletedResponse, "RestoreDeleted", wire::restore(message);
+    ask_handover: AskHandoverRequest -> AskHandoverResponse, "AskHandover", wire::ask(message);
+    confirm_handover: ConfirmHandoverRequest -> ConfirmHandoverResponse, "ConfirmHandover", wire::confirm(message);
+    decline_handover: DeclineHandoverRequest -> DeclineHandoverResponse, "DeclineHandover", wire::decline(message);
+    ;
+    async fn list_computers(
+        &self,
+        request: Request<v1::ListComputersRequest>,
+    ) -> Result<Response<v1::ListComputersResponse>, Status> {
+        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(refuse)?;
+        let asked = self.requests.begin(&caller(&request)?, consistency).await.map_err(refuse)?;
+        let list = wire::list(&self.requests, &self.keeper, asked).await.map_err(refuse)?;
+        Ok(Response::new(v1::ListComputersResponse { trial: self.is_trial(), ..list }))
+    }
+
+    async fn collect_secrets(
+        &self,
+        request: Request<v1::CollectSecretsRequest>,
+    ) -> Result<Response<v1::CollectSecretsResponse>, Status> {
+        let message = request.get_ref();
+        let draft = wire::collect(message, self.is_trial());
+        let written = self.write(&request, ("CollectSecrets", &message.header), draft).await?;
+        let secrets = wire::secrets(&self.requests, &message.name, &written).await.map_err(refuse)?;
+        Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome(written), secrets }))
+    }
+}

@@ -1,0 +1,60 @@
+//! Repositories on the wire.
+
+use crate::api::convert::{Checked, error_status};
+use plantao_domain::Rejection;
+use plantao_domain::computers::{FileKind, FileName, ServerRow};
+use plantao_node_data::images::repositories::{Access, RepositoryError};
+use plantao_node_data::requests::Error;
+use plantao_proto::public::v1;
+use tonic::{Code, Status};
+
+/// Longer than any name, and short enough for a row's key.
+const USER_BYTES_MAX: usize = 64;
+
+pub(super) fn access(access: Option<v1::RepositoryAccess>) -> Access {
+    let v1::RepositoryAccess { repository, user, password } = access.unwrap_or_default();
+    Access { repository, user: if user.len() <= USER_BYTES_MAX { user } else { String::new() }, password }
+}
+
+pub(super) fn server(v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest) -> ServerRow {
+    ServerRow { address, ca_pem }
+}
+
+pub(super) fn kind(kind: v1::RepositoryFileKind) -> Checked<FileKind> {
+    Ok(match kind {
+        v1::RepositoryFileKind::Config => FileKind::Config,
+        v1::RepositoryFileKind::Key => FileKind::Key,
+        v1::RepositoryFileKind::Lock => FileKind::Lock,
+        v1::RepositoryFileKind::Snapshot => FileKind::Snapshot,
+        v1::RepositoryFileKind::Index => FileKind::Index,
+        v1::RepositoryFileKind::Pack => FileKind::Pack,
+        v1::RepositoryFileKind::Unspecified => return Err(Error::Invalid { field: "kind", why: "is missing" }),
+    })
+}
+
+pub(super) fn file(file: Option<v1::RepositoryFile>) -> Checked<FileName> {
+    let file = file.unwrap_or_default();
+    match (kind(file.kind())?, <[u8; 32]>::try_from(&*file.name)) {
+        (kind @ FileKind::Config, _) if file.name.is_empty() => Ok(FileName { kind, sha256: [0; 32] }),
+        (kind, Ok(sha256)) if kind != FileKind::Config => Ok(FileName { kind, sha256 }),
+        _ => Err(Error::Invalid { field: "file.name", why: "must be 32 bytes, and empty for the config" }),
+    }
+}
+
+/// The client library repeats what is unavailable, and nothing else.
+pub(super) fn status(error: RepositoryError) -> Status {
+    let grpc = match error {
+        RepositoryError::Storage(error) => return crate::api::images::refuse(error),
+        RepositoryError::WrongPassword => Code::Unauthenticated,
+        RepositoryError::OtherDigest | RepositoryError::Refused(Rejection::Invalid { .. }) => Code::InvalidArgument,
+        RepositoryError::NoSuchFile => Code::NotFound,
+        // Members or their stores changed while the file came in.
+        RepositoryError::Refused(
+            Rejection::Unknown { .. } | Rejection::StoreRefused | Rejection::ReceiptRefused | Rejection::NotThisStep,
+        ) => Code::Unavailable,
+        RepositoryError::OtherRepository | RepositoryError::Refused(_) | RepositoryError::NoRoom => {
+            Code::PermissionDenied
+        }
+    };
+    error_status(grpc, error.to_string(), error.code(), error.help(), true)
+}

@@ -1,0 +1,109 @@
+//! The files of restic repositories, for the page. The page has no rights here: each call brings a computer's account.
+
+mod convert_repositories;
+
+use super::{caller, refuse};
+use bytes::Bytes;
+use convert_repositories::{access, file, kind, server, status};
+use plantao_node_data::images::repositories::Repositories;
+use plantao_node_data::requests::Error;
+use plantao_proto::public::v1;
+use tonic::{Request, Response, Status, Streaming};
+
+#[derive(Clone)]
+pub struct RepositoryServices(pub Repositories);
+
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn from_page<T>(request: Request<T>) -> Result<T, Status> {
+    caller(&request)?.check_is_page().map_err(refuse)?;
+    Ok(request.into_inner())
+}
+
+#[tonic::async_trait]
+impl v1::repository_service_server::RepositoryService for RepositoryServices {
+    async fn offer_repositories(
+        &self,
+        request: Request<v1::OfferRepositoriesRequest>,
+    ) -> Result<Response<v1::OfferRepositoriesResponse>, Status> {
+        self.0.offer(server(from_page(request)?)).await.map_err(status)?;
+        Ok(Response::new(v1::OfferRepositoriesResponse {}))
+    }
+
+    async fn list_repository(
+        &self,
+        request: Request<v1::ListRepositoryRequest>,
+    ) -> Result<Response<v1::ListRepositoryResponse>, Status> {
+        let message = from_page(request)?;
+        let after = match &*message.page_token {
+            [] => None,
+            token => Some(
+                token
+                    .try_into()
+                    .map_err(|_| refuse(Error::Invalid { field: "page_token", why: "is not one of ours" }))?,
+            ),
+        };
+        let kind = kind(message.kind()).map_err(refuse)?;
+        let page = self.0.list(&access(message.access), kind, after).await.map_err(status)?;
+        let listed = |(name, bytes): &([u8; 32], u64)| v1::ListedRepositoryFile {
+            name: Bytes::copy_from_slice(name),
+            bytes: *bytes,
+        };
+        Ok(Response::new(v1::ListRepositoryResponse {
+            files: page.files.iter().map(listed).collect(),
+            next_page_token: page.next.map(|name| Bytes::copy_from_slice(&name)).unwrap_or_default(),
+        }))
+    }
+
+    async fn read_repository_file(
+        &self,
+        request: Request<v1::ReadRepositoryFileRequest>,
+    ) -> Result<Response<v1::ReadRepositoryFileResponse>, Status> {
+        let message = from_page(request)?;
+        let (file, range) = (file(message.file).map_err(refuse)?, (message.offset, message.length));
+        let (bytes, data) = self.0.read(&access(message.access), file, range).await.map_err(status)?;
+        Ok(Response::new(v1::ReadRepositoryFileResponse { bytes, data }))
+    }
+
+    async fn admit_repository_file(
+        &self,
+        request: Request<v1::AdmitRepositoryFileRequest>,
+    ) -> Result<Response<v1::AdmitRepositoryFileResponse>, Status> {
+        let head = from_page(request)?;
+        self.0.admit(&access(head.access), file(head.file).map_err(refuse)?, head.bytes).await.map_err(status)?;
+        Ok(Response::new(v1::AdmitRepositoryFileResponse {}))
+    }
+
+    async fn put_repository_file(
+        &self,
+        request: Request<Streaming<v1::PutRepositoryFileRequest>>,
+    ) -> Result<Response<v1::PutRepositoryFileResponse>, Status> {
+        let mut messages = from_page(request)?;
+        let first = messages.message().await?.unwrap_or_default();
+        let head = first.head.unwrap_or_default();
+        let file = file(head.file).map_err(refuse)?;
+        let mut admitted = self.0.begin(&access(head.access), file, head.bytes).await.map_err(status)?;
+        admitted.push(first.data).map_err(status)?;
+        while let Some(message) = messages.message().await? {
+            admitted.push(message.data).map_err(status)?;
+        }
+        self.0.store(admitted).await.map_err(status)?;
+        Ok(Response::new(v1::PutRepositoryFileResponse {}))
+    }
+
+    async fn delete_repository_file(
+        &self,
+        request: Request<v1::DeleteRepositoryFileRequest>,
+    ) -> Result<Response<v1::DeleteRepositoryFileResponse>, Status> {
+        let message = from_page(request)?;
+        self.0.delete(&access(message.access), file(message.file).map_err(refuse)?).await.map_err(status)?;
+        Ok(Response::new(v1::DeleteRepositoryFileResponse {}))
+    }
+
+    async fn report_failed_backup(
+        &self,
+        request: Request<v1::ReportFailedBackupRequest>,
+    ) -> Result<Response<v1::ReportFailedBackupResponse>, Status> {
+        self.0.report_failure(&access(from_page(request)?.access)).await.map_err(status)?;
+        Ok(Response::new(v1::ReportFailedBackupResponse {}))
+    }
+}

@@ -1,0 +1,61 @@
+//! What status, e-mail and reports say about the backups of the clinic's other computers.
+
+use plantao_domain::ViewFault;
+use plantao_domain::computers::{ComputerRow, Standing, State, rows};
+use plantao_domain::images::Holders;
+use plantao_node_data::requests::Requests;
+
+/// Judges each of these computers as of now.
+pub(crate) fn standings(
+    requests: &Requests,
+    rows: Vec<ComputerRow>,
+) -> Result<Vec<(ComputerRow, Standing)>, ViewFault> {
+    // This is asked every second, and many networks have none.
+    if rows.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (view, now) = (&**requests.state(), requests.consensus().time());
+    let holders = Holders::read(view)?;
+    rows.into_iter().map(|row| Standing::of(view, &holders, &row, now).map(|standing| (row, standing))).collect()
+}
+
+/// Calls `warn` with code, message and remedy. Only the leader warns, so that each warning appears once.
+pub(crate) fn warnings(requests: &Requests, warn: &mut dyn FnMut(u32, String, &str)) {
+    if !requests.consensus().leads() {
+        return;
+    }
+    // Rows that cannot be read stop the node.
+    let all = rows::computers(&**requests.state()).and_then(|rows| standings(requests, rows)).unwrap_or_default();
+    for (row, standing) in all.iter().filter(|(_, standing)| standing.state != State::Removed) {
+        let name = &row.name;
+        // A cause with its own remedy explains a late backup.
+        if standing.state == State::NeedsRepair {
+            warn(
+                2361,
+                format!("files of the backups of {name} were lost, so none of them is protected"),
+                "run plantao protect repair with the computer's name, and follow its steps",
+            );
+        } else if standing.is_expired {
+            warn(
+                2362,
+                format!("{name} cannot make backups since the key rotation"),
+                "run plantao protect renew with the computer's name, and install the new script on it",
+            );
+        } else if row.failed_at.is_some() {
+            warn(2363, format!("the last backup of {name} failed"), "read the log of the script on that computer");
+        } else if standing.is_late {
+            warn(
+                2360,
+                format!("the protected backup of {name} is late"),
+                "plantao protect list shows whether the backup is missing or waits for a link",
+            );
+        }
+        if row.used_bytes > row.quota_bytes / 10 * 9 {
+            warn(
+                2364,
+                format!("the backups of {name} have used nine tenths of their quota"),
+                "raise it with plantao protect set --quota, or prune; deleted files count for 30 days",
+            );
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Writes the backups of one computer as a directory that restic opens, with its password beside it.
+
+use super::walk::Chunks;
+use crate::cmd::archived::Progress;
+use crate::cmd::console::Translated;
+use crate::cmd::repositories;
+use crate::requests::Plaintext;
+use anyhow::{Context as _, Result, bail};
+use plantao_domain::computers::{FileKind, rows};
+use plantao_domain::rows::PAGE_ROWS_MAX;
+use std::fs;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+/// Gives the files that lack a chunk. Locks are left out, and so are deleted files: an earlier `--at` has those.
+pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: &Path) -> Result<Vec<String>> {
+    let Some(computer) = rows::computer(plain.view(), name)? else {
+        bail!("this copy has no backups of that computer; it has those of: {}", names(plain)?.join(", "))
+    };
+    let (repository, password) = (out.join("repository"), out.join("password"));
+    let (progress, mut written, mut incomplete) = (Progress::new(), 0_u64, Vec::new());
+    for kind in FileKind::ALL.into_iter().filter(|kind| *kind != FileKind::Lock) {
+        let mut after = None;
+        loop {
+            let page = rows::files(plain.view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(last.sha256);
+            for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none()) {
+                let Some(bytes) = repositories::read(plain, &computer, (*file, row), chunks)? else {
+                    incomplete.push(format!("{} of the backups of {name}", repositories::path(*file)));
+                    continue;
+                };
+                let path = repository.join(repositories::path(*file));
+                fs::create_dir_all(path.parent().unwrap_or(out))?;
+                fs::write(path, bytes).context("a file cannot be written: check the free space")?;
+                written += 1;
+                progress.show(format_args!("backups of computers: {written} files"));
+            }
+        }
+    }
+    if written == 0 {
+        bail!("this copy has no backup of {name}: use a newer copy");
+    }
+    fs::create_dir_all(repository.join("locks"))?;
+    let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
+    writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
+    let (repository, password) = (repository.display(), password.display());
+    writeln!(
+        Translated::default(),
+        "{written} files of {name} written to {repository}\nnext: restic --repo {repository} --password-file {password} snapshots"
+    )?;
+    Ok(incomplete)
+}
+
+/// The computers that the rows know.
+pub(super) fn names(plain: &Plaintext<'_>) -> Result<Vec<String>> {
+    Ok(rows::computers(plain.view())?.into_iter().map(|row| row.name).collect())
+}

@@ -1,0 +1,88 @@
+//! The restic repositories in restored rows, for `restore`, `verify`, `extract` and drills. No node runs here.
+
+use super::archived::Progress;
+use super::console::Console;
+use crate::archive::{Sources, chunks_of_upload};
+use crate::requests::Plaintext;
+use anyhow::{Result, ensure};
+use data_encoding::HEXLOWER;
+use plantao_client::archive::sha256;
+use plantao_domain::command::KeyOwner;
+use plantao_domain::computers::{ComputerRow, Content, FileKind, FileName, FileRow, copied_below, rows};
+use plantao_domain::rows::PAGE_ROWS_MAX;
+use plantao_domain::{ChunkId, View};
+
+/// Offers `take` each chunk of all computers' files, also of those that restic has deleted and an operator can restore.
+/// It answers whether the sources have the chunk. A missing one is a loss, unless its file had not reached two sites: a
+/// backup that was still being copied must not keep the clinic from its charts. Gives the number of such files.
+pub(super) fn each_chunk(
+    sources: &Sources,
+    view: &dyn View,
+    take: &mut dyn FnMut(ChunkId) -> Result<bool>,
+) -> Result<u64> {
+    let (progress, mut done, mut unfinished) = (Progress::new(), 0_u64, 0);
+    for computer in rows::computers(view)? {
+        let (mut from, copied_below) = (0, copied_below(view, computer.id)?);
+        while let files @ [.., last] = &rows::arrivals(view, computer.id, from, PAGE_ROWS_MAX)?[..] {
+            for file in files {
+                let mut is_whole = true;
+                for chunk in chunks_of_upload(view, file.upload)? {
+                    is_whole &= take(chunk)?;
+                }
+                if !is_whole && file.number < copied_below {
+                    sources.note_loss([format!("{} of the backups of {}", path(file.file), computer.name)]);
+                } else if !is_whole {
+                    unfinished += 1;
+                }
+                done += 1;
+                progress.show(format_args!("backups of computers: {done} files"));
+            }
+            from = last.number + 1;
+        }
+    }
+    Ok(unfinished)
+}
+
+/// Tells the operator of the files that [`each_chunk`] counted.
+#[expect(clippy::print_stderr, reason = "the standard output may be JSON")]
+pub(super) fn warn_of_unfinished(files: u64) {
+    if files > 0 {
+        let warning = format!("{files} files of computers' backups were not protected yet, and this copy lacks them");
+        eprintln!("{}", Console::current().translate(warning));
+    }
+}
+
+/// The bytes of a file, compared with its name. `None` if a chunk is missing.
+pub(super) fn read(
+    plain: &Plaintext<'_>,
+    computer: &ComputerRow,
+    (file, row): (FileName, &FileRow),
+    fetch: &dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>,
+) -> Result<Option<Vec<u8>>> {
+    let mut bytes = Vec::new();
+    match &row.content {
+        Content::Small(frame) => bytes.extend_from_slice(&plain.small_file(computer, frame)?),
+        Content::Chunks(upload) => {
+            for chunk in chunks_of_upload(plain.view(), *upload)? {
+                let Some(sealed) = fetch(chunk)? else { return Ok(None) };
+                bytes.extend_from_slice(&plain.chunk(KeyOwner::Unit(computer.unit), sealed)?);
+            }
+        }
+    }
+    let is_right = file.kind == FileKind::Config || sha256(&bytes) == file.sha256;
+    ensure!(is_right, "{} of {} came back with other bytes", path(file), computer.name);
+    Ok(Some(bytes))
+}
+
+/// Where restic keeps a file in a directory.
+pub(super) fn path(file: FileName) -> String {
+    let name = HEXLOWER.encode(&file.sha256);
+    match file.kind {
+        FileKind::Config => "config".to_owned(),
+        FileKind::Key => format!("keys/{name}"),
+        FileKind::Lock => format!("locks/{name}"),
+        FileKind::Snapshot => format!("snapshots/{name}"),
+        FileKind::Index => format!("index/{name}"),
+        FileKind::Pack => format!("data/{:02x}/{name}", file.sha256[0]),
+    }
+}

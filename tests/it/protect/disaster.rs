@@ -1,0 +1,71 @@
+//! The proof, the drill and the backup disk cover computers' backups, and the disk brings them back when all nodes are gone.
+
+use super::{MIB, NO_MANAGER, Office, restics};
+use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_tests::network::text;
+use plantao_tests::wait::until;
+use serde_json::Value;
+
+fn one<'a>(list: &'a Value, field: &str, value: &str) -> &'a Value {
+    list.as_array()
+        .into_iter()
+        .flatten()
+        .find(|one| one[field] == value)
+        .unwrap_or_else(|| panic!("no {value}: {list}"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost() {
+    let Some(restic) = restics().into_iter().next() else { return };
+    let mut office = Office::start(&[NO_MANAGER, "chunks.simulated_media=true"]).await;
+    let computer = office.add("servidor", &restic).await;
+    office.write("dados/banco.dump", 5 * MIB);
+    computer.does("backup dados");
+    office.reaches(&computer, BackupState::Protected).await;
+    let (clinic, world) = (&office.clinic, &office.clinic.world);
+
+    let proof = until("three copies", || async {
+        let output = clinic.desk.run(world, "plantao compliance 321 -o json");
+        if output.status.success() { Ok(text(&output)) } else { Err(text(&output)) }
+    })
+    .await;
+    assert!(proof.contains(r#""backups""#), "{proof}");
+    clinic.output(0, "plantao archive attach disco && cp -r disco podre");
+    let drill = clinic.json(0, "plantao drill run ransomware --from disco");
+    let measure = one(&drill["drill"]["measures"], "module", "backups");
+    assert!(measure["compared"].as_u64() > Some(0) && measure["restored"] == measure["live"], "{drill}");
+    // The image has two whole chunks, and the packs have at least five.
+    clinic.output(0, "find podre/chunks -type f -size +1000k | head -n 3 | xargs rm");
+    clinic.says(9, "plantao drill run ransomware --from podre", "backups de servidor");
+
+    let watch =
+        wire::ChangeComputerRequest { name: computer.name.clone(), every_ms: Some(1_000), ..Default::default() };
+    office.operator().change_computer(watch).await.unwrap();
+    until("a warning of the late backup", || async {
+        let said = text(&clinic.desk.run(world, "plantao status"));
+        if said.contains("PLT-2360") && said.contains("servidor") { Ok(()) } else { Err(said) }
+    })
+    .await;
+
+    office.clinic.world.network.kill_all().await;
+    let clinic = &office.clinic;
+    clinic.output(0, "rm -r centro/data jardins/data cofre/data jardins/tls/node.* cofre/tls/node.*");
+    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --computer servidor --out salvo");
+    let local = "--no-cache --repo salvo/repository --password-file salvo/password";
+    clinic.output(0, &format!("{restic} {local} check --read-data && {restic} {local} restore latest --target direto"));
+    clinic.output(0, "diff -r dados direto/dados");
+
+    assert_eq!(clinic.json(0, &clinic.restore("centro/data", "--from disco"))["computers"][0], "servidor");
+    office.clinic.world.network.run_node("centro").await;
+    office.restores(&computer, "dados");
+    office.write("dados/hoje.txt", 1_000);
+    computer.does("backup dados");
+    let alone = office.state_of(&computer).await;
+    assert_eq!((alone.state(), alone.last_protected_ms), (BackupState::OnlyInUnit, 0), "one node is one site");
+
+    let network = &mut office.clinic.world.network;
+    let token = network.token(true).await;
+    network.join(1, &token).await.unwrap();
+    network.run_node("jardins").await;
+    office.reaches(&computer, BackupState::Protected).await;
+}

@@ -1,0 +1,65 @@
+//! A pack is lost before it has left its unit. restic does not know that, and goes on relying on it.
+
+use super::{Computer, MIB, NO_LINK, NO_MANAGER, Office, SMALL_DISK, restics};
+use plantao_proto::public::v1::BackupState;
+use plantao_tests::network::text;
+use std::fs;
+
+const OTHERS: [&str; 2] = ["jardins", "cofre"];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_the_loss_of_a_pack_nothing_is_protected_until_the_index_is_repaired() {
+    let Some(restic) = restics().pop() else { return };
+    let mut office = Office::start(&[NO_MANAGER]).await;
+    let computer = office.add("servidor", &restic).await;
+    office.write("dados/segunda", 2 * MIB);
+    computer.does("backup dados");
+
+    // The packs rot, and the index that names them survives.
+    a_backup_stays_in_its_unit(&mut office, &computer, "dados/terca").await;
+    office.clinic.output(0, "find centro/data/chunks -type f -newer antes -size +1000k | xargs rm");
+    office.restart(&OTHERS, &[SMALL_DISK, NO_MANAGER]).await;
+    assert!(office.reaches(&computer, BackupState::NeedsRepair).await.lost_files > 0);
+    computer.does("backup dados");
+    let checked = computer.command("check").output().unwrap();
+    assert!(!checked.status.success(), "the new snapshot relies on the lost pack: {}", text(&checked));
+    let copied = plantao_tests::wait::until("the new snapshot at two sites", || async {
+        let found = office.state_of(&computer).await;
+        if found.waiting_bytes == 0 { Ok(found) } else { Err(found) }
+    })
+    .await;
+    assert_eq!((copied.state(), copied.last_protected_ms), (BackupState::NeedsRepair, 0));
+    let status = text(&office.clinic.desk.run(&office.clinic.world, "plantao status"));
+    assert!(status.contains("PLT-2361") && status.contains("servidor"), "{status}");
+    the_repair_and_a_new_backup_protect_it_again(&office, &computer).await;
+
+    // The unit's whole disk is lost.
+    a_backup_stays_in_its_unit(&mut office, &computer, "dados/quarta").await;
+    let data = office.clinic.world.network.node("centro").data_dir().to_owned();
+    fs::rename(data.join("chunks"), data.join("lost")).unwrap();
+    office.restart(&OTHERS, &[SMALL_DISK, NO_MANAGER]).await;
+    assert_eq!(office.reaches(&computer, BackupState::NeedsRepair).await.last_protected_ms, 0);
+    the_repair_and_a_new_backup_protect_it_again(&office, &computer).await;
+}
+
+async fn a_backup_stays_in_its_unit(office: &mut Office, computer: &Computer, file: &str) {
+    let protected = office.reaches(computer, BackupState::Protected).await;
+    office.restart(&OTHERS, &[SMALL_DISK, NO_MANAGER, NO_LINK]).await;
+    office.clinic.output(0, "touch antes");
+    office.write(file, 3 * MIB);
+    computer.does("backup dados");
+    let waiting = office.state_of(computer).await;
+    assert_eq!((waiting.state(), waiting.last_protected_ms), (BackupState::OnlyInUnit, protected.last_protected_ms));
+    assert!(waiting.waiting_bytes > 3 * MIB && waiting.last_backup_ms > protected.last_backup_ms, "{waiting:?}");
+}
+
+async fn the_repair_and_a_new_backup_protect_it_again(office: &Office, computer: &Computer) {
+    office.allow_pruning(computer, 3_600_000).await;
+    assert_eq!(office.state_of(computer).await.state(), BackupState::NeedsRepair, "the hour alone repairs nothing");
+    computer.does("rebuild-index --read-all-packs");
+    let repaired = office.state_of(computer).await;
+    assert_eq!((repaired.state(), repaired.last_protected_ms), (BackupState::NoBackup, 0));
+    computer.does("backup dados --force");
+    office.reaches(computer, BackupState::Protected).await;
+    office.restores(&computer.through(office.page("jardins")), "dados");
+}

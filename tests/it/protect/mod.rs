@@ -1,0 +1,203 @@
+//! Stock restic backs up the clinic's other computers into a real network. This file has that network with its pages.
+//!
+//! `PLANTAO_RESTIC` names the restic programs to try, separated by colons. `.ci/run protect` sets `PLANTAO_FULL_SIZE`, which
+//! backs up 2 GB and measures the speed.
+
+mod commands;
+mod disaster;
+mod life;
+mod loss;
+mod refusals;
+mod scripts;
+mod speed;
+
+use crate::archive::{Clinic, Process};
+use crate::machine::skip;
+use plantao_client::Cluster;
+use plantao_client::services::LINEARIZABLE;
+use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_tests::network::text;
+use plantao_tests::wait::{PATIENCE, until, until_within};
+use std::fs;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+const PAGE: &str = env!("CARGO_BIN_EXE_plantao-web-under-test");
+const MIB: u64 = 1 << 20;
+/// A test's disk may have less free space than a clinic's.
+const SMALL_DISK: &str = "chunks.backup_reserve=0 MiB";
+/// As in the demo.
+const NO_MANAGER: &str = "privacy.confirm_handovers=false";
+/// Copies to other sites wait.
+const NO_LINK: &str = "links.bulk=else none";
+
+fn is_full_size() -> bool {
+    std::env::var_os("PLANTAO_FULL_SIZE").is_some()
+}
+
+/// The restic programs that run here. Says so if the test is skipped for lack of one.
+fn restics() -> Vec<String> {
+    let named = std::env::var("PLANTAO_RESTIC").unwrap_or_else(|_| "restic".to_owned());
+    let runs = |program: &&str| Command::new(program).arg("version").output().is_ok();
+    let found: Vec<String> = named.split(':').filter(runs).map(str::to_owned).collect();
+    if found.is_empty() {
+        skip("it needs restic; `.ci/run test` installs it");
+    }
+    found
+}
+
+/// A clinic whose two units have a page.
+struct Office {
+    /// First, so that they end before their directories go.
+    _pages: Vec<Process>,
+    clinic: Clinic,
+}
+
+/// What a computer knows of its repository.
+#[derive(Clone)]
+struct Computer {
+    name: String,
+    secrets: wire::ComputerSecrets,
+    restic: String,
+    page: SocketAddr,
+    /// Where its commands run. It has the directories of the pages.
+    desk: PathBuf,
+}
+
+impl Office {
+    async fn start(settings: &[&str]) -> Self {
+        let clinic = Clinic::start(&[&[SMALL_DISK], settings].concat()).await;
+        let mut office = Self { _pages: Vec::new(), clinic };
+        office._pages = ["centro", "jardins"].map(|node| office.start_page(node)).into();
+        until("both pages to serve restic", || async {
+            let servers = office.list().await.servers;
+            if servers.len() == 2 { Ok(()) } else { Err(servers) }
+        })
+        .await;
+        office
+    }
+
+    fn start_page(&self, node: &str) -> Process {
+        let (network, https) = (&self.clinic.world.network, self.page(node));
+        let directory = self.clinic.path(&format!("page-{}", https.ip()));
+        network.issue(&format!("unit/rede/web/{node}"), &directory, "web");
+        let mut page = Command::new(PAGE);
+        page.arg("--dir").arg(directory).args(["--node", &network.node(node).public()]);
+        page.args(["--host", &https.ip().to_string(), "--https", &https.to_string()]);
+        page.args(["--http", &format!("{}:7480", https.ip())]);
+        Process(page.stderr(Stdio::null()).spawn().unwrap())
+    }
+
+    fn page(&self, node: &str) -> SocketAddr {
+        let public: SocketAddr = self.clinic.world.network.node(node).public().parse().unwrap();
+        SocketAddr::new(public.ip(), 7443)
+    }
+
+    fn operator(&self) -> Cluster {
+        self.clinic.world.network.client("rede/operator/plantao", &["centro", "jardins"])
+    }
+
+    async fn list(&self) -> wire::ListComputersResponse {
+        self.operator().list_computers(wire::ListComputersRequest { read: Some(LINEARIZABLE) }).await.unwrap()
+    }
+
+    /// Adds a computer of the unit `centro`, and asks for its passwords; gives the number of the handover.
+    async fn ask_for(&self, name: &str, quota_bytes: u64) -> u32 {
+        let (operator, name, unit_id) = (self.operator(), name.to_owned(), self.clinic.world.centro.unit.to_wire());
+        let request = wire::AddComputerRequest { header: None, name: name.clone(), unit_id, quota_bytes, every_ms: 0 };
+        operator.add_computer(request).await.unwrap();
+        operator.ask_handover(wire::AskHandoverRequest { header: None, name }).await.unwrap().version
+    }
+
+    async fn collect(&self, name: &str, restic: &str) -> Computer {
+        let secrets = self.operator().collect_secrets(name.to_owned()).await.unwrap();
+        let (name, restic, desk) = (name.to_owned(), restic.to_owned(), self.clinic.desk.directory.clone());
+        Computer { name, secrets, restic, page: self.page("centro"), desk }
+    }
+
+    /// A new computer with an initialised repository. The nodes need [`NO_MANAGER`].
+    async fn add(&self, name: &str, restic: &str) -> Computer {
+        self.ask_for(name, 100 << 30).await;
+        let computer = self.collect(name, restic).await;
+        computer.does("init");
+        computer
+    }
+
+    async fn state_of(&self, computer: &Computer) -> wire::Computer {
+        self.list().await.computers.into_iter().find(|one| one.name == computer.name).unwrap()
+    }
+
+    async fn reaches(&self, computer: &Computer, state: BackupState) -> wire::Computer {
+        until_within(3 * PATIENCE, state.as_str_name(), || async {
+            let found = self.state_of(computer).await;
+            if found.state() == state { Ok(found) } else { Err(found) }
+        })
+        .await
+    }
+
+    async fn allow_pruning(&self, computer: &Computer, for_ms: u32) {
+        let request = wire::AllowPruningRequest { header: None, name: computer.name.clone(), for_ms };
+        self.operator().allow_pruning(request).await.unwrap();
+    }
+
+    /// Each node gets these settings in place of its former ones.
+    async fn restart(&mut self, nodes: &[&str], settings: &[&str]) {
+        let network = &mut self.clinic.world.network;
+        network.set(settings);
+        for node in nodes {
+            network.stop(node).await;
+            network.run_node(node).await;
+        }
+        network.leader().await;
+    }
+
+    /// A file of random bytes, which restic cannot compress.
+    fn write(&self, path: &str, bytes: u64) {
+        fs::create_dir_all(self.clinic.path(path).parent().unwrap()).unwrap();
+        self.clinic.output(0, &format!("head -c {bytes} /dev/urandom > '{path}'"));
+    }
+
+    /// The newest snapshot has this folder as it is now.
+    #[track_caller]
+    fn restores(&self, computer: &Computer, folder: &str) {
+        computer.does("restore latest --target restored");
+        self.clinic.output(0, &format!("diff -r {folder} restored/{folder} && rm -r restored"));
+    }
+}
+
+impl Computer {
+    /// The same account at another page.
+    fn through(&self, page: SocketAddr) -> Self {
+        Self { page, ..self.clone() }
+    }
+
+    fn url(&self) -> String {
+        format!("https://{0}:{1}@{2}/restic/{0}/", self.name, self.secrets.account_password, self.page)
+    }
+
+    fn root(&self) -> String {
+        format!("page-{}/raiz.crt", self.page.ip())
+    }
+
+    /// Without a cache, so that all that restic knows comes from the network.
+    fn command(&self, arguments: &str) -> Command {
+        let mut restic = Command::new(&self.restic);
+        restic.env_clear().env("RESTIC_REPOSITORY", format!("rest:{}", self.url()));
+        restic.env("RESTIC_PASSWORD", &self.secrets.restic_password).current_dir(&self.desk);
+        restic.args(["--no-cache", "--cacert", &self.root()]).args(arguments.split(' '));
+        restic
+    }
+
+    /// Runs restic, which must succeed; gives what it printed.
+    #[track_caller]
+    fn does(&self, arguments: &str) -> String {
+        let output = self.command(arguments).output().unwrap();
+        assert!(output.status.success(), "{} {arguments}: {}", self.restic, text(&output));
+        text(&output)
+    }
+
+    fn snapshots(&self) -> usize {
+        self.does("list snapshots --quiet").lines().filter(|line| line.len() == 64).count()
+    }
+}

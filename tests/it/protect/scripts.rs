@@ -1,0 +1,266 @@
+//! The scripts that `plantao protect` prints, with real databases. The servers listen only on sockets in a temporary directory.
+
+use super::{NO_MANAGER, Office, restics};
+use crate::archive::Process;
+use crate::machine::skip;
+use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_tests::network::text;
+use plantao_tests::wait::until;
+use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use tempfile::TempDir;
+
+/// It has all that a shell, systemd or a template could misread.
+const FOLDER: &str = "d'Ávila \"$HOME\" 100% `id` @NAME@ [a]*\\ ";
+const PATIENT: &str = "Conceição d'Ávila";
+const TABLE: &str = "create table pacientes (nome varchar(80)); insert into pacientes values ('Conceição d''Ávila');";
+const PROGRAM: &str = "raiz/usr/local/sbin/plantao-protect-servidor";
+const CONFIG: &str = "raiz/etc/plantao-protect/servidor";
+
+/// A computer of the clinic: a directory, with the programs of this machine.
+struct Host {
+    /// First, so that they end before their directory goes.
+    servers: Vec<Process>,
+    directory: TempDir,
+    path: String,
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped() {
+    let (restics, mut host) = (restics(), Host::new());
+    let needs = "curl flock runuser initdb pg_dump mariadbd mariadb-install-db mariadb-dump gbak isql-fb";
+    if restics.is_empty() || !host.has(needs) {
+        return;
+    }
+    let office = Office::start(&[NO_MANAGER]).await;
+    host.start_databases().await;
+    let (folder, firebird) = (host.file(FOLDER), host.file("clínica 1.fdb"));
+    fs::create_dir(&folder).unwrap();
+    fs::write(folder.join("laudo.txt"), PATIENT).unwrap();
+    host.postgres("postgres", "create role dona");
+    for name in ["clínica 1", "vazia"] {
+        host.postgres("postgres", &format!("create database \"{name}\" owner dona"));
+        host.mariadb("mysql", &format!("create database `{name}` character set utf8mb4"));
+        host.firebird(&format!("create database '{}';", host.file(&format!("{name}.fdb")).display()));
+    }
+    host.postgres("clínica 1", TABLE);
+    host.mariadb("clínica 1", TABLE);
+    host.firebird(&format!("connect '{}'; {TABLE} commit;", firebird.display()));
+
+    let add = r#"add servidor --unit centro --folder "$1" --postgres "$2" --mariadb "$2" --firebird "$3" --lang en"#;
+    host.print(&office, "install.sh", add, &[folder.to_str().unwrap(), "clínica 1", firebird.to_str().unwrap()]);
+    host.use_restic(&restics[0]);
+    host.run(0, "sh install.sh");
+    assert_eq!(host.run(0, &format!("find install.sh {CONFIG} {PROGRAM} ! -type l -perm /077")), "");
+    host.run(0, &format!("cp .my.cnf {CONFIG}/mariadb.cnf && {PROGRAM} backup"));
+    assert_eq!(host.run(0, "find raiz -name dump"), "", "no dump stays on the computer");
+    until("the backup to be protected", || async {
+        let found = state(&office).await;
+        if found.state() == BackupState::Protected { Ok(()) } else { Err(found) }
+    })
+    .await;
+
+    let empty = host.file("vazia.fdb");
+    for (source, why) in [
+        ("postgres nenhuma".to_owned(), "the dump of nenhuma failed"),
+        ("mariadb nenhuma".to_owned(), "the dump of nenhuma failed"),
+        (format!("firebird {}", host.file("nenhuma.fdb").display()), "nenhuma.fdb failed"),
+        ("postgres vazia".to_owned(), "the dump of vazia is empty"),
+        ("mariadb vazia".to_owned(), "the dump of vazia is empty"),
+        (format!("firebird {}", empty.display()), "vazia.fdb is empty"),
+    ] {
+        host.fails(&office, &format!("folder {}\n{source}\n", folder.display()), why).await;
+    }
+
+    host.postgres("postgres", "drop database \"clínica 1\"");
+    host.postgres("postgres", "drop database vazia");
+    host.postgres("postgres", "drop role dona");
+    host.mariadb("mysql", "drop database `clínica 1`");
+    fs::remove_file(&firebird).unwrap();
+    host.run(0, "rm -r raiz");
+    host.print(&office, "restore.sh", "restore servidor --via jardins --lang en", &[]);
+    host.use_restic(restics.last().unwrap());
+    host.run(0, "sh restore.sh");
+    let restored = format!("plantao-restore-servidor{}/laudo.txt", folder.display());
+    assert_eq!(fs::read_to_string(host.file(&restored)).unwrap(), PATIENT);
+    let read = "select nome from pacientes;";
+    assert!(host.postgres("clínica 1", read).contains(PATIENT));
+    assert!(host.postgres("postgres", "select datdba::regrole from pg_database").contains("dona"));
+    assert!(host.mariadb("clínica 1", read).contains(PATIENT));
+    assert!(host.firebird(&format!("connect '{}'; {read}", firebird.display())).contains(PATIENT));
+
+    host.mariadb("clínica 1", "insert into pacientes values ('depois')");
+    assert_eq!(host.run(1, "sh restore.sh databases").matches("NOT loaded").count(), 3);
+    assert!(host.mariadb("clínica 1", read).contains("depois"), "a second run overwrites nothing");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_as_advised() {
+    let (restics, host) = (restics(), Host::new());
+    if restics.is_empty() || !host.has("curl flock") {
+        return;
+    }
+    let office = Office::start(&[NO_MANAGER]).await;
+    host.use_restic(restics.last().unwrap());
+    host.print(&office, "install.sh", "add servidor --unit centro --every 6h --lang en", &[]);
+    assert!(host.run(1, "sh install.sh").contains("nothing to back up"));
+    // The folder is a link, of which restic alone would store nothing.
+    host.run(0, "mkdir -p exames/2026 montagem/lost+found && echo laudo > exames/2026/a.txt && ln -s exames atalho");
+    host.run(0, r#"sed -i "/<<'END_OF_SOURCES'/a folder $PWD/atalho" install.sh && sh install.sh"#);
+    assert!(host.run(0, "cat raiz/etc/systemd/system/*.timer").contains("OnCalendar=0/6:00"));
+
+    let sources = host.run(0, &format!("cat {CONFIG}/sources"));
+    host.fails(&office, &format!("folder {}\n", host.file("nenhuma").display()), "is missing").await;
+    host.fails(&office, &format!("folder {}\n", host.file("montagem").display()), "has no files").await;
+    host.fails(&office, "# folder /srv\n", "nothing to back up").await;
+    host.fails(&office, "pasta /srv\n", "not understood").await;
+    fs::write(host.file(&format!("{CONFIG}/sources")), sources).unwrap();
+
+    host.print(&office, "install.sh", "renew servidor --lang en", &[]);
+    assert!(host.run(1, &format!("{PROGRAM} backup")).contains("PLT-1901"));
+    host.run(0, &format!("sh install.sh && {PROGRAM} backup"));
+    assert!(host.run(0, &format!("{PROGRAM} restic ls latest")).contains("exames/2026/a.txt"));
+    assert_eq!(state(&office).await.failed_at_ms, 0);
+
+    let advice = office.protect_json("prune servidor");
+    for command in advice["commands"].as_array().unwrap() {
+        host.run(0, &format!("raiz/usr/local/sbin/{}", command.as_str().unwrap()));
+    }
+    host.run(0, &format!("{PROGRAM} repair"));
+    assert!(office.protect_json("undelete servidor")["restored_files"].as_u64() > Some(0));
+
+    // Root reads every file, so a stand-in gives restic's exit code for an unreadable one.
+    let unreadable = r#"printf '#!/bin/sh\ncase "$*" in *--host*) exit 3; esac\n'"#;
+    host.run(0, &format!("rm {CONFIG}/restic && {unreadable} > {CONFIG}/restic && chmod +x {CONFIG}/restic"));
+    host.run(3, &format!("{PROGRAM} backup"));
+    assert!(state(&office).await.failed_at_ms > 0);
+
+    if host.has("shellcheck") {
+        host.print(&office, "restore.sh", "restore servidor", &[]);
+        assert_eq!(host.run(0, &format!("LC_ALL=C.UTF-8 shellcheck install.sh restore.sh {PROGRAM}")), "");
+    }
+}
+
+async fn state(office: &Office) -> wire::Computer {
+    office.list().await.computers.remove(0)
+}
+
+impl Host {
+    fn new() -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        // PostgreSQL does not run as root.
+        fs::set_permissions(directory.path(), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::create_dir(directory.path().join("bin")).unwrap();
+        let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
+        let postgres = versions.map(|version| version.unwrap().path().join("bin")).max().unwrap_or("/usr/bin".into());
+        let (own, usual) = (directory.path().display(), std::env::var("PATH").unwrap());
+        Self { servers: Vec::new(), path: format!("{own}/bin:{}:{usual}:/usr/sbin", postgres.display()), directory }
+    }
+
+    fn file(&self, name: &str) -> PathBuf {
+        self.directory.path().join(name)
+    }
+
+    fn shell(&self, command: &str) -> Command {
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", command, "sh"]).current_dir(self.directory.path()).stdin(Stdio::null());
+        shell.env_clear().env("PATH", &self.path).env("HOME", self.directory.path()).env("LANG", "C.UTF-8");
+        shell.env("PGHOST", self.file("postgres")).env("FIREBIRD_LOCK", self.file("firebird"));
+        shell.env("PLANTAO_PREFIX", self.file("raiz"));
+        shell
+    }
+
+    #[track_caller]
+    fn run(&self, code: i32, command: &str) -> String {
+        self.run_with(code, command, &[])
+    }
+
+    #[track_caller]
+    fn run_with(&self, code: i32, command: &str, values: &[&str]) -> String {
+        let output = self.shell(command).args(values).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{command} {values:?}: {}", text(&output));
+        text(&output)
+    }
+
+    fn has(&self, programs: &str) -> bool {
+        let is_missing =
+            |program: &&str| !self.shell(&format!("command -v {program}")).output().unwrap().status.success();
+        let missing = programs.split(' ').find(is_missing);
+        missing.inspect(|program| skip(&format!("it needs {program}; `.ci/run test` installs it"))).is_none()
+    }
+
+    fn use_restic(&self, program: &str) {
+        let _ = fs::remove_file(self.file("bin/restic"));
+        if Path::new(program).is_absolute() {
+            symlink(program, self.file("bin/restic")).unwrap();
+        }
+    }
+
+    /// Saves what `plantao protect` prints. `values` are `$1` and the following.
+    #[track_caller]
+    fn print(&self, office: &Office, file: &str, arguments: &str, values: &[&str]) {
+        let mut tool = office.protect(arguments);
+        let output = tool.arg("sh").args(values).stdout(fs::File::create(self.file(file)).unwrap()).output().unwrap();
+        assert!(output.status.success(), "{arguments}: {}", text(&output));
+    }
+
+    /// With this list the backup fails, makes no snapshot, and the network hears of it.
+    async fn fails(&self, office: &Office, sources: &str, why: &str) {
+        fs::write(self.file(&format!("{CONFIG}/sources")), sources).unwrap();
+        let before = state(office).await;
+        let said = self.run(1, &format!("{PROGRAM} backup"));
+        assert!(said.contains(why) && said.contains("noted the failed backup"), "{sources}: {said}");
+        let after = state(office).await;
+        assert!(after.failed_at_ms > before.failed_at_ms, "{sources}: {after:?}");
+        assert_eq!(after.last_backup_ms, before.last_backup_ms, "{sources}");
+        assert!(text(&office.protect("list --lang en").output().unwrap()).contains("centro  failed"), "{sources}");
+    }
+
+    async fn start_databases(&mut self) {
+        let is_root = self.run(0, "id -u").trim() == "0";
+        // Unlike runuser, setpriv leaves no parent between the test and the server.
+        let owner = if is_root { "setpriv --reuid postgres --regid postgres --init-groups" } else { "" };
+        self.run(0, if is_root { "install -d -o postgres postgres" } else { "mkdir postgres" });
+        self.run(0, r#"printf '[client]\nsocket=%s/mariadb.sock\ndefault-character-set=utf8mb4\n' "$PWD" > .my.cnf"#);
+        let options = r#"--no-defaults --datadir="$PWD/mariadb" --user="$(id -un)" --innodb-log-file-size=4M"#;
+        let servers = [
+            format!(
+                r#"{owner} initdb --no-sync postgres/data &&
+                   exec {owner} postgres -D postgres/data -k "$PGHOST" -c listen_addresses= -c fsync=off"#
+            ),
+            format!(
+                r#"mariadb-install-db {options} --skip-test-db &&
+                   exec mariadbd {options} --skip-networking --socket="$PWD/mariadb.sock""#
+            ),
+        ];
+        for server in servers {
+            let server = self.shell(&format!("exec >> servers.log 2>&1; {server}")).spawn().unwrap();
+            self.servers.push(Process(server));
+        }
+        until("the databases to start", || async {
+            let answer =
+                self.shell("pg_isready && mariadb --execute 'select 1' || ! cat servers.log").output().unwrap();
+            if answer.status.success() { Ok(()) } else { Err(text(&answer)) }
+        })
+        .await;
+    }
+
+    #[track_caller]
+    fn postgres(&self, database: &str, sql: &str) -> String {
+        let psql = r#"[ "$(id -u)" != 0 ] || export PGUSER=postgres; psql --no-psqlrc --dbname "$1" --command "$2""#;
+        self.run_with(0, psql, &[database, sql])
+    }
+
+    #[track_caller]
+    fn mariadb(&self, database: &str, sql: &str) -> String {
+        self.run_with(0, r#"mariadb --database "$1" --execute "$2""#, &[database, sql])
+    }
+
+    /// The engine runs inside the client.
+    #[track_caller]
+    fn firebird(&self, sql: &str) -> String {
+        self.run_with(0, r#"printf '%s\n' "$1" | isql-fb -quiet -bail -user SYSDBA"#, &[sql])
+    }
+}

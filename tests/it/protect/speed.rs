@@ -1,0 +1,79 @@
+//! Compares restic through a page with restic on a directory of the same disk, and measures what bookings lose meanwhile.
+
+#![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
+
+use super::{Computer, NO_LINK, NO_MANAGER, Office, SMALL_DISK, is_full_size, restics};
+use crate::world::{DAY, MINUTE, NOON, booking};
+use plantao_proto::public::v1::BackupState;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+const BYTES: u64 = 2_000_000_000;
+/// Between two bookings. A desk does not book as fast as it can.
+const PAUSE: Duration = Duration::from_millis(10);
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_is_at_least_half_as_fast_as_a_local_directory() {
+    if !is_full_size() {
+        return;
+    }
+    let mut office = Office::start(&[NO_MANAGER]).await;
+    let mut bookings = Bookings { made: 0 };
+    office.write("dados/banco.fdb", BYTES);
+    for (nth, restic) in restics().iter().enumerate() {
+        office.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER, NO_LINK]).await;
+        let computer = office.add(&format!("caixa-{nth}"), restic).await;
+        print!("{}", computer.does("version"));
+        assert!(local(&computer, "init").status().unwrap().success());
+        let (_, idle) = bookings.during(&office, Command::new("sleep").arg("10")).await;
+        println!("without a backup: slowest 1 % of bookings {idle:.1?}");
+        let mut speeds = Vec::new();
+        for work in ["backup dados", "restore latest --target restored"] {
+            let (directory, beside) = bookings.during(&office, &mut local(&computer, work)).await;
+            office.clinic.output(0, "rm -rf restored");
+            let (page, meanwhile) = bookings.during(&office, &mut computer.command(work)).await;
+            speeds.push(directory.as_secs_f64() / page.as_secs_f64());
+            println!("{work}: directory {directory:.1?}, page {page:.1?}; bookings {beside:.1?}, {meanwhile:.1?}");
+        }
+        office.clinic.output(0, "diff -r dados restored/dados && rm -r restored local");
+        let began = Instant::now();
+        office.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER]).await;
+        office.reaches(&computer, BackupState::Protected).await;
+        println!("protected after {:.1?}; speeds {speeds:.2?}", began.elapsed());
+        assert!(speeds.iter().all(|speed| *speed >= 0.5), "{speeds:?}");
+    }
+}
+
+fn local(computer: &Computer, arguments: &str) -> Command {
+    let mut restic = computer.command(arguments);
+    restic.env("RESTIC_REPOSITORY", "local").stdout(Stdio::null());
+    restic
+}
+
+struct Bookings {
+    made: i64,
+}
+
+impl Bookings {
+    /// Books while a command runs. Gives the command's time, and the latency that 1 % of the bookings exceed.
+    async fn during(&mut self, office: &Office, command: &mut Command) -> (Duration, Duration) {
+        office.clinic.output(0, "sync");
+        let (world, mut latencies) = (&office.clinic.world, Vec::new());
+        let (software, began) = (world.through("centro"), Instant::now());
+        let mut child = command.stdout(Stdio::null()).spawn().unwrap();
+        let status = loop {
+            if let Some(status) = child.try_wait().unwrap() {
+                break status;
+            }
+            self.made += 1;
+            let slot = world.centro.slot(0, NOON + 500 * DAY + self.made * 30 * MINUTE, 30);
+            let asked = Instant::now();
+            software.book(booking(world.patients[0], slot)).await.unwrap();
+            latencies.push(asked.elapsed());
+            tokio::time::sleep(PAUSE).await;
+        };
+        assert!(status.success(), "{command:?}");
+        latencies.sort();
+        (began.elapsed(), latencies[latencies.len() * 99 / 100])
+    }
+}

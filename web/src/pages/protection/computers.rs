@@ -1,0 +1,131 @@
+//! Words the state of one computer's backups for a manager.
+
+use crate::when::{self, Zone};
+use plantao_proto::public::v1::{self, BackupState};
+use plantao_text::protection::duration;
+use plantao_text::{Lang, size};
+
+pub(super) struct Card {
+    pub(super) name: String,
+    pub(super) unit: String,
+    pub(super) word: &'static str,
+    pub(super) tone: &'static str,
+    pub(super) facts: Vec<String>,
+    /// Empty if nobody has to act.
+    pub(super) advice: String,
+    pub(super) handover: Option<v1::Handover>,
+}
+
+impl Card {
+    pub(super) fn of(computer: &v1::Computer, unit: &str, zone: &Zone) -> Self {
+        let (word, tone, advice) = verdict(computer);
+        Self {
+            name: computer.name.clone(),
+            unit: unit.to_owned(),
+            word,
+            tone,
+            facts: facts(computer, zone),
+            advice,
+            handover: computer.handover.clone(),
+        }
+    }
+}
+
+/// Word, class and advice. A cause with its own remedy explains a late backup.
+fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
+    let name = &computer.name;
+    match computer.state() {
+        BackupState::Removed => {
+            ("Retirado", "mute", format!("Se foi engano, peça à TI: plantao protect undelete {name}"))
+        }
+        BackupState::NeedsRepair => (
+            "Precisa de reparo",
+            "bad",
+            format!("Parte do backup se perdeu. Peça à TI para repará-lo: plantao protect repair {name}"),
+        ),
+        _ if computer.account_expired => (
+            "Conta vencida",
+            "bad",
+            format!("Ele não faz backups desde a troca das chaves. Peça à TI: plantao protect renew {name}"),
+        ),
+        _ if computer.failed_at_ms != 0 => {
+            ("O último backup falhou", "bad", "Peça à TI para ver a causa nesse computador.".to_owned())
+        }
+        BackupState::OnlyInUnit if computer.late => (
+            "Atrasado",
+            "warn",
+            "Peça à TI para conferir a internet entre as unidades: plantao protect list".to_owned(),
+        ),
+        _ if computer.late => {
+            ("Atrasado", "warn", "Veja se o computador está ligado. Se estiver, avise a TI.".to_owned())
+        }
+        BackupState::Protected => ("Protegido", "good", String::new()),
+        BackupState::OnlyInUnit => ("Só nesta unidade", "booked", String::new()),
+        BackupState::NoBackup => ("Ainda sem backup", "warn", "Pergunte à TI quando ele fará um backup.".to_owned()),
+        BackupState::Unspecified => ("Sem informação", "mute", String::new()),
+    }
+}
+
+fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
+    if computer.state() == BackupState::Removed {
+        return vec![format!("Os backups dele serão apagados em {}.", zone.date(computer.restorable_until_ms))];
+    }
+    let mut facts = vec![match computer.last_protected_ms {
+        0 => "Nenhum backup protegido.".to_owned(),
+        at => format!("Último backup protegido: {} ({}).", zone.weekday_moment(at), when::ago(at)),
+    }];
+    if computer.state() == BackupState::OnlyInUnit {
+        let left = match computer.time_left_ms.map(|ms| i64::try_from(ms).unwrap_or(i64::MAX)) {
+            Some(ms) => format!("Tempo estimado para a segunda cópia: {}.", duration(ms)),
+            None => "Ainda não há previsão para a segunda cópia.".to_owned(),
+        };
+        facts.push(format!("O backup de {} está em um só local. {left}", zone.short_moment(computer.last_backup_ms)));
+    }
+    if computer.failed_at_ms != 0 {
+        facts.push(format!("Falhou em {}.", zone.short_moment(computer.failed_at_ms)));
+    }
+    if computer.pruning_until_ms != 0 {
+        facts.push(format!("A TI liberou a exclusão de backups até as {}.", zone.clock(computer.pruning_until_ms)));
+    }
+    let [used, quota] = [computer.used_bytes, computer.quota_bytes].map(|bytes| size(Lang::PtBr, bytes));
+    facts.push(format!("Usa {used} de {quota}."));
+    facts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn card(computer: &v1::Computer) -> Card {
+        Card::of(computer, "Centro", &Zone::named("America/Sao_Paulo"))
+    }
+
+    fn in_state(state: BackupState) -> v1::Computer {
+        v1::Computer { name: "caixa".into(), state: state.into(), ..Default::default() }
+    }
+
+    #[test]
+    fn an_old_protected_backup_hides_no_problem() {
+        let protected = || in_state(BackupState::Protected);
+        assert_eq!((card(&protected()).word, card(&protected()).tone), ("Protegido", "good"));
+        for (computer, word) in [
+            (v1::Computer { late: true, ..protected() }, "Atrasado"),
+            (v1::Computer { late: true, failed_at_ms: 1, ..protected() }, "O último backup falhou"),
+            (v1::Computer { failed_at_ms: 1, account_expired: true, ..protected() }, "Conta vencida"),
+            (v1::Computer { account_expired: true, ..in_state(BackupState::NeedsRepair) }, "Precisa de reparo"),
+            (v1::Computer { account_expired: true, ..in_state(BackupState::Removed) }, "Retirado"),
+            (in_state(BackupState::NoBackup), "Ainda sem backup"),
+        ] {
+            let card = card(&computer);
+            assert_eq!(card.word, word);
+            assert!(card.tone != "good" && !card.advice.is_empty(), "{word}");
+        }
+    }
+
+    #[test]
+    fn a_backup_at_one_site_shows_the_time_left_if_it_is_known() {
+        let facts = |time_left_ms| card(&v1::Computer { time_left_ms, ..in_state(BackupState::OnlyInUnit) }).facts;
+        assert!(facts(Some(402_000))[1].ends_with("segunda cópia: 6 min 42 s."));
+        assert!(facts(None)[1].ends_with("não há previsão para a segunda cópia."));
+    }
+}

@@ -1,0 +1,87 @@
+//! restic's REST protocol, version 2, under `/restic/COMPUTER/`. This module only translates. The node checks the account of
+//! each request, and keeps the files.
+//!
+//! ```text
+//! POST ─► the node admits it ─► memory is reserved ─► the whole body ─► the node stores it ─► 200
+//! GET  ─► one call for each MiB, a few ahead ─► 200 or 206
+//! ```
+//! The body is read before the node is called, so a slow computer holds nothing of the node. Only the page's own node is
+//! used: another one would send the backup over the internet, past `links.bulk`.
+
+mod download;
+mod offer;
+mod refusal;
+mod request;
+mod upload;
+
+pub(crate) use offer::offer;
+pub(crate) use upload::Memory;
+
+use crate::App;
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::any;
+use plantao_client::Cluster;
+use plantao_proto::public::v1;
+use refusal::Refusal;
+use request::Target;
+use std::sync::Arc;
+
+/// About what restic sends as one pack.
+const PACK_BYTES: u64 = 16 << 20;
+
+/// These routes take no cookie, so they need no check of the origin.
+pub(crate) fn routes(app: &Arc<App>) -> Router {
+    Router::new().route("/restic/{*path}", any(serve)).with_state(Arc::clone(app))
+}
+
+/// One repository, as the sender of a request may use it.
+#[derive(Clone)]
+struct Repository {
+    node: Cluster,
+    access: v1::RepositoryAccess,
+}
+
+async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
+    let mut response = answer(&app, request).await.unwrap_or_else(Refusal::into_response);
+    for (name, value) in [("cache-control", "no-store"), ("x-content-type-options", "nosniff")] {
+        response.headers_mut().insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
+    let (head, body) = request.into_parts();
+    let (repository, target) = request::target(head.uri.path()).ok_or(Refusal::NO_SUCH_PATH)?;
+    let (user, password) = request::login(&head.headers).ok_or(Refusal::NO_LOGIN)?;
+    let access = v1::RepositoryAccess { repository: repository.to_owned(), user, password };
+    let repository = Repository { node: app.sight.borrow().own_node.clone(), access };
+    match (head.method, target) {
+        (Method::GET, Target::List(kind)) => return repository.list(kind, &head.headers).await,
+        (Method::HEAD, Target::File(file)) => return repository.size(file).await,
+        (Method::GET, Target::File(file)) => return repository.download(file, &head.headers).await,
+        (Method::POST, Target::File(file)) => repository.upload(&app.restic, file, &head.headers, body).await?,
+        (Method::DELETE, Target::File(file)) => {
+            let request = v1::DeleteRepositoryFileRequest { access: Some(repository.access), file: Some(file) };
+            repository.node.delete_repository_file(request).await?;
+        }
+        // The repository exists as soon as its account does.
+        (Method::POST, Target::Root) => drop(repository.page(v1::RepositoryFileKind::Lock, Default::default()).await?),
+        (Method::POST, Target::Failure) => return repository.report_failure().await,
+        (Method::DELETE, Target::Root) => return Err(Refusal::WHOLE_REPOSITORY),
+        _ => return Err(Refusal::OTHER_METHOD),
+    }
+    Ok(StatusCode::OK.into_response())
+}
+
+impl Repository {
+    /// restic prints only the status of a refusal. So this answer tells the script's log why a pack would be refused.
+    async fn report_failure(&self) -> Result<Response, Refusal> {
+        self.node.report_failed_backup(v1::ReportFailedBackupRequest { access: Some(self.access.clone()) }).await?;
+        let pack = v1::RepositoryFile { kind: v1::RepositoryFileKind::Pack.into(), name: vec![0; 32].into() };
+        self.admit(pack, PACK_BYTES).await?;
+        Ok("Plantão noted the failed backup.\n".into_response())
+    }
+}

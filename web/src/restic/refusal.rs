@@ -1,0 +1,63 @@
+//! Turns a refusal into the status that restic acts on, and a sentence for people.
+
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use plantao_client::Error;
+use std::borrow::Cow;
+
+/// restic gives up at once on 401, 403, 404, 416 and 507, and repeats a request after any other status.
+pub(super) struct Refusal(StatusCode, Cow<'static, str>);
+
+impl Refusal {
+    pub(super) const NO_SUCH_PATH: Self = Self::new(
+        StatusCode::NOT_FOUND,
+        "a restic repository has no such path; use the address that `plantao protect add` printed",
+    );
+    /// It asks for no scheme, so that no browser offers to remember the password.
+    pub(super) const NO_LOGIN: Self = Self::new(
+        StatusCode::UNAUTHORIZED,
+        "the request has no user and password; use the address that `plantao protect add` printed",
+    );
+    pub(super) const OTHER_METHOD: Self =
+        Self::new(StatusCode::METHOD_NOT_ALLOWED, "restic's protocol has no such method for this path");
+    pub(super) const WHOLE_REPOSITORY: Self = Self::new(
+        StatusCode::FORBIDDEN,
+        "a computer cannot delete its repository; an operator uses `plantao protect remove`",
+    );
+    pub(super) const NO_LENGTH: Self =
+        Self::new(StatusCode::LENGTH_REQUIRED, "the request does not say its length; send Content-Length");
+    pub(super) const BROKEN_BODY: Self =
+        Self::new(StatusCode::BAD_REQUEST, "the file did not arrive whole and in time; send it again");
+    pub(super) const PAST_THE_END: Self =
+        Self::new(StatusCode::RANGE_NOT_SATISFIABLE, "the range begins after the end of the file");
+    pub(super) const BUSY: Self =
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, "too many backups are running in this unit; send it again");
+
+    const fn new(status: StatusCode, text: &'static str) -> Self {
+        Self(status, Cow::Borrowed(text))
+    }
+
+    pub(super) fn into_response(self) -> Response {
+        (self.0, format!("{}\n", self.1)).into_response()
+    }
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        // Only the node's word makes a 404: restic takes it to mean that the file, or the repository, does not exist.
+        let status = match error.code() {
+            Some(1901 | 1907) => StatusCode::UNAUTHORIZED,
+            Some(1902 | 1904 | 1906 | 1908) => StatusCode::FORBIDDEN,
+            Some(1905 | 2410) => StatusCode::INSUFFICIENT_STORAGE,
+            Some(1401 | 1903) => StatusCode::BAD_REQUEST,
+            Some(1911) => StatusCode::NOT_FOUND,
+            _ => StatusCode::SERVICE_UNAVAILABLE,
+        };
+        let what = match &error {
+            Error::Invalid(answer) | Error::Denied(answer) | Error::NotFound(answer) => answer.message.clone(),
+            _ => "the node of this unit cannot serve backups at the moment".to_owned(),
+        };
+        let code = error.code().map(|code| format!("PLT-{code}: ")).unwrap_or_default();
+        Self(status, format!("{code}{what}; {}", error.help()).into())
+    }
+}

@@ -1,0 +1,132 @@
+//! Reads the path and the headers of a request.
+
+use axum::http::HeaderMap;
+use data_encoding::{BASE64, HEXLOWER};
+use plantao_proto::public::v1::{RepositoryFile, RepositoryFileKind as Kind};
+use std::ops::Range;
+
+/// What a path names within its repository.
+#[derive(Clone, PartialEq, Debug)]
+pub(super) enum Target {
+    Root,
+    /// Our own addition, for the scripts.
+    Failure,
+    List(Kind),
+    File(RepositoryFile),
+}
+
+/// The name of the repository, and the rest of the path.
+pub(super) fn target(path: &str) -> Option<(&str, Target)> {
+    let path = path.strip_prefix("/restic/")?;
+    let (repository, rest) = path.split_once('/').unwrap_or((path, ""));
+    let (directory, name) = rest.split_once('/').unwrap_or((rest, ""));
+    let kind = match directory {
+        "" if rest.is_empty() => return Some((repository, Target::Root)),
+        "failed" if rest == directory => return Some((repository, Target::Failure)),
+        "config" if rest == directory => {
+            return Some((
+                repository,
+                Target::File(RepositoryFile { kind: Kind::Config.into(), name: Default::default() }),
+            ));
+        }
+        "keys" => Kind::Key,
+        "locks" => Kind::Lock,
+        "snapshots" => Kind::Snapshot,
+        "index" => Kind::Index,
+        "data" => Kind::Pack,
+        _ => return None,
+    };
+    if name.is_empty() {
+        return Some((repository, Target::List(kind)));
+    }
+    let name = HEXLOWER.decode(name.as_bytes()).ok().filter(|name| name.len() == 32)?;
+    Some((repository, Target::File(RepositoryFile { kind: kind.into(), name: name.into() })))
+}
+
+/// User and password of HTTP's basic scheme.
+pub(super) fn login(headers: &HeaderMap) -> Option<(String, String)> {
+    let (scheme, encoded) = headers.get("authorization")?.to_str().ok()?.split_once(' ')?;
+    let both = String::from_utf8(BASE64.decode(encoded.trim().as_bytes()).ok()?).ok()?;
+    let (user, password) = both.split_once(':').filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+    Some((user.to_owned(), password.to_owned()))
+}
+
+/// The one range that a request asks for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Wanted {
+    /// From the first offset up to the second, which may lie past the end.
+    Between(u64, u64),
+    Last(u64),
+}
+
+impl Wanted {
+    /// `None` stands for the whole file: HTTP lets a server ignore a range that it does not understand.
+    pub(super) fn parse(header: &str) -> Option<Self> {
+        match header.strip_prefix("bytes=")?.split_once('-')? {
+            ("", last) => Some(Self::Last(last.parse().ok()?)),
+            (first, "") => Some(Self::Between(first.parse().ok()?, u64::MAX)),
+            (first, last) => {
+                let (first, last) = (first.parse().ok()?, last.parse::<u64>().ok()?);
+                (first <= last).then(|| Self::Between(first, last.saturating_add(1)))
+            }
+        }
+    }
+
+    /// The part of it that a file has; empty if there is none.
+    pub(super) fn within(self, bytes: u64) -> Range<u64> {
+        match self {
+            Self::Between(start, end) => start..end.min(bytes),
+            Self::Last(length) => bytes.saturating_sub(length)..bytes,
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    #[test]
+    fn a_path_names_one_thing_in_one_repository_or_nothing() {
+        let name = "ab".repeat(32);
+        let pack = RepositoryFile { kind: Kind::Pack.into(), name: vec![0xab; 32].into() };
+        assert_eq!(target(&format!("/restic/caixa/data/{name}")), Some(("caixa", Target::File(pack))));
+        assert_eq!(target("/restic/caixa/"), Some(("caixa", Target::Root)));
+        assert_eq!(target("/restic/caixa/keys/"), Some(("caixa", Target::List(Kind::Key))));
+        let (upper, nested) = (format!("data/{}", name.to_uppercase()), format!("../outro/data/{name}"));
+        for bad in ["config/", "data/ab", "data/../config", "/config", "other/", &upper, &nested] {
+            assert_eq!(target(&format!("/restic/caixa/{bad}")), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_range_includes_its_last_byte_and_ends_with_the_file() {
+        let of_ten = |header| Wanted::parse(header).map(|wanted| wanted.within(10));
+        assert_eq!([of_ten("bytes=2-4"), of_ten("bytes=2-"), of_ten("bytes=8-99")], [2..5, 2..10, 8..10].map(Some));
+        assert_eq!([of_ten("bytes=-3"), of_ten("bytes=-30")], [7..10, 0..10].map(Some));
+        assert!(of_ten("bytes=10-").unwrap().is_empty());
+        assert_eq!([of_ten("bytes=4-2"), of_ten("bytes=0-1,3-4"), of_ten("lines=1-2")], [None, None, None]);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn no_request_leads_outside_a_file_or_a_repository(
+            path in "(/|\\.\\.|data|keys|config|[0-9a-f]{63,65}|\\PC){0,6}",
+            range in "(-|,|[0-9]{1,21}|\\PC){0,4}",
+            encoded in "[A-Za-z0-9+/= ]{0,12}",
+            bytes: u64,
+        ) {
+            if let Some((repository, target)) = target(&format!("/restic/{path}")) {
+                prop_assert!(!repository.contains('/'));
+                prop_assert!(!matches!(target, Target::File(file) if ![0, 32].contains(&file.name.len())));
+            }
+            let wanted = Wanted::parse(&format!("bytes={range}"));
+            prop_assert!(wanted.is_none_or(|wanted| wanted.within(bytes).end <= bytes));
+            let headers = HeaderMap::from_iter([(axum::http::header::AUTHORIZATION, format!("Basic {encoded}").parse().unwrap())]);
+            prop_assert!(login(&headers).is_none_or(|(user, _)| !user.contains(':')));
+        }
+    }
+}

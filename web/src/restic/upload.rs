@@ -1,0 +1,93 @@
+//! Takes a file from restic into memory, and gives it to the node.
+
+use super::{Refusal, Repository};
+use axum::body::{Body, Bytes};
+use axum::http::HeaderMap;
+use futures_util::StreamExt as _;
+use plantao_proto::limits::REPOSITORY_FILE_BYTES_MAX;
+use plantao_proto::public::v1;
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+const PIECE_BYTES: usize = 1 << 20;
+/// Newer versions of restic give a request up after five minutes without progress.
+const TURN_TIME_MAX: Duration = Duration::from_secs(4 * 60);
+/// Five packs at once take so long at 1 Mbit/s.
+const BODY_TIME_MAX: Duration = Duration::from_secs(12 * 60);
+/// A computer that was unplugged must give its memory back soon.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// Five packs at 100 Mbit/s.
+const DISCARD_TIME_MAX: Duration = Duration::from_secs(8);
+
+/// A permit for each byte of the files that are on their way in. It holds one file of the largest size, or four usual packs.
+pub(crate) struct Memory(Semaphore);
+
+impl Default for Memory {
+    fn default() -> Self {
+        Self(Semaphore::new(REPOSITORY_FILE_BYTES_MAX as usize))
+    }
+}
+
+impl Repository {
+    pub(super) async fn upload(
+        &self,
+        memory: &Memory,
+        file: v1::RepositoryFile,
+        headers: &HeaderMap,
+        body: Body,
+    ) -> Result<(), Refusal> {
+        let length = headers.get("content-length").and_then(|length| length.to_str().ok()?.parse().ok());
+        let admitted = match length {
+            Some(bytes) => self.admit(file, bytes).await,
+            None => Err(Refusal::NO_LENGTH),
+        };
+        let head = match admitted {
+            Ok(head) => head,
+            Err(refusal) => return Err(after(body, refusal).await),
+        };
+        let bytes = u32::try_from(head.bytes).map_err(|_| Refusal::BROKEN_BODY)?;
+        let Ok(Ok(_permit)) = timeout(TURN_TIME_MAX, memory.0.acquire_many(bytes)).await else {
+            return Err(Refusal::BUSY);
+        };
+        let pieces = timeout(BODY_TIME_MAX, pieces(body, bytes as usize)).await.ok().flatten();
+        self.node.put_repository_file(head, pieces.ok_or(Refusal::BROKEN_BODY)?).await?;
+        Ok(())
+    }
+
+    pub(super) async fn admit(
+        &self,
+        file: v1::RepositoryFile,
+        bytes: u64,
+    ) -> Result<v1::AdmitRepositoryFileRequest, Refusal> {
+        let head = v1::AdmitRepositoryFileRequest { access: Some(self.access.clone()), file: Some(file), bytes };
+        self.node.admit_repository_file(head.clone()).await?;
+        Ok(head)
+    }
+}
+
+/// Discards the body first, for a while. A sender that is cut off while it sends reports a broken connection, and not the refusal.
+async fn after(body: Body, refusal: Refusal) -> Refusal {
+    let mut frames = body.into_data_stream();
+    let _ = timeout(DISCARD_TIME_MAX, async { while matches!(frames.next().await, Some(Ok(_))) {} }).await;
+    refusal
+}
+
+/// `None` unless the body has exactly so many bytes.
+async fn pieces(body: Body, mut missing: usize) -> Option<Vec<Bytes>> {
+    let (mut frames, mut pieces, mut piece) = (body.into_data_stream(), Vec::new(), Vec::new());
+    while let Some(frame) = timeout(SILENCE_MAX, frames.next()).await.ok()? {
+        let mut frame = frame.ok().filter(|frame| frame.len() <= missing)?;
+        while !frame.is_empty() {
+            let room = (PIECE_BYTES - piece.len()).min(missing);
+            piece.reserve_exact(room);
+            let taken = frame.split_to(room.min(frame.len()));
+            piece.extend_from_slice(&taken);
+            missing -= taken.len();
+            if taken.len() == room {
+                pieces.push(std::mem::take(&mut piece).into());
+            }
+        }
+    }
+    (missing == 0).then_some(pieces)
+}
