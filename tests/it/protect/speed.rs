@@ -35,7 +35,7 @@ async fn a_page_is_at_least_half_as_fast_as_a_local_directory() {
             speeds.push(directory.as_secs_f64() / page.as_secs_f64());
             println!("{work}: directory {directory:.1?}, page {page:.1?}; bookings {beside:.1?}, {meanwhile:.1?}");
         }
-        office.clinic.output(0, "diff -r dados restored/dados && rm -r restored local");
+        office.clinic.output(0, "diff -r dados restored/dados && rm -r restored pasta");
         let began = Instant::now();
         office.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER]).await;
         office.reaches(&computer, BackupState::Protected).await;
@@ -46,7 +46,7 @@ async fn a_page_is_at_least_half_as_fast_as_a_local_directory() {
 
 fn local(computer: &Computer, arguments: &str) -> Command {
     let mut restic = computer.command(arguments);
-    restic.env("RESTIC_REPOSITORY", "local").stdout(Stdio::null());
+    restic.env("RESTIC_REPOSITORY", "pasta").stdout(Stdio::null());
     restic
 }
 
