@@ -52,8 +52,11 @@ impl PeerBackoff {
         let mut failing = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if failed {
             let (times, until) = failing.entry(node).or_insert((0, now));
-            *until = now + pause(*times, PAUSE_MIN, PAUSE_MAX);
-            *times = times.saturating_add(1);
+            // The fetches that were under way together count as one failure.
+            if now >= *until {
+                *until = now + pause(*times, PAUSE_MIN, PAUSE_MAX);
+                *times = times.saturating_add(1);
+            }
         } else {
             failing.remove(&node);
         }
@@ -152,6 +155,9 @@ mod tests {
             assert_eq!(pause(times, PAUSE_MIN, PAUSE_MAX), Duration::from_secs(seconds));
         }
         failing.note(node, true, start);
+        failing.note(node, true, start);
+        assert!(!failing.is_resting(node, start + Duration::from_secs(1)), "two failures at once are one");
+        let start = start + Duration::from_secs(1);
         failing.note(node, true, start);
         assert!(failing.is_resting(node, start + Duration::from_millis(1_900)));
         assert!(!failing.is_resting(node, start + Duration::from_secs(2)));

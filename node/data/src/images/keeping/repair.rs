@@ -372,8 +372,10 @@ impl Repair {
             Err(error) => {
                 let is_lost = waiting.is_empty();
                 for of in waiting {
-                    self.parts.remove(&of);
-                    self.put_off(of);
+                    // Once for the part. If each of its chunks doubled the pause, one outage would cost the longest.
+                    if self.parts.remove(&of).is_some() {
+                        self.put_off(of);
+                    }
                 }
                 match error {
                     FetchError::NotWanted => return,
