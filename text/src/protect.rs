@@ -131,9 +131,15 @@ crate::sentences::sentences! {
     run_restore() =
         "Leia o começo do script e execute-o no computador vazio. Depois apague todas as cópias, pois ele contém as senhas.",
         "Read the top of the script, and run it on the empty computer. Then delete every copy, because it contains the passwords.";
-    newest_may_be_missing(time) =
-        "Atenção: o backup mais recente pode estar incompleto neste nó. O último protegido é de: {time}.",
-        "Warning: the newest backup may be incomplete on this node. The last protected one is of: {time}.";
+    reads_as_of(time) =
+        "O script lê os backups como eram em: {time}.",
+        "The script reads the backups as they were at: {time}.";
+    reads_last_protected(time) =
+        "Parte dos backups ainda não saiu da unidade, por isso o script vai até o último protegido: {time}. Se o nó da unidade funciona, --at 0s inclui os mais novos.",
+        "Some backups have not left their unit, so the script goes up to the last protected one: {time}. If the unit's node works, --at 0s includes the newer ones.";
+    nothing_protected() =
+        "Atenção: nenhum backup está protegido ainda. A restauração só funciona se o nó da unidade responder.",
+        "Warning: no backup is protected yet. The restore works only if the unit's node answers.";
     files_were_lost() =
         "Atenção: arquivos destes backups se perderam. Se o snapshot mais recente não restaurar, tente um anterior.",
         "Warning: files of these backups were lost. If the newest snapshot does not restore, try an earlier one.";

@@ -229,6 +229,16 @@ pub struct FileRow {
     pub deleted_at: Option<ClusterTime>,
 }
 
+impl FileRow {
+    /// Whether restic sees the file: today, or in the repository as it was at a time.
+    pub fn is_seen(&self, as_of: Option<ClusterTime>) -> bool {
+        match as_of {
+            None => self.deleted_at.is_none(),
+            Some(at) => self.stored_at <= at && self.deleted_at.is_none_or(|deleted_at| deleted_at > at),
+        }
+    }
+}
+
 /// Where the bytes of a file are. They are sealed under the unit's key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Content {

@@ -1,5 +1,9 @@
 //! What status, e-mail and reports say about the backups of the clinic's other computers.
 
+mod time_left;
+
+pub(crate) use time_left::time_left_ms;
+
 use plantao_domain::ViewFault;
 use plantao_domain::computers::{ComputerRow, Standing, State, rows};
 use plantao_domain::images::Holders;

@@ -1,9 +1,10 @@
 //! A pack is lost before it has left its unit. restic does not know that, and goes on relying on it.
 
-use super::{Computer, MIB, NO_LINK, NO_MANAGER, Office, SMALL_DISK, restics};
+use super::{Computer, FULL_DISK, MIB, NO_LINK, NO_MANAGER, Office, SMALL_DISK, restics};
 use plantao_proto::public::v1::BackupState;
 use plantao_tests::network::text;
 use std::fs;
+use std::time::Duration;
 
 const OTHERS: [&str; 2] = ["jardins", "cofre"];
 
@@ -16,9 +17,9 @@ async fn after_the_loss_of_a_pack_nothing_is_protected_until_the_index_is_repair
     computer.does("backup dados");
 
     // The packs rot, and the index that names them survives.
-    a_backup_stays_in_its_unit(&mut office, &computer, "dados/terca").await;
+    a_backup_stays_in_its_unit(&mut office, &computer, "dados/terca", &[SMALL_DISK, NO_LINK]).await;
     office.clinic.output(0, "find centro/data/chunks -type f -newer antes -size +1000k | xargs rm");
-    office.restart(&OTHERS, &[SMALL_DISK, NO_MANAGER]).await;
+    office.restart(&OTHERS, &[SMALL_DISK]).await;
     assert!(office.reaches(&computer, BackupState::NeedsRepair).await.lost_files > 0);
     computer.does("backup dados");
     let checked = computer.command("check").output().unwrap();
@@ -33,21 +34,23 @@ async fn after_the_loss_of_a_pack_nothing_is_protected_until_the_index_is_repair
     assert!(status.contains("PLT-2361") && status.contains("servidor"), "{status}");
     the_repair_and_a_new_backup_protect_it_again(&office, &computer).await;
 
-    // The unit's whole disk is lost.
-    a_backup_stays_in_its_unit(&mut office, &computer, "dados/quarta").await;
+    // The other nodes have no room for backups, and the unit's whole disk is lost.
+    a_backup_stays_in_its_unit(&mut office, &computer, "dados/quarta", &[FULL_DISK]).await;
     let data = office.clinic.world.network.node("centro").data_dir().to_owned();
     fs::rename(data.join("chunks"), data.join("lost")).unwrap();
-    office.restart(&OTHERS, &[SMALL_DISK, NO_MANAGER]).await;
+    office.restart(&OTHERS, &[SMALL_DISK]).await;
     assert_eq!(office.reaches(&computer, BackupState::NeedsRepair).await.last_protected_ms, 0);
     the_repair_and_a_new_backup_protect_it_again(&office, &computer).await;
 }
 
-async fn a_backup_stays_in_its_unit(office: &mut Office, computer: &Computer, file: &str) {
+async fn a_backup_stays_in_its_unit(office: &mut Office, computer: &Computer, file: &str, of_others: &[&str]) {
     let protected = office.reaches(computer, BackupState::Protected).await;
-    office.restart(&OTHERS, &[SMALL_DISK, NO_MANAGER, NO_LINK]).await;
+    office.restart(&OTHERS, of_others).await;
     office.clinic.output(0, "touch antes");
     office.write(file, 3 * MIB);
     computer.does("backup dados");
+    // Long enough for a node that would fetch it.
+    tokio::time::sleep(Duration::from_secs(3)).await;
     let waiting = office.state_of(computer).await;
     assert_eq!((waiting.state(), waiting.last_protected_ms), (BackupState::OnlyInUnit, protected.last_protected_ms));
     assert!(waiting.waiting_bytes > 3 * MIB && waiting.last_backup_ms > protected.last_backup_ms, "{waiting:?}");

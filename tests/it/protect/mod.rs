@@ -5,6 +5,7 @@
 
 mod commands;
 mod disaster;
+mod earlier;
 mod life;
 mod loss;
 mod refusals;
@@ -27,6 +28,8 @@ const PAGE: &str = env!("CARGO_BIN_EXE_plantao-web-under-test");
 const MIB: u64 = 1 << 20;
 /// A test's disk may have less free space than a clinic's.
 const SMALL_DISK: &str = "chunks.backup_reserve=0 MiB";
+/// No disk has room for backups.
+const FULL_DISK: &str = "chunks.backup_reserve=1000000 GiB";
 /// As in the demo.
 const NO_MANAGER: &str = "privacy.confirm_handovers=false";
 /// Copies to other sites wait.
@@ -61,6 +64,8 @@ struct Computer {
     secrets: wire::ComputerSecrets,
     restic: String,
     page: SocketAddr,
+    /// Set for reading the repository as it was.
+    as_of_ms: Option<i64>,
     /// Where its commands run. It has the directories of the pages.
     desk: PathBuf,
 }
@@ -113,7 +118,7 @@ impl Office {
     async fn collect(&self, name: &str, restic: &str) -> Computer {
         let secrets = self.operator().collect_secrets(name.to_owned()).await.unwrap();
         let (name, restic, desk) = (name.to_owned(), restic.to_owned(), self.clinic.desk.directory.clone());
-        Computer { name, secrets, restic, page: self.page("centro"), desk }
+        Computer { name, secrets, restic, page: self.page("centro"), as_of_ms: None, desk }
     }
 
     /// A new computer with an initialised repository. The nodes need [`NO_MANAGER`].
@@ -161,7 +166,7 @@ impl Office {
     /// The newest snapshot has this folder as it is now.
     #[track_caller]
     fn restores(&self, computer: &Computer, folder: &str) {
-        computer.does("restore latest --target restored");
+        computer.does("restore latest --no-lock --target restored");
         self.clinic.output(0, &format!("diff -r {folder} restored/{folder} && rm -r restored"));
     }
 }
@@ -173,7 +178,8 @@ impl Computer {
     }
 
     fn url(&self) -> String {
-        format!("https://{0}:{1}@{2}/restic/{0}/", self.name, self.secrets.account_password, self.page)
+        let time = self.as_of_ms.map(|ms| format!("at/{ms}/")).unwrap_or_default();
+        format!("https://{0}:{1}@{2}/restic/{0}/{time}", self.name, self.secrets.account_password, self.page)
     }
 
     fn root(&self) -> String {

@@ -1,6 +1,6 @@
 //! What a computer must not do gets a clear refusal, and changes nothing.
 
-use super::{Computer, MIB, Office};
+use super::{Computer, FULL_DISK, MIB, Office};
 use crate::pages::has_tools;
 use crate::privacy::rotation::{propose, type_back};
 use crate::privacy::{People, wait_for_rotation};
@@ -38,7 +38,7 @@ async fn a_computer_needs_a_manager_keeps_to_its_own_repository_and_loses_its_ac
     office.answers(&computer, &format!("--request DELETE {pack}"), 403, "PLT-1904");
     office.answers(&computer, "--request DELETE .", 403, "protect remove");
     office.answers(&computer, &format!("--range 9999999- {pack}"), 416, "");
-    office.restart(&["centro"], &["chunks.backup_reserve=1000000 GiB"]).await;
+    office.restart(&["centro"], &[FULL_DISK]).await;
     office.answers(&other, &format!("--data-binary @other {other_pack}"), 507, "PLT-2410");
     assert_eq!(office.holdings().await, before);
 
@@ -85,14 +85,14 @@ async fn hand_over(office: &Office, people: &People, name: &str) -> Computer {
 
 impl Office {
     /// Writes a file, and gives its path in a repository.
-    fn pack(&self, file: &str, bytes: u64) -> String {
+    pub(super) fn pack(&self, file: &str, bytes: u64) -> String {
         self.write(file, bytes);
         format!("data/{}", &text(&self.clinic.output(0, &format!("sha256sum {file}")))[..64])
     }
 
     /// `request` is curl's options, and then a path in the computer's repository.
     #[track_caller]
-    fn answers(&self, computer: &Computer, request: &str, status: u16, words: &str) {
+    pub(super) fn answers(&self, computer: &Computer, request: &str, status: u16, words: &str) {
         let (options, path) = request.rsplit_once(' ').unwrap_or(("", request));
         let (root, url) = (computer.root(), computer.url());
         let curl = format!("curl --silent --cacert {root} --write-out ' %{{http_code}}' {options} {url}{path}");

@@ -54,9 +54,10 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
 
 async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
     let (head, body) = request.into_parts();
-    let (repository, target) = request::target(head.uri.path()).ok_or(Refusal::NO_SUCH_PATH)?;
+    let (path, as_of_ms) = request::without_time(head.uri.path());
+    let (repository, target) = request::target(&path).ok_or(Refusal::NO_SUCH_PATH)?;
     let (user, password) = request::login(&head.headers).ok_or(Refusal::NO_LOGIN)?;
-    let access = v1::RepositoryAccess { repository: repository.to_owned(), user, password };
+    let access = v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms };
     let repository = Repository { node: app.sight.borrow().own_node.clone(), access };
     match (head.method, target) {
         (Method::GET, Target::List(kind)) => return repository.list(kind, &head.headers).await,

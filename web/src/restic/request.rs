@@ -3,6 +3,7 @@
 use axum::http::HeaderMap;
 use data_encoding::{BASE64, HEXLOWER};
 use plantao_proto::public::v1::{RepositoryFile, RepositoryFileKind as Kind};
+use std::borrow::Cow;
 use std::ops::Range;
 
 /// What a path names within its repository.
@@ -13,6 +14,16 @@ pub(super) enum Target {
     Failure,
     List(Kind),
     File(RepositoryFile),
+}
+
+/// Takes `/at/MILLISECONDS` out of a path, and gives that time, or 0.
+pub(super) fn without_time(path: &str) -> (Cow<'_, str>, i64) {
+    let split = || {
+        let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
+        let (time, rest) = rest.strip_prefix("at/")?.split_once('/')?;
+        Some((format!("/restic/{repository}/{rest}").into(), time.parse().ok().filter(|ms| *ms > 0)?))
+    };
+    split().unwrap_or((path.into(), 0))
 }
 
 /// The name of the repository, and the rest of the path.
@@ -101,6 +112,15 @@ mod tests {
     }
 
     #[test]
+    fn a_time_in_the_path_is_a_number_or_no_path() {
+        assert_eq!(without_time("/restic/caixa/at/1700/keys/"), ("/restic/caixa/keys/".into(), 1700));
+        assert_eq!(without_time("/restic/at/keys/"), ("/restic/at/keys/".into(), 0));
+        for bad in ["at/0/keys/", "at/-5/keys/", "at/ontem/keys/", "at/1/at/2/keys/"] {
+            assert_eq!(target(&without_time(&format!("/restic/caixa/{bad}")).0), None, "{bad}");
+        }
+    }
+
+    #[test]
     fn a_range_includes_its_last_byte_and_ends_with_the_file() {
         let of_ten = |header| Wanted::parse(header).map(|wanted| wanted.within(10));
         assert_eq!([of_ten("bytes=2-4"), of_ten("bytes=2-"), of_ten("bytes=8-99")], [2..5, 2..10, 8..10].map(Some));
@@ -114,12 +134,12 @@ mod tests {
 
         #[test]
         fn no_request_leads_outside_a_file_or_a_repository(
-            path in "(/|\\.\\.|data|keys|config|[0-9a-f]{63,65}|\\PC){0,6}",
+            path in "(/|\\.\\.|at/[0-9]{0,20}|data|keys|config|[0-9a-f]{63,65}|\\PC){0,6}",
             range in "(-|,|[0-9]{1,21}|\\PC){0,4}",
             encoded in "[A-Za-z0-9+/= ]{0,12}",
             bytes: u64,
         ) {
-            if let Some((repository, target)) = target(&format!("/restic/{path}")) {
+            if let Some((repository, target)) = target(&without_time(&format!("/restic/{path}")).0) {
                 prop_assert!(!repository.contains('/'));
                 prop_assert!(!matches!(target, Target::File(file) if ![0, 32].contains(&file.name.len())));
             }

@@ -40,6 +40,9 @@ pub(crate) enum ProtectCommand {
     Restore {
         #[command(flatten)]
         of: Named,
+        /// Read the backups as they were at this time, or 3d ago, before an attack
+        #[arg(long, value_name = "TIME")]
+        at: Option<String>,
         #[command(flatten)]
         delivery: Delivery,
     },

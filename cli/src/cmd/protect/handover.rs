@@ -106,7 +106,7 @@ pub(super) async fn obtain(
     }
     let secrets = cluster.collect_secrets(name).await?;
     script::check_secrets(&secrets)?;
-    Ok(Access { computer: name.to_owned(), server, secrets })
+    Ok(Access { computer: name.to_owned(), server, secrets, as_of_ms: None })
 }
 
 #[cfg(test)]

@@ -48,7 +48,7 @@ pub(crate) async fn run(command: ProtectCommand, session: &Session) -> Result<Ex
             session.out.report(&view::list(&Reader::of(session), &list)).map(|()| Exit::Done)
         }
         ProtectCommand::Set { of, terms } => run.set(&of.computer, terms).await,
-        ProtectCommand::Restore { of, delivery } => run.restore(&of.computer, &delivery).await,
+        ProtectCommand::Restore { of, at, delivery } => run.restore(&of.computer, at.as_deref(), &delivery).await,
         ProtectCommand::Prune { of, end: true, .. } => run.allow_pruning(&of.computer, 0, Change::PruningEnded).await,
         ProtectCommand::Prune { of, for_ms, .. } => run.allow_pruning(&of.computer, for_ms, Change::Prune).await,
         ProtectCommand::Undelete { of, since } => run.undelete(&of.computer, since.as_deref()).await,
@@ -125,22 +125,26 @@ impl Run<'_> {
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
 
-    async fn restore(&self, name: &str, delivery: &Delivery) -> Result<Exit, Failure> {
+    async fn restore(&self, name: &str, at: Option<&str>, delivery: &Delivery) -> Result<Exit, Failure> {
         let (cluster, session, lang) = (self.cluster, self.session, self.session.out.lang);
-        let computer = self.find(name).await?;
-        if computer.last_backup_ms == 0 {
+        let (asked_ms, computer) = (at.map(|text| session.zone.ago(text)).transpose()?, self.find(name).await?);
+        if asked_ms.map_or(computer.last_backup_ms == 0, |ms| ms < computer.added_at_ms) {
             return Err(Failure::NoBackup);
         }
         let server = find_page(Unit::of(&computer), delivery.via.as_deref(), cluster, session).await?;
-        match computer.state() {
-            BackupState::NeedsRepair => session.advise(&say::files_were_lost(lang)),
-            BackupState::OnlyInUnit if delivery.via.is_some() => {
-                let protected = view::time(&Reader::of(session), computer.last_protected_ms);
-                session.advise(&say::newest_may_be_missing(lang, protected));
-            }
-            _ => {}
+        // restic reads every index file, so one that has not left a lost unit would block the older snapshots too.
+        let is_stranded = delivery.via.is_some() && computer.waiting_bytes > 0;
+        let as_of_ms = asked_ms.or(Some(computer.last_protected_ms).filter(|ms| is_stranded && *ms != 0));
+        if computer.state() == BackupState::NeedsRepair {
+            session.advise(&say::files_were_lost(lang));
         }
-        let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
+        match as_of_ms.map(|ms| view::time(&Reader::of(session), ms)) {
+            Some(time) if asked_ms.is_some() => session.advise(&say::reads_as_of(lang, time)),
+            Some(time) => session.advise(&say::reads_last_protected(lang, time)),
+            None if is_stranded => session.advise(&say::nothing_protected(lang)),
+            None => {}
+        }
+        let access = Access { as_of_ms, ..handover::obtain((name, server), delivery.wait_ms, cluster, session).await? };
         self.print(&access, &access.restorer((delivery.os, lang)))?;
         session.advise(&say::run_restore(lang));
         Ok(Exit::Done)

@@ -60,7 +60,7 @@ pub(super) fn access() -> Access {
         ca_pem: "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n".into(),
     };
     let secrets = ComputerSecrets { account_password: "1a".repeat(20), restic_password: "2b".repeat(20) };
-    Access { computer: "servidor".into(), server, secrets }
+    Access { computer: "servidor".into(), server, secrets, as_of_ms: None }
 }
 
 pub(crate) fn list(lang: Lang) -> Report {

@@ -20,13 +20,16 @@ pub(super) struct Access {
     pub(super) computer: String,
     pub(super) server: RepositoryServer,
     pub(super) secrets: ComputerSecrets,
+    /// Set for reading the repository as it was at this time.
+    pub(super) as_of_ms: Option<i64>,
 }
 
 impl Access {
     /// As restic takes it, with the password of the account.
     pub(super) fn repository(&self) -> String {
-        let Self { computer, server, secrets } = self;
-        format!("rest:https://{computer}:{}@{}/restic/{computer}/", secrets.account_password, server.address)
+        let Self { computer, server, secrets, as_of_ms } = self;
+        let time = as_of_ms.map(|ms| format!("at/{ms}/")).unwrap_or_default();
+        format!("rest:https://{computer}:{}@{}/restic/{computer}/{time}", secrets.account_password, server.address)
     }
 
     /// The script that installs the backup. `list` comes from [`list`].

@@ -2,7 +2,7 @@
 # Execute como administrador. Este arquivo contém senhas: apague-o depois.
 #
 #   powershell -ExecutionPolicy Bypass -File ARQUIVO.ps1    os dois últimos passos abaixo, com o snapshot mais recente
-#   ... ARQUIVO.ps1 snapshots           lista os snapshots; depois de um ransomware, escolha um anterior ao ataque
+#   ... ARQUIVO.ps1 snapshots           lista os snapshots; depois de um ransomware, gere este script com --at
 #   ... ARQUIVO.ps1 files [SNAPSHOT]    restaura as pastas e os dumps em .\plantao-restore-@NAME@, ou em -Target PASTA
 #   ... ARQUIVO.ps1 databases           carrega esses dumps; um banco de dados que já existe fica como está
 #
@@ -10,7 +10,7 @@
 # Run it as administrator. This file contains passwords: delete it afterwards.
 #
 #   powershell -ExecutionPolicy Bypass -File FILE.ps1    the last two steps below, with the newest snapshot
-#   ... FILE.ps1 snapshots           lists the snapshots; after ransomware, choose one from before the attack
+#   ... FILE.ps1 snapshots           lists the snapshots; after ransomware, print this script with --at
 #   ... FILE.ps1 files [SNAPSHOT]    restores folders and dumps into .\plantao-restore-@NAME@, or into -Target FOLDER
 #   ... FILE.ps1 databases           loads those dumps; a database that exists already stays as it is
 #

@@ -3,7 +3,7 @@
 # Execute como root. Este arquivo contém senhas: apague-o depois.
 #
 #   sh ARQUIVO                     os dois últimos passos abaixo, com o snapshot mais recente
-#   sh ARQUIVO snapshots           lista os snapshots; depois de um ransomware, escolha um anterior ao ataque
+#   sh ARQUIVO snapshots           lista os snapshots; depois de um ransomware, gere este script com --at
 #   sh ARQUIVO files [SNAPSHOT]    restaura as pastas e os dumps em ./plantao-restore-@NAME@, ou em PLANTAO_TARGET
 #   sh ARQUIVO databases           carrega esses dumps; um banco de dados que já existe fica como está
 #
@@ -11,7 +11,7 @@
 # Run it as root. This file contains passwords: delete it afterwards.
 #
 #   sh FILE                     the last two steps below, with the newest snapshot
-#   sh FILE snapshots           lists the snapshots; after ransomware, choose one from before the attack
+#   sh FILE snapshots           lists the snapshots; after ransomware, print this script with --at
 #   sh FILE files [SNAPSHOT]    restores folders and dumps into ./plantao-restore-@NAME@, or into PLANTAO_TARGET
 #   sh FILE databases           loads those dumps; a database that exists already stays as it is
 #

@@ -129,6 +129,13 @@ impl Rows {
         }
     }
 
+    /// A file of a restic repository that this node should hold, and lacks.
+    pub(crate) fn backup(&mut self, n: u8, committed: i64, chunks: &[ChunkId]) {
+        self.image(n, committed, chunks, None);
+        let row = upload_row(upload(n), patient(n), UploadState::Committed(at(committed)), &[US]);
+        self.put(rows::upload_key(upload(n)), &UploadRow { patient: None, media_type: MediaType::Backup, ..row });
+    }
+
     /// A committed image, placed on these nodes, without its parts.
     pub(crate) fn committed(&mut self, n: u8, placement: &[NodeId]) {
         let row = upload_row(upload(n), patient(n), UploadState::Committed(at(1)), placement);

@@ -86,3 +86,16 @@ fn who_has_a_receipt_is_asked_first_and_nobody_for_what_is_to_be_deleted() {
     rows.tombstone(id, 1, 0, Some(patient(1)), us);
     assert_eq!(ask(&rows), None);
 }
+
+#[test]
+fn backups_are_wanted_after_all_images_and_oldest_first() {
+    let mut rows = Rows::default();
+    rows.image(1, 100, &[chunk(1).0], None);
+    for n in 2..=5 {
+        rows.backup(n, i64::from(n) * 100, &[chunk(n).0]);
+    }
+    let list =
+        |room| numbers(&unreceived(&rows.0, (US, incarnation(7)), before(LATER), &BTreeSet::new(), room).unwrap());
+    assert_eq!(list(Room { images: 2, backups: 2 }), [1, 2, 3], "newer backups take no room from an old image");
+    assert_eq!(list(Room { images: 9, backups: 0 }), [1], "a node that is short of disk space");
+}

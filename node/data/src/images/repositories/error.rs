@@ -21,6 +21,8 @@ pub enum RepositoryError {
     OtherDigest,
     #[error("the repository has no such file")]
     NoSuchFile,
+    #[error("this address shows the repository as it was, and cannot change it")]
+    OnlyReads,
     #[error("the disk of this node has no more room for backups")]
     NoRoom,
 }
@@ -35,6 +37,7 @@ impl RepositoryError {
             Self::OtherRepository => 1902,
             Self::OtherDigest => 1903,
             Self::NoSuchFile => 1911,
+            Self::OnlyReads => 1912,
             Self::NoRoom => 2410,
         }
     }
@@ -48,6 +51,7 @@ impl RepositoryError {
             Self::OtherRepository => "use the address that `plantao protect add` printed for this computer",
             Self::OtherDigest => "run the backup again; if this repeats, test the computer's memory",
             Self::NoSuchFile => "if restic deleted it, bring it back with `plantao protect undelete`",
+            Self::OnlyReads => "run restic with --no-lock",
             Self::NoRoom => "give the node a larger disk, or back up less; chunks.backup_reserve stays free for care",
         }
     }

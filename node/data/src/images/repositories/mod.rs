@@ -25,7 +25,7 @@ use plantao_domain::computers::{
 };
 use plantao_domain::images::{CHUNK_BYTES, Copies, Holders};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, PartOf};
-use plantao_domain::{Command, NodeId, Outcome, Rejection, UploadId};
+use plantao_domain::{ClusterTime, Command, NodeId, Outcome, Rejection, UploadId};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -38,6 +38,8 @@ pub struct Access {
     pub repository: String,
     pub user: String,
     pub password: String,
+    /// Set for reading the repository as it was. What came later, from ransomware or from a unit that is gone, is not seen.
+    pub as_of: Option<ClusterTime>,
 }
 
 /// One page of names and sizes.
@@ -93,7 +95,7 @@ impl Repositories {
         }
         let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
         let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
-        let in_use = page.into_iter().filter(|(_, row)| row.deleted_at.is_none());
+        let in_use = page.into_iter().filter(|(_, row)| row.is_seen(access.as_of));
         Ok(Listing { files: in_use.map(|(file, row)| (file.sha256, row.bytes)).collect(), next })
     }
 
@@ -171,9 +173,11 @@ impl Repositories {
         }
     }
 
+    /// The computer that asks for a change.
     async fn current_computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
         self.requests().up_to_date().await?;
-        self.computer(access)
+        let computer = self.computer(access)?;
+        if access.as_of.is_some() { Err(RepositoryError::OnlyReads) } else { Ok(computer) }
     }
 
     /// Only the right password learns more than that it is wrong.
@@ -191,7 +195,7 @@ impl Repositories {
     fn find(&self, access: &Access, file: FileName) -> Result<(ComputerRow, FileRow), RepositoryError> {
         let computer = self.computer(access)?;
         let row = computers::rows::file(self.requests().view(), computer.id, file)?;
-        Ok((computer, row.filter(|row| row.deleted_at.is_none()).ok_or(RepositoryError::NoSuchFile)?))
+        Ok((computer, row.filter(|row| row.is_seen(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
     }
 
     /// One chunk of a file. A small file is its own only chunk.

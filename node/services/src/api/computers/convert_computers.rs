@@ -88,10 +88,11 @@ pub(super) async fn list(
     (actor, reading): Asked,
 ) -> Checked<v1::ListComputersResponse> {
     let (view, now) = (requests.view(), requests.consensus().time());
-    let time_left_ms = keeper.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
+    let by_links_ms = keeper.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
     let mut list = v1::ListComputersResponse { as_of: convert::as_of(&reading, requests.node()), ..Default::default() };
     for (row, standing) in computers::standings(requests, requests.computers(&actor).await?)? {
-        let (unit, time_left_ms) = (units::slug(view, row.unit)?, time_left_ms.filter(|_| standing.waiting_bytes > 0));
+        let time_left_ms = computers::time_left_ms(view, (&row, standing.waiting_bytes), by_links_ms, now)?;
+        let unit = units::slug(view, row.unit)?;
         list.computers.push(v1::Computer { unit, time_left_ms, ..computer(&row, standing, now) });
     }
     let status = requests.consensus().status();

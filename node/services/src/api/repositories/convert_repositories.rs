@@ -1,8 +1,8 @@
 //! Repositories on the wire.
 
 use crate::api::convert::{Checked, error_status};
-use plantao_domain::Rejection;
 use plantao_domain::computers::{FileKind, FileName, ServerRow};
+use plantao_domain::{ClusterTime, Rejection};
 use plantao_node_data::images::repositories::{Access, RepositoryError};
 use plantao_node_data::requests::Error;
 use plantao_proto::public::v1;
@@ -12,8 +12,9 @@ use tonic::{Code, Status};
 const USER_BYTES_MAX: usize = 64;
 
 pub(super) fn access(access: Option<v1::RepositoryAccess>) -> Access {
-    let v1::RepositoryAccess { repository, user, password } = access.unwrap_or_default();
-    Access { repository, user: if user.len() <= USER_BYTES_MAX { user } else { String::new() }, password }
+    let v1::RepositoryAccess { repository, user, password, as_of_ms } = access.unwrap_or_default();
+    let as_of = (as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(as_of_ms));
+    Access { as_of, repository, user: if user.len() <= USER_BYTES_MAX { user } else { String::new() }, password }
 }
 
 pub(super) fn server(v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest) -> ServerRow {
@@ -52,9 +53,10 @@ pub(super) fn status(error: RepositoryError) -> Status {
         RepositoryError::Refused(
             Rejection::Unknown { .. } | Rejection::StoreRefused | Rejection::ReceiptRefused | Rejection::NotThisStep,
         ) => Code::Unavailable,
-        RepositoryError::OtherRepository | RepositoryError::Refused(_) | RepositoryError::NoRoom => {
-            Code::PermissionDenied
-        }
+        RepositoryError::OtherRepository
+        | RepositoryError::OnlyReads
+        | RepositoryError::Refused(_)
+        | RepositoryError::NoRoom => Code::PermissionDenied,
     };
     error_status(grpc, error.to_string(), error.code(), error.help(), true)
 }
