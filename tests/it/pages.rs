@@ -1,5 +1,7 @@
 //! The pages of a network that was installed by the manual. The scenes are in `tests/browser`.
 
+use std::time::{Duration, Instant};
+
 use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};
 use crate::machine::skip;
@@ -88,10 +90,18 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
     site.join(site.spawn("centro", "plantao member add jardins"), "jardins", "--page-host jardins.example");
     for unit in ["centro", "jardins"] {
         site.run("centro", &format!("plantao unit add {unit} --name Unidade"));
-        let said =
-            site.run("centro", &format!("plantao person invite de.{unit} --name Ana --role reception --unit {unit}"));
-        assert!(said.contains(&format!("https://{unit}.example:7443/convite/")), "{said}");
-        assert_eq!(said.matches(".example:7443").count(), 2, "it names the other page too: {said}");
+        // A node learns the address of its page from the page's first call, a moment after `join` has ended.
+        let deadline = Instant::now() + plantao_tests::wait::PATIENCE;
+        for attempt in 0.. {
+            let invite = format!("plantao person invite de.{unit}.{attempt} --name Ana --role reception --unit {unit}");
+            let said = site.run("centro", &invite);
+            if said.matches(".example:7443").count() == 2 {
+                assert!(said.contains(&format!("https://{unit}.example:7443/convite/")), "{said}");
+                break;
+            }
+            assert!(Instant::now() < deadline, "it names the other page too: {said}");
+            std::thread::sleep(Duration::from_millis(500));
+        }
     }
 }
 

@@ -109,5 +109,6 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
 fn log(line: std::fmt::Arguments<'_>) {
     use std::io::Write as _;
     // A full log must not take the page down.
-    let _ = writeln!(std::io::stderr(), "{line}");
+    // One write, so that the lines of two programs on one terminal stay whole.
+    let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());
 }
