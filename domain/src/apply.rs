@@ -12,6 +12,8 @@
 //! ```
 //! A kept answer is deleted once no copy of its request can be applied any more.
 
+mod batch;
+
 use crate::access::{Decision, decide};
 use crate::answers::{self, StoredOutcome};
 use crate::audit::Trail;
@@ -27,7 +29,7 @@ use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Object};
-use crate::view::{Changes, View, ViewFault};
+use crate::view::{Changes, Overlay, View, ViewFault};
 
 /// Kept answers that one entry deletes at most: twice as many as come between two such entries.
 const PURGED_MAX: usize = 64;
@@ -68,7 +70,10 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
             Outcome::Rejected(rejection)
         }
         Admission::New => {
-            let outcome = rule(view, at, envelope, &mut trail, &mut changes)?;
+            let outcome = match &envelope.command {
+                Command::Batch(batch) => batch::decide(view, at, (envelope, batch), &mut trail, &mut changes)?,
+                _ => rule(view, at, envelope, &mut trail, &mut changes)?,
+            };
             store(&mut changes, envelope, &outcome);
             outcome
         }
@@ -76,8 +81,13 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
     if !exists && matches!(answer, Outcome::Rejected(_)) {
         return Ok(Applied::nothing(answer));
     }
-    if log_id.index.is_multiple_of(PURGE_EVERY) {
-        purge(view, at, &mut trail, &mut changes)?;
+    let requests = if let Command::Batch(batch) = &envelope.command { batch.requests() } else { 0 };
+    if log_id.index.is_multiple_of(PURGE_EVERY) || requests > 0 {
+        // A part may just have kept an outdated answer for longer.
+        let mut rows = Overlay::new(view);
+        rows.write(changes);
+        rows.write(purge(&rows, at, &mut trail, PURGED_MAX + 2 * requests)?);
+        changes = rows.into_changes();
     }
     trail.head().last_time = Some(at);
     let audit = trail.finish(&mut changes);
@@ -142,20 +152,20 @@ fn store(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
 
 /// Deletes answers whose requests are refused as expired from now on. The head remembers how far that went: searching
 /// from the start would pass over everything deleted so far.
-fn purge(view: &dyn View, at: ClusterTime, trail: &mut Trail, changes: &mut Changes) -> Result<(), ViewFault> {
-    let head = trail.head();
+fn purge(view: &dyn View, at: ClusterTime, trail: &mut Trail, limit: usize) -> Result<Changes, ViewFault> {
+    let (head, mut changes) = (trail.head(), Changes::new());
     let (at, beyond) = match planted(Bug::OutcomePurgedEarly) {
         // Ahead of their time, and again from the start: what others that live longer were passed over for is met, too.
         true => (ClusterTime::saturating_from_millis(at.millis().saturating_add(Envelope::LIFETIME_MS)), None),
         false => (at, head.purged_time.zip(head.purged_request)),
     };
-    for (not_after, request) in answers::outdated_outcomes(view, beyond, at, PURGED_MAX)? {
-        delete(changes, answers::outcome_expiry_key(not_after, request));
-        delete(changes, answers::outcome_key(request));
+    for (not_after, request) in answers::outdated_outcomes(view, beyond, at, limit)? {
+        delete(&mut changes, answers::outcome_expiry_key(not_after, request));
+        delete(&mut changes, answers::outcome_key(request));
         head.purged_time = Some(not_after);
         head.purged_request = Some(request);
     }
-    Ok(())
+    Ok(changes)
 }
 
 /// Steps 6 and 7.

@@ -5,6 +5,7 @@
 //! never reused, a new field is optional.
 
 mod areas;
+mod batch;
 mod envelope;
 mod imported;
 mod provisional;
@@ -24,6 +25,7 @@ use crate::{
 };
 use minicbor::{Decode, Encode};
 
+pub use self::batch::{Batch, Grouping, Part};
 pub use self::envelope::Envelope;
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
 pub use crate::audit::ReadNote;
@@ -843,4 +845,11 @@ pub enum Command {
     /// A page serves restic.
     #[n(155)]
     NoteBackupServer(#[n(0)] computers::NoteServer),
+
+    /// Many commands in one entry.
+    #[n(160)]
+    Batch(#[n(0)] Batch),
+    /// The images that a restore left on the backup have arrived.
+    #[n(161)]
+    EndImageWait(#[n(0)] archive::EndImageWait),
 }

@@ -53,6 +53,36 @@ pub enum Outcome {
     /// Refused; nothing changed.
     #[n(2)]
     Rejected(#[n(0)] Rejection),
+    /// One answer for each part of a batch.
+    #[n(3)]
+    Batch(#[n(0)] Vec<PartOutcome>),
+}
+
+/// The answer to one part of a batch. It is a type of its own so that answers cannot nest.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum PartOutcome {
+    /// As [`Outcome::Confirmed`].
+    #[n(0)]
+    Confirmed {
+        /// The object's version after this part.
+        #[n(0)]
+        version: u32,
+        /// `false` when the part found everything as it wanted it.
+        #[n(1)]
+        changed: bool,
+    },
+    /// As [`Outcome::Rejected`].
+    #[n(1)]
+    Rejected(#[n(0)] Rejection),
+}
+
+impl From<PartOutcome> for Outcome {
+    fn from(part: PartOutcome) -> Self {
+        match part {
+            PartOutcome::Confirmed { version, changed } => Self::Confirmed { version, changed, node: None },
+            PartOutcome::Rejected(rejection) => Self::Rejected(rejection),
+        }
+    }
 }
 
 /// Why a command was refused. One variant per decision that a caller can take.
@@ -475,4 +505,8 @@ pub enum Rejection {
     #[n(146)]
     #[error("no manager has confirmed this handover")]
     HandoverUnconfirmed,
+    /// The batch is all or nothing, or this write builds on the other one.
+    #[n(160)]
+    #[error("it depends on another write of its batch, which was not done")]
+    BatchBroken,
 }

@@ -9,7 +9,7 @@
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
 //! 30 to 33  patients                        58 to 5c  consents              80 to 8f, b0, b1  images; 81, 82: members
 //! c0 to c4  imports                         d0 to d4  provisional work        e0 to ef  privacy, rotation, purge
-//! b8 to be  computers
+//! b8 to be  computers                       b2        archive
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.

@@ -12,3 +12,12 @@ pub const IMAGE_BYTES_MAX: u64 = 2 << 30;
 
 /// Largest file of a restic repository. A pack of `--pack-size 64` may end with one more blob of 8 MiB.
 pub const REPOSITORY_FILE_BYTES_MAX: u64 = 80 << 20;
+
+/// Most writes of one batch.
+pub const BATCH_WRITES_MAX: usize = 256;
+
+/// Largest batch, once its writes are encrypted.
+pub const BATCH_BYTES_MAX: usize = 64 << 10;
+
+/// What encryption adds to a usual write of a batch.
+pub const BATCH_WRITE_OVERHEAD_BYTES: usize = 600;

@@ -10,6 +10,7 @@ mod agenda;
 mod archive;
 mod background;
 mod bad_input;
+mod batches;
 mod bench;
 mod certificates;
 mod clocks;

@@ -92,6 +92,10 @@ pub enum ArchiveSay<'a> {
     Intact { files: u64 },
     Damaged { files: usize, place: &'a str },
     Forgotten,
+    BookedImagesHere,
+    ImagesReturned { chunks: u64, bytes: u64 },
+    AllImagesHere { node: &'a str },
+    ImagesNotOnCopy { chunks: u64, place: &'a str },
     DrillBegun { number: u32, node: &'a str },
     DrillTitle { number: u32, scenario: &'a str, node: &'a str, verdict: ArchiveWord },
     Goals { rpo_ms: u64, rto_ms: u64 },
@@ -162,6 +166,28 @@ impl ArchiveSay<'_> {
             Self::Forgotten => (
                 "A rede não acompanha mais esta cópia. Nenhum arquivo foi apagado.".into(),
                 "The network has stopped tracking this copy. No file was removed.".into(),
+            ),
+            Self::BookedImagesHere => (
+                "As imagens dos pacientes de hoje e de amanhã já chegaram. As demais vêm em seguida.".into(),
+                "The images of today's and tomorrow's patients have arrived. The others follow.".into(),
+            ),
+            Self::ImagesReturned { chunks, bytes } => (
+                format!("Blocos trazidos da cópia: {chunks} ({}).", size(lang, bytes)),
+                format!("Chunks brought from the copy: {chunks} ({}).", size(lang, bytes)),
+            ),
+            Self::AllImagesHere { node } => (
+                format!("{node} tem todas as imagens que deve guardar. Acompanhe as outras cópias com: plantao status"),
+                format!("{node} has all images that it should hold. Follow the other copies with: plantao status"),
+            ),
+            Self::ImagesNotOnCopy { chunks, place } => (
+                format!(
+                    "Blocos que faltam ou estão danificados nesta cópia: {chunks}. Repita o comando com outro disco ou bucket.\n\
+                     Se não houver outra cópia, desista deles: plantao archive restore-images {place} --accept-loss"
+                ),
+                format!(
+                    "Chunks that are missing or damaged in this copy: {chunks}. Repeat the command with another disk or bucket.\n\
+                     If there is no other copy, give them up: plantao archive restore-images {place} --accept-loss"
+                ),
             ),
             Self::DrillBegun { number, node } => (
                 format!(

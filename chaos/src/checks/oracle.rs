@@ -451,7 +451,9 @@ impl Rules {
         self.0.write(&applied.changes);
         Ok(match applied.outcome {
             Decided::Confirmed { version, changed, .. } => Ruled { refusal: 0, version, changed },
-            Decided::ConfirmedWithConflict { .. } => Ruled { refusal: 0, version: 1, changed: true },
+            Decided::ConfirmedWithConflict { .. } | Decided::Batch(_) => {
+                Ruled { refusal: 0, version: 1, changed: true }
+            }
             Decided::Rejected(rejection) => Ruled { refusal: rejection.code().into(), version: 0, changed: false },
         })
     }

@@ -153,6 +153,12 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao archive verify /media/backup --recovery-file papel.txt",
         &[Done, Failed, Usage, Degraded, Refused, NotFound, Integrity, Busy],
     ),
+    of(
+        "archive restore-images",
+        "plantao archive restore-images /media/backup",
+        "plantao archive restore-images /media/backup s3://clinica/plantao --node jardins",
+        &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Integrity, Connect, Interrupted],
+    ),
     of("archive forget", "plantao archive forget 3f9a01c2", "plantao archive forget 3f9a01c2 -o json", READ),
     of("drill", "plantao drill run deletion", "plantao drill list --overdue", DRILL),
     of(

@@ -138,7 +138,7 @@ impl fmt::Display for Refusal {
 }
 
 /// Why a call did not give what was asked.
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
     /// Decided by the cluster: no. Nothing changed.
     #[error("refused: {0}")]

@@ -1,7 +1,7 @@
 //! The phase of the agenda. A booking whose slot is free is written at once. One that meets another waits for the end of the
 //! phase, because a later line may move or cancel the other; [`super::overlaps`] then decides.
 
-use super::CONCURRENCY;
+use super::ITEMS_AT_ONCE;
 use super::blocks::Block;
 use super::charts::Need;
 use super::identify::{Candidate, Identified};
@@ -15,6 +15,7 @@ use crate::id::{Id, LabelKind, id_for_label};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_proto::imports::ENCAIXE_REASON;
+use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{self, AppointmentState};
 use std::collections::HashMap;
 
@@ -224,7 +225,7 @@ impl Run<'_> {
             }
             .boxed()
         };
-        for (place, outcome) in concurrently(wanted.into_iter().map(write).collect(), CONCURRENCY).await {
+        for (place, outcome) in concurrently(wanted.into_iter().map(write).collect(), ITEMS_AT_ONCE).await {
             let is_written = matches!(outcome, Ok(Change::New | Change::Updated));
             self.ledger.report.encaixes += u64::from(is_written && overlap == Overlap::Encaixe);
             self.ledger.count(Kind::Booking, place, outcome);
@@ -250,7 +251,7 @@ pub(super) async fn put(
     if !network.can.keeps_imports {
         let v1::Booking { patient_id, slot, .. } = booking.unwrap_or_default();
         let request = v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() };
-        return network.create(|cluster| cluster.book(request)).await;
+        return network.gather_new(Write::Book(request)).await;
     }
     let encaixe_reason = if overlap == Overlap::Encaixe { ENCAIXE_REASON } else { "" }.to_owned();
     let request = v1::PutAppointmentRequest {
@@ -261,7 +262,7 @@ pub(super) async fn put(
         encaixe_reason,
         document,
     };
-    let change = network.create(|cluster| cluster.put_appointment(request)).await?;
+    let change = network.gather_new(Write::PutAppointment(request)).await?;
     Ok(if finding.exists && change == Change::New { Change::Updated } else { change })
 }
 

@@ -14,6 +14,7 @@ use crate::time::TIME_MS_MAX;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
 use std::collections::{HashMap, HashSet};
 
 const TREATMENT: i32 = v1::Purpose::Treatment as i32;
@@ -128,11 +129,10 @@ impl Stated {
     }
 
     async fn grant(&self, network: &Network) -> Outcome {
-        let outcome = network.create(|cluster| cluster.grant_consent(self.request.clone())).await;
+        let outcome = network.gather_new(Write::GrantConsent(self.request.clone())).await;
         if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
             && let Some(before) = earlier::consent(self.request.clone())
-            && let same @ (Ok(_) | Err(Trouble::Different(_))) =
-                network.create(|cluster| cluster.grant_consent(before)).await
+            && let same @ (Ok(_) | Err(Trouble::Different(_))) = network.gather_new(Write::GrantConsent(before)).await
         {
             return same;
         }
@@ -170,7 +170,7 @@ impl Stated {
             }
             let (consent_id, reason) = (one.id.clone(), REASON_WITHDRAWN.to_owned());
             let request = v1::RevokeConsentRequest { header: None, consent_id, seen_version: one.version, reason };
-            network.write(|cluster| cluster.revoke_consent(request)).await?;
+            network.gather(Write::RevokeConsent(request)).await?;
         }
         Ok(Change::Updated)
     }

@@ -22,6 +22,7 @@ mod conflicting;
 mod consents;
 mod directory;
 mod earlier;
+mod gather;
 mod identify;
 mod identity;
 mod inactive;
@@ -65,6 +66,8 @@ use std::time::Duration;
 
 /// Requests at a time.
 pub const CONCURRENCY: usize = 64;
+/// Items that are worked on at a time: enough to fill the batches that are under way, and the next one.
+const ITEMS_AT_ONCE: usize = 256;
 
 const _: () = assert!(intake::DOCUMENT_BYTES_MAX == limits::DOCUMENT_BYTES_MAX);
 const _: () = assert!(intake::APPOINTMENT_DOCUMENT_BYTES_MAX == limits::APPOINTMENT_DOCUMENT_BYTES_MAX);

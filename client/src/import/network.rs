@@ -1,6 +1,7 @@
 //! The network as an import sees it. Every write passes [`Network::write`], which announces the import before the first one,
 //! and skips them all in a dry run.
 
+use super::gather::Gatherer;
 use super::intake::Fault;
 use super::ledger::{Change, Outcome, Trouble};
 use super::{CONCURRENCY, ImportOptions};
@@ -12,10 +13,11 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::SystemTime;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, Semaphore};
 
 /// The number of "another object has this id".
 pub(super) const CODE_EXISTS: u32 = 1202;
@@ -47,6 +49,10 @@ pub(super) struct Network {
     pub(super) read: v1::ReadOptions,
     /// Marks its writes, if the network keeps imports.
     writer: Cluster,
+    /// Only a network that keeps imports has batches.
+    gatherer: Option<Gatherer>,
+    /// Bounds the calls that go alone.
+    calls: Semaphore,
     id: Id,
     exported_ms: i64,
     announced: OnceCell<()>,
@@ -78,6 +84,8 @@ impl Network {
         let writer = if can.keeps_imports { cluster.importing(id) } else { cluster.clone() };
         Ok(Self {
             options,
+            gatherer: can.keeps_imports.then(|| Gatherer::start(writer.clone())),
+            calls: Semaphore::new(CONCURRENCY),
             can,
             cluster: cluster.clone(),
             read,
@@ -97,6 +105,7 @@ impl Network {
 
     /// Makes a call, unless the network is lost.
     pub(super) async fn ask<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> Result<T, Trouble> {
+        let _turn = self.calls.acquire().await;
         if self.lost().is_some() {
             return Err(Trouble::NotTried);
         }
@@ -150,12 +159,24 @@ impl Network {
         &'a self,
         call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
     ) -> Outcome {
-        match self.write(call).await? {
-            Some(written) if written.changed => Ok(Change::New),
-            Some(written) if written.kept_content == v1::KeptContent::Different => Err(Trouble::Different(Vec::new())),
-            Some(_) => Ok(Change::Unchanged),
-            None => Ok(Change::New),
+        created(self.write(call).await?)
+    }
+
+    /// As [`Self::write`], in one batch with the writes of other items.
+    pub(super) async fn gather(&self, write: Write) -> Result<Option<Written>, Trouble> {
+        let Some(writer) = self.writer().await? else { return Ok(None) };
+        if let Some(gatherer) = &self.gatherer
+            && let Some(answer) = gatherer.write(write.clone()).await
+        {
+            self.heard(answer.as_ref().err());
+            return Ok(Some(answer?));
         }
+        self.ask(writer.write_alone(write)).await.map(Some)
+    }
+
+    /// As [`Self::create`], in one batch with the writes of other items.
+    pub(super) async fn gather_new(&self, write: Write) -> Outcome {
+        created(self.gather(write).await?)
     }
 
     /// Another import may have made the same write in between. Then its refusal is no trouble.
@@ -276,6 +297,15 @@ impl Network {
 
     fn note(&self, import: v1::Import) -> BoxFuture<'_, Result<Written, Error>> {
         self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
+    }
+}
+
+fn created(written: Option<Written>) -> Outcome {
+    match written {
+        Some(written) if written.changed => Ok(Change::New),
+        Some(written) if written.kept_content == v1::KeptContent::Different => Err(Trouble::Different(Vec::new())),
+        Some(_) => Ok(Change::Unchanged),
+        None => Ok(Change::New),
     }
 }
 

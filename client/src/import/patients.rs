@@ -22,11 +22,12 @@ use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::{CODE_EXISTS, Network, check_whole, concurrently, id_from, shown};
 use super::roster::Chart;
 use super::run::{Batches, Halt, Run};
-use super::{CONCURRENCY, Decision, HeldPatient, ISSUES_MAX, Issue};
+use super::{Decision, HeldPatient, ISSUES_MAX, ITEMS_AT_ONCE, Issue};
 use crate::error::Error;
 use crate::id::Id;
 use futures_util::FutureExt;
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
 use std::collections::BTreeSet;
 
 /// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
@@ -99,7 +100,7 @@ impl Run<'_> {
             let findings = network.compare(arrivals.iter().zip(ids).map(|(it, id)| it.query(id)).collect()).await?;
             let jobs =
                 arrivals.into_iter().zip(findings).map(|(arrival, finding)| arrival.settle(network, finding).boxed());
-            for (arrival, outcome) in concurrently(jobs.collect(), CONCURRENCY).await {
+            for (arrival, outcome) in concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
                 self.arrived(arrival, outcome).await;
             }
         }
@@ -435,7 +436,7 @@ impl Arrival {
             seen_version: finding.version,
             demographics: Some(ours),
         };
-        let amended = network.write(|cluster| cluster.amend_patient(request)).await;
+        let amended = network.gather(Write::AmendPatient(request)).await;
         network.unless_overtaken(amended.map(|_| Change::Updated), &query).await
     }
 
@@ -452,7 +453,7 @@ impl Arrival {
         let send = |who: v1::Demographics| {
             let (patient_id, unit_id) = (id.to_wire(), unit.to_wire());
             let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
-            network.write(|cluster| cluster.register_patient(request))
+            network.gather(Write::RegisterPatient(request))
         };
         let mut written = send(self.who.clone()).await;
         // A network below format level 5 has no social names. The document still has it.

@@ -1,6 +1,6 @@
 //! The phase of the charts: records here, and consents in [`super::consents`].
 
-use super::CONCURRENCY;
+use super::ITEMS_AT_ONCE;
 use super::charts::Need;
 use super::identify::{Candidate, Identified};
 use super::intake::values::{self, DateOrder};
@@ -17,6 +17,7 @@ use crate::time::TIME_MS_MIN;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
 use serde_json::Value;
 use std::collections::HashSet;
 
@@ -50,7 +51,7 @@ impl Run<'_> {
                 continue;
             }
             let jobs = identified.into_iter().map(|one| write(network, one).boxed()).collect();
-            for Written { kind, place, outcome, moved, is_rewritten } in concurrently(jobs, CONCURRENCY).await {
+            for Written { kind, place, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await {
                 if let Some([from, patient, to]) = moved {
                     self.claims.note_move(from, patient, to);
                 }
@@ -219,7 +220,7 @@ impl Record<'_> {
             let (record_id, reason, document) =
                 (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document.clone());
             let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document };
-            self.network.write(|cluster| cluster.amend_record(request)).await?;
+            self.network.gather(Write::AmendRecord(request)).await?;
         }
         Ok(Change::Updated)
     }
@@ -232,11 +233,10 @@ impl Record<'_> {
 
     async fn add(&self, record_id: Bytes) -> Outcome {
         let request = v1::AddRecordRequest { record_id, ..self.request.clone() };
-        let outcome = self.network.create(|cluster| cluster.add_record(request.clone())).await;
+        let outcome = self.network.gather_new(Write::AddRecord(request.clone())).await;
         if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
             && let Some(before) = earlier::record(request)
-            && let same @ (Ok(_) | Err(Trouble::Different(_))) =
-                self.network.create(|cluster| cluster.add_record(before)).await
+            && let same @ (Ok(_) | Err(Trouble::Different(_))) = self.network.gather_new(Write::AddRecord(before)).await
         {
             return same;
         }
@@ -266,7 +266,7 @@ impl Record<'_> {
             reason: if is_withdrawn { REASON_ERROR } else { REASON_CORRECTED }.to_owned(),
             undo: !is_withdrawn,
         };
-        self.network.write(|cluster| cluster.withdraw_record(request)).await.map(drop)
+        self.network.gather(Write::WithdrawRecord(request)).await.map(drop)
     }
 }
 

@@ -2,12 +2,14 @@
 //! The files themselves are the node's subject, and no command removes one.
 
 mod commands;
+mod image_wait;
 mod report;
 mod restore;
 mod restored;
 pub(crate) mod rows;
 
 pub use commands::{BeginDrill, EndDrill, FINDING_BYTES_MAX, LEVEL_OF_DRILLS, NoteCopy, PLACE_BYTES_MAX};
+pub use image_wait::{EndImageWait, begin_image_wait, without_image_wait};
 pub use report::{CopyEvent, ReportCopy};
 pub use restore::{FirstNode, prepare_restore, without_mail};
 pub use restored::{reason_of_restore, restored_at};

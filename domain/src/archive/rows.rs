@@ -3,6 +3,7 @@
 //! ```text
 //! 1c copy[16]                         CopyRow
 //! 1d number u32                       DrillRow
+//! b2                                  mark: a restore has left the images on the copy
 //! e6 copy[16]                         CopyRow of a copy that is out of use, from format level 5 on
 //! ```
 
@@ -23,7 +24,17 @@ pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
 pub(crate) mod prefix {
     pub const ARCHIVE_COPY: u8 = 0x1c;
     pub const DRILL: u8 = 0x1d;
+    pub const IMAGE_WAIT: u8 = 0xb2;
     pub const FORGOTTEN_COPY: u8 = 0xe6;
+}
+
+pub(super) fn image_wait_key() -> Vec<u8> {
+    key(prefix::IMAGE_WAIT, &[])
+}
+
+/// Whether a restore has left the images on the copy, and no operator has brought them yet.
+pub fn awaits_images(view: &dyn View) -> Result<bool, ViewFault> {
+    Ok(view.get(&image_wait_key())?.is_some())
 }
 
 /// What a disk or a bucket holds.

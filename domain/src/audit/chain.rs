@@ -54,6 +54,7 @@ pub fn verify_chain<'a>(
 }
 
 /// The trail while one log entry is applied.
+#[derive(Clone)]
 pub(crate) struct Trail {
     head: TrailHead,
     index: u64,

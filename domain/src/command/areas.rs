@@ -196,6 +196,8 @@ impl Command {
             Self::NoteBackupCopied(command) => ask(command),
             Self::NoteBackupLost(command) => ask(command),
             Self::NoteBackupServer(command) => ask(command),
+            Self::Batch(command) => ask(command),
+            Self::EndImageWait(command) => ask(command),
         }
     }
 

@@ -1,14 +1,14 @@
 //! Which commands a unit may take while it is cut off, and how a delivery carries one.
 
-use super::Command;
+use super::{Batch, Command};
 use crate::people::{Authenticate, Change, Manage, Step};
 use crate::provisional::Manner;
 use crate::time::ClusterTime;
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder};
 
-/// The numbers of [`Command::Deliver`] and [`Command::Import`].
-const CARRIERS: [u32; 2] = [95, 100];
+/// The numbers of [`Command::Deliver`], [`Command::Import`] and [`Command::Batch`].
+const CARRIERS: [u32; 3] = [95, 100, Batch::NUMBER];
 
 impl Command {
     /// `None` for a command that always needs a majority.

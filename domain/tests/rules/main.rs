@@ -5,6 +5,7 @@
 mod agenda;
 mod amendments;
 mod archive;
+mod batches;
 mod bytes;
 mod certificates;
 mod chart;

@@ -107,6 +107,7 @@ fn items() -> BTreeSet<String> {
         (crate::erasure::clinic(), crate::erasure::samples()),
         (crate::erasure::clinic(), crate::rotation::samples()),
         (crate::erasure::clinic(), crate::computers::samples()),
+        (World::begun_at(5), crate::batches::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -166,6 +167,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::erasure::refusals());
     refusals.extend(crate::upkeep::refusals());
     refusals.extend(crate::computers::refusals());
+    refusals.push(Rejection::BatchBroken);
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));

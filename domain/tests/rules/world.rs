@@ -201,7 +201,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         Authenticate(_) | NoteName(_) | NoteDelivery(_) | ServeUnit(_) => Role::Node,
         Deliver { command, .. } | Import { command, .. } => return entitled(command),
         BreakGlass(_) => return signed_in(9, Role::Clinician),
-        SetMail(_) => Role::Operator,
+        SetMail(_) | EndImageWait(_) => Role::Operator,
         OpenUpload { image, .. } if image.patient.is_none() => Role::Integration,
         WithdrawFile(_) | ReinstateFile(_) => Role::Integration,
         MergePatients(_) | SetUnitZone(_) => Role::Manager,

@@ -11,6 +11,7 @@ pub mod about;
 pub mod admin;
 pub mod api;
 mod backups;
+pub mod compact;
 mod computers;
 pub mod health;
 pub mod join;

@@ -92,6 +92,8 @@ tasks! {
     Peers = "peers", Restart, "writes down how far the other nodes are";
     Checkpoints = "checkpoints", Restart, "makes rows durable";
     Snapshots = "snapshots", Restart, "makes snapshots, so that the log can be shortened";
+    Compact = "compact", Restart, "rewrites the rows when their files have grown";
+    Search = "search", Restart, "keeps the index of patients up to date";
     Archive = "archive", Restart, "writes the archive";
     ArchiveSocket = "archive_socket", Restart, "gives the archive to the backup service of this computer";
     Drills = "drills", Restart, "runs recovery drills";

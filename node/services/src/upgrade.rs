@@ -183,7 +183,7 @@ impl Upgrades {
         match outcome {
             Outcome::Confirmed { version, changed, .. } => Ok((version, changed)),
             Outcome::Rejected(rejection) => Err(Refusal::Rules(rejection)),
-            Outcome::ConfirmedWithConflict { .. } => Err(Error::Unknown.into()),
+            Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(Error::Unknown.into()),
         }
     }
 }

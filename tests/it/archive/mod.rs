@@ -7,6 +7,7 @@ mod documents;
 pub(crate) mod drills;
 pub(crate) mod extract;
 pub(crate) mod history;
+mod images_later;
 mod model;
 pub(crate) mod restore;
 

@@ -54,9 +54,20 @@ async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost()
     let local = "--no-cache --repo salvo/repository --password-file salvo/password";
     clinic.output(0, &format!("{restic} {local} check --read-data && {restic} {local} restore latest --target direto"));
     clinic.output(0, "diff -r dados direto/dados");
+    clinic.output(0, &clinic.restore("inteiro", "--from disco"));
+    clinic.output(
+        0,
+        "test $(find inteiro/chunks -type f -size +1000k | wc -l) = $(find disco/chunks -type f -size +1000k | wc -l)",
+    );
 
-    assert_eq!(clinic.json(0, &clinic.restore("centro/data", "--from disco"))["computers"][0], "servidor");
+    assert_eq!(
+        clinic.json(0, &clinic.restore("centro/data", "--from disco --images-later"))["computers"][0],
+        "servidor"
+    );
     office.clinic.world.network.run_node("centro").await;
+    // The leader looks for lost files every second, and must not take these for lost.
+    tokio::time::sleep(std::time::Duration::from_secs(4)).await;
+    office.clinic.output(0, "plantao archive restore-images disco");
     office.restores(&computer, "dados");
     office.write("dados/hoje.txt", 1_000);
     computer.does("backup dados");

@@ -8,6 +8,7 @@ mod holding;
 mod identity;
 mod mount;
 mod record;
+pub(crate) mod restore_images;
 mod target;
 mod verify;
 pub(crate) mod view;
@@ -36,6 +37,8 @@ pub(crate) enum ArchiveCommand {
     Detach(PlaceArgs),
     /// Check every file of a copy, and say what a restore would give; needs no network
     Verify(verify::VerifyArgs),
+    /// Bring images from a copy to a node that lacks them, those of booked patients first
+    RestoreImages(restore_images::RestoreImagesArgs),
     /// Stop tracking a copy that is out of use; removes no file
     Forget {
         /// The beginning of its id, from `plantao archive status`
@@ -68,6 +71,7 @@ pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Ex
             verify::before_unplugging(&place, session).await
         }
         ArchiveCommand::Verify(args) => verify::run(args, session).await,
+        ArchiveCommand::RestoreImages(args) => Box::pin(restore_images::run(args, session)).await,
         ArchiveCommand::Forget { id } => forget(id, session).await,
     }
 }

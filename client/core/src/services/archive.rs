@@ -29,6 +29,12 @@ admin_calls! {
     flush_archive(FlushArchiveRequest) -> FlushArchiveResponse, ORDER_TIMEOUT;
     /// The chunks of a page of images.
     list_image_chunks(ListImageChunksRequest) -> ListImageChunksResponse, ORDER_TIMEOUT;
+    /// One page of the chunks that this node could take from a copy, the most urgent first.
+    list_missing_chunks(ListMissingChunksRequest) -> ListMissingChunksResponse, ORDER_TIMEOUT;
+    /// Stores a chunk from a copy.
+    return_chunk(ReturnChunkRequest) -> ReturnChunkResponse, PIECE_TIMEOUT;
+    /// Ends the wait for the images that a restore has left on the copy.
+    end_image_wait{EndImageWaitRequest} -> EndImageWaitResponse, ORDER_TIMEOUT;
     /// Records what a copy holds, or forgets it.
     note_copy(NoteCopyRequest) -> NoteCopyResponse, ORDER_TIMEOUT;
     /// Records that a backup failed, or that a disk was plugged in or unplugged.

@@ -11,6 +11,7 @@
 
 mod admin;
 mod archive;
+mod batches;
 mod certificates;
 mod computers;
 mod health;

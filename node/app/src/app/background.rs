@@ -6,10 +6,11 @@ use plantao_client_core::identity::Identity;
 use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
 use plantao_node_data::images::{deliver_files, register_store};
 use plantao_node_data::requests::outbox::deliver_requests;
-use plantao_node_data::requests::submit_reads;
+use plantao_node_data::requests::{index_patients, submit_reads};
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
 use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_links};
 use plantao_node_raft::disk_space::watch_disk_space;
+use plantao_node_services::compact::Compactor;
 use plantao_node_services::join::{RootKeyPeers, Unseal, fetch_root_key, seeds};
 use plantao_node_services::keys::KeyKeeper;
 use plantao_node_services::lead::{LeadPolicyDriver, note_tenures};
@@ -147,6 +148,15 @@ impl App {
             let (consensus, state, kept) = parts.clone();
             snapshots(consensus, state, kept, entries)
         });
+        let compactor = Compactor {
+            state: Arc::clone(&self.core.state),
+            directory: self.core.data.state(),
+            disk_space: self.core.consensus.disk_space().clone(),
+            stopping: self.stopping.clone(),
+        };
+        self.tasks.supervise(Task::Compact, move || compactor.clone().run());
+        let requests = self.requests.clone();
+        self.tasks.supervise(Task::Search, move || index_patients(requests.clone()));
         let (archiver, drills) = (self.giver.archiver().clone(), self.drills.clone());
         self.tasks.supervise(Task::Archive, move || archiver.clone().run());
         self.tasks.supervise(Task::Drills, move || drills.clone().run());

@@ -54,6 +54,7 @@ use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
 use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
 use plantao_proto::public::v1::agenda_service_server::AgendaServiceServer;
 use plantao_proto::public::v1::audit_service_server::AuditServiceServer;
+use plantao_proto::public::v1::batch_service_server::BatchServiceServer;
 use plantao_proto::public::v1::change_service_server::ChangeServiceServer;
 use plantao_proto::public::v1::computer_service_server::ComputerServiceServer;
 use plantao_proto::public::v1::condition_service_server::ConditionServiceServer;
@@ -146,6 +147,7 @@ impl App {
             .add_service(AuditServiceServer::new(services.clone()))
             .add_service(HistoryServiceServer::new(services.clone()))
             .add_service(ImportServiceServer::new(services.clone()))
+            .add_service(BatchServiceServer::new(services.clone()))
             .add_service(PrivacyServiceServer::new(services.clone()))
             .add_service(ComputerServiceServer::new(computers))
             .add_service(RepositoryServiceServer::new(RepositoryServices(repositories)))

@@ -35,12 +35,18 @@ pub(super) fn take_from_row((key, value): &mut Row) -> Result<Option<Vec<u8>>, c
 /// The envelope as the archive keeps it, and the rows of the keys that it had.
 pub(super) fn take_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<Row>), codec::DecodeError> {
     let mut envelope = codec::decode_envelope(bytes)?;
-    let carried = match envelope.command.carried_mut() {
-        Command::RegisterPatient { patient, key, .. } => vec![(KeyOwner::Patient(*patient), key)],
-        Command::SwitchKeys(switch) => vec![(KeyOwner::FormerEpoch, &mut switch.former_epoch)],
-        Command::RewrapKeys(rewrap) => rewrap.0.iter_mut().map(|(owner, key)| (*owner, key)).collect(),
-        _ => return Ok((bytes.to_vec(), Vec::new())),
-    };
+    let mut carried = Vec::new();
+    for command in envelope.command.all_carried_mut() {
+        match command {
+            Command::RegisterPatient { patient, key, .. } => carried.push((KeyOwner::Patient(*patient), key)),
+            Command::SwitchKeys(switch) => carried.push((KeyOwner::FormerEpoch, &mut switch.former_epoch)),
+            Command::RewrapKeys(rewrap) => carried.extend(rewrap.0.iter_mut().map(|(owner, key)| (*owner, key))),
+            _ => {}
+        }
+    }
+    if carried.is_empty() {
+        return Ok((bytes.to_vec(), Vec::new()));
+    }
     let mut taken = Vec::new();
     for (owner, key) in carried.into_iter().filter(|(owner, _)| owner.is_destroyable()) {
         let row = (rows::data_key_key(owner), codec::encode_row(key));
@@ -60,4 +66,36 @@ pub(super) fn digest_gain(key: &[u8], value: &[u8]) -> Option<[u8; 32]> {
     let mut gain: [u8; 32] = wrapped.frame.0.strip_prefix(MAGIC)?.try_into().ok()?;
     digest::remove(&mut gain, key, value);
     Some(gain)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::requests::node_envelope;
+    use plantao_domain::command::{Batch, Grouping, Part};
+    use plantao_domain::{Actor, ActorId, ClusterTime, ImportId, KeyId, NodeId, PatientId, Role, UnitId};
+    use plantao_node_base::entropy::SystemEntropy;
+
+    #[test]
+    fn no_key_of_a_patient_stays_in_an_archived_batch() {
+        let actor = Actor { id: ActorId::default(), role: Role::Reception, unit: None, through: None };
+        let envelope = |command| node_envelope(NodeId(1), actor, command, ClusterTime::default(), &SystemEntropy);
+        let register = |n: u8| Command::RegisterPatient {
+            patient: PatientId::from_bytes([n; 16]),
+            unit: UnitId::default(),
+            key: WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: Sealed(b"secret".to_vec()) },
+            tokens: Vec::new(),
+            content: Sealed::default(),
+        };
+        let parts = vec![
+            Part::write(envelope(register(1)), None),
+            Part::write(envelope(register(2).within(Some(ImportId::default()))), None),
+            Part::request(envelope(register(3))),
+        ];
+        let entry = codec::encode_envelope(&envelope(Command::Batch(Batch { grouping: Grouping::Each, parts })));
+        let (archived, keys) = take_from_envelope(&entry).unwrap();
+        let secrets = |bytes: &[u8]| bytes.windows(6).filter(|bytes| bytes == b"secret").count();
+        assert_eq!((secrets(&entry), secrets(&archived), keys.len()), (3, 0, 3));
+    }
 }

@@ -9,6 +9,7 @@
 //! Content is opened only here. No service writes a row, and none reads sealed bytes.
 
 pub mod accesses;
+mod batch;
 pub mod caller;
 mod chart;
 mod clock_ahead;
@@ -25,7 +26,6 @@ pub mod imports;
 pub(crate) mod keys;
 mod late;
 mod merges;
-mod names;
 pub mod outbox;
 mod patient_labels;
 pub mod people;
@@ -47,6 +47,7 @@ pub mod undo;
 pub mod unit_changes;
 mod write;
 
+pub use batch::BatchDraft;
 pub use caller::Caller;
 pub use chart::{Chart, ChartRecord};
 pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageFound};
@@ -55,7 +56,7 @@ pub use error::Error;
 pub use late::Late;
 pub use plaintext::Plaintext;
 pub use read::{Consistency, OpenPatient, OpenRecord, Reading};
-pub use search::{Matches, Search};
+pub use search::{Matches, Search, index_patients};
 pub use settings::PeopleSettings;
 pub use submit::{node_actor, node_envelope, propose_as_node, submit_reads};
 pub use trail::{Following, TrailCheck, TrailFilter, TrailPage};

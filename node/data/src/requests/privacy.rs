@@ -214,13 +214,13 @@ impl Requests {
         Ok(others)
     }
 
-    /// Wipes the keys and the names of patients from this node's memory.
+    /// Wipes the keys of all patients, and the names of the erased ones, from this node's memory.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn forget_patients(&self) -> Result<(), ViewFault> {
+    pub async fn forget_patients(&self) -> Result<(), ViewFault> {
+        self.drop_erased_names().await;
         self.keyring().forget_data_keys();
-        self.0.index.clear();
         self.install_keys()
     }
 }

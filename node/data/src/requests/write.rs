@@ -55,6 +55,7 @@ impl Written {
         match self.outcome {
             Outcome::Confirmed { version, .. } => Ok(version),
             Outcome::ConfirmedWithConflict { .. } => Ok(1),
+            Outcome::Batch(_) => Err(Error::Unknown),
             Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, self.index)),
         }
     }
@@ -138,7 +139,12 @@ impl Requests {
             }
             let bytes = codec::encode_envelope(&envelope);
             if bytes.len() > codec::ENTRY_BYTES_MAX {
-                return Err(Error::Invalid { field: "document", why: "too large for one log entry" });
+                return Err(match envelope.command {
+                    Command::Batch(_) => {
+                        Error::Invalid { field: "writes", why: "are too large for one log entry: send two batches" }
+                    }
+                    _ => Error::Invalid { field: "document", why: "too large for one log entry" },
+                });
             }
             let deadline = deadline::bounded(REQUEST_TIME_MAX);
             let applied =

@@ -4,18 +4,20 @@
 
 use super::disk_space::DiskSpace;
 use super::handle::Consensus;
-use super::profile::snapshot_distance;
+use super::profile::{SNAPSHOT_TIMEOUT, snapshot_distance};
 use super::state_machine::Progress;
 use plantao_node_store::storage::snapshot::Snapshots;
 use plantao_node_store::storage::state::StateStore;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tracing::error;
 
 /// Entries after which the state is synced: about a second of applying them again at a start.
 const ENTRIES: u64 = 5_000;
+/// A batch is one entry with many writes, so new rows count as entries too. One write adds fewer rows than this.
+const ROWS_AS_ENTRY: u64 = 16;
 /// Between two checkpoints at least: a sync of the state is felt by the log on the same disk.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Between two looks whether there is room for a snapshot that is due.
@@ -23,11 +25,14 @@ const ROOM_EVERY: Duration = Duration::from_secs(1);
 
 /// Goes on until consensus ends or the store fails; a failed store stops the applies, and with them the node.
 pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiver<Progress>) {
+    let mut rows = store.count();
     loop {
         let durable = store.checkpointed().map_or(0, |entry| entry.index);
-        if progress.wait_for(|progress| progress.index >= durable.saturating_add(ENTRIES)).await.is_err() {
+        let is_due = |progress: &Progress| work(progress.index.saturating_sub(durable), rows, store.count()) >= ENTRIES;
+        if progress.wait_for(is_due).await.is_err() {
             return;
         }
+        rows = store.count();
         let store = Arc::clone(&store);
         match plantao_node_base::work::blocking(move || store.checkpoint()).await {
             Ok(Ok(_)) => sleep(PAUSE).await,
@@ -46,16 +51,16 @@ pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiv
 pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: Arc<Snapshots>, entries: u64) {
     let mut progress = consensus.watch_progress();
     let distance = || snapshot_distance(entries, store.count(), consensus.node());
-    let mut asked = 0;
+    let mut asked = (0, 0);
     loop {
         // One that a leader sent counts too.
-        let last = kept.current().and_then(|snapshot| snapshot.meta().applied).map_or(0, |entry| entry.index);
-        let due = last.max(asked).saturating_add(distance());
-        let Ok(index) = progress.wait_for(|progress| progress.index >= due).await.map(|progress| progress.index) else {
-            return;
-        };
+        let made = kept.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
+        let (last, rows) = made.unwrap_or_default().max(asked);
+        let due = distance();
+        let is_due = |progress: &Progress| work(progress.index.saturating_sub(last), rows, store.count()) >= due;
+        let Ok(index) = progress.wait_for(is_due).await.map(|progress| progress.index) else { return };
         // There are more rows now, and then it may not be due yet.
-        if index - last.max(asked) < distance() {
+        if work(index.saturating_sub(last), rows, store.count()) < distance() {
             continue;
         }
         // It takes about as much as the rows do, and without room for it the node would end.
@@ -66,8 +71,28 @@ pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: A
         if consensus.make_snapshot().await.is_err() {
             return;
         }
-        asked = index;
+        asked = (index, store.count());
+        // openraft keeps a number of entries behind a snapshot. If they are batches, that may be the whole log.
+        let since = index.saturating_sub(last);
+        if since < entries / 4 {
+            let is_made = || consensus.status().snapshot_index >= index;
+            let waiting = async {
+                while !is_made() {
+                    sleep(ROOM_EVERY).await;
+                }
+            };
+            if timeout(SNAPSHOT_TIMEOUT, waiting).await.is_ok()
+                && consensus.shorten_log(index - since / 4).await.is_err()
+            {
+                return;
+            }
+        }
     }
+}
+
+/// What came since a checkpoint or a snapshot that had `rows_then` rows, in entries.
+fn work(entries: u64, rows_then: u64, rows_now: u64) -> u64 {
+    entries.max(rows_now.saturating_sub(rows_then) / ROWS_AS_ENTRY)
 }
 
 #[cfg(test)]
@@ -76,7 +101,11 @@ mod tests {
     use super::*;
     use plantao_domain::{Changes, ClusterTime};
     use plantao_node_store::storage::state::testing::{ENGINES, Place, batch};
-    use tokio::time::timeout;
+
+    #[test]
+    fn a_batch_counts_by_its_rows_and_a_single_write_as_one_entry() {
+        assert_eq!([work(100, 500, 1_700), work(100, 500, 32_500), work(100, 500, 0)], [100, 2_000, 100]);
+    }
 
     #[tokio::test]
     async fn the_state_is_durable_soon_after_many_entries_and_not_before() {

@@ -120,7 +120,7 @@ async fn greet(
     let (sent, newest) = (Instant::now(), consensus.levels().newest());
     let is_led = || consensus.status().leader.is_some();
     let greeting = consensus.recognition().greet(peer, is_led());
-    let told = || HelloPayload::of(&greeting, convert::wire_links(links.tell(sent)));
+    let told = || HelloPayload::of(&greeting, convert::wire_links(links.tell_peer(peer, sent)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
     let apart = channels.apart();
     let elsewhere = async {

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! every second: Hello, from a voter to every member, from a learner to every voter
-//!     question and answer carry all that either side knows: its own report, and those of others with their age
+//!     question and answer carry what either side knows: its own report, and those of others with their age
 //! cut:          one end has not reached the other for 5 s, the other has told something since and has reached somebody
 //!               for as long, and the reports at hand are those of a majority of the voters
 //! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
@@ -27,6 +27,12 @@ pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
 const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
 /// How long one call may take. Also by how much an age may be too young, because the way here is not counted in it.
 pub(super) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
+
+/// Up to so many reports, each Hello carries all of them. With more, a report that has no news goes into one of so many Hellos
+/// to a peer. Two Hellos pass each way in a second, so it is renewed long before [`REPORT_AGE_MAX`].
+const TURNS: u64 = 8;
+/// For how long a change in a report is news.
+const NEWS_FOR: Duration = Duration::from_secs(3);
 
 /// Whether and how one node reaches another, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -107,12 +113,14 @@ impl Link {
 pub struct Reachability {
     node: u64,
     reports: Arc<Mutex<BTreeMap<u64, Report>>>,
+    /// Counts the Hellos to each peer.
+    turns: Arc<Mutex<BTreeMap<u64, u64>>>,
 }
 
 impl Reachability {
     /// Nothing known yet, on `node`.
     pub fn new(node: u64) -> Self {
-        Self { node, reports: Arc::default() }
+        Self { node, reports: Arc::default(), turns: Arc::default() }
     }
 
     /// A direct call of this node to `peer` was answered, or was not.
@@ -197,7 +205,29 @@ impl Reachability {
 
     /// What this node passes on: its own report and every young one.
     pub fn tell(&self, now: Instant) -> Vec<Told> {
-        self.fresh_reports(now)
+        Self::told(self.fresh_reports(now), now)
+    }
+
+    /// What the next Hello to `peer` carries. All reports in each Hello would cost a voter's uplink the square of the members.
+    pub fn tell_peer(&self, peer: u64, now: Instant) -> Vec<Told> {
+        let mut reports = self.fresh_reports(now);
+        if reports.len() as u64 > TURNS {
+            let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+            turns.retain(|peer, _| reports.contains_key(peer));
+            // A peer without a report has just come, and knows nothing yet.
+            if reports.contains_key(&peer) {
+                let turn = *turns.entry(peer).and_modify(|turn| *turn += 1).or_insert(self.node);
+                reports.retain(|node, report| {
+                    let is_news = report.peers.values().any(|reach| now < reach.since + NEWS_FOR);
+                    *node == self.node || (*node != peer && (is_news || node % TURNS == turn % TURNS))
+                });
+            }
+        }
+        Self::told(reports, now)
+    }
+
+    fn told(reports: BTreeMap<u64, Report>, now: Instant) -> Vec<Told> {
+        reports
             .into_iter()
             .map(|(node, report)| Told {
                 node,
@@ -336,6 +366,31 @@ mod tests {
 
     fn cut(links: &Reachability, now: Instant) -> Vec<(u64, u64)> {
         links.links(&VOTERS, now).iter().filter(|link| link.cut).map(|link| (link.from, link.to)).collect()
+    }
+
+    #[test]
+    fn in_a_large_network_a_hello_carries_few_reports_and_still_every_node_knows_all() {
+        let (nodes, start) = (Vec::from_iter((1..=30).map(Reachability::new)), start());
+        let cut_at = 40;
+        for second in 0..cut_at + 7 {
+            let (now, mut largest) = (start + seconds(second), 0);
+            for caller in &nodes {
+                for callee in nodes.iter().filter(|it| it.node != caller.node && it.node.min(caller.node) <= 3) {
+                    let answers = second < cut_at || ![(1, 20), (20, 1)].contains(&(caller.node, callee.node));
+                    for (from, to) in [(caller, callee), (callee, caller)].into_iter().filter(|_| answers) {
+                        let told = from.tell_peer(to.node, now);
+                        largest = largest.max(told.len());
+                        to.learn(told, now);
+                    }
+                    caller.note(callee.node, answers, now);
+                }
+            }
+            if (5..cut_at).contains(&second) {
+                assert!(largest <= 5, "{largest} reports in second {second}");
+                assert!(nodes.iter().all(|node| node.tell(now).len() == 30), "second {second}");
+            }
+        }
+        assert_eq!(cut(&nodes[28], start + seconds(cut_at + 7)), [(1, 20), (20, 1)]);
     }
 
     #[test]

@@ -170,7 +170,7 @@ impl ForwardService for PeerForwardService {
             leader_id: consensus.leader().unwrap_or(0),
             applied_index: consensus.progress().index,
             version: PROGRAM.to_owned(),
-            links: wire_links(consensus.reachability().tell(now)),
+            links: wire_links(consensus.reachability().tell_peer(from, now)),
             low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
             standing: recognition.introduction(is_led),
             objection,

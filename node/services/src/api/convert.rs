@@ -233,6 +233,8 @@ pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Opti
             resource: Some(resource(held)),
             holder_appointment_id: wire(holder.as_bytes()),
         }),
+        // The request layer gives the answers of a batch one by one.
+        Outcome::Batch(_) => return None,
         Outcome::Rejected(rejected) => {
             let mut wired = v1::Rejection { provisional: written.is_provisional, ..rejection(&rejected) };
             if let Some(late) = written.late {

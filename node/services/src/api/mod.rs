@@ -3,6 +3,7 @@
 mod about;
 mod agenda;
 mod audit;
+mod batches;
 mod changes;
 mod check;
 mod computers;
@@ -25,6 +26,7 @@ pub use about::{Serving, add_reflection};
 pub use computers::ComputerServices;
 pub use condition::ConditionServices;
 pub use images::ImageServices;
+pub(crate) use images::convert::status as image_status;
 pub use outbox::OutboxServices;
 pub use repositories::RepositoryServices;
 

@@ -27,6 +27,6 @@ pub async fn change_policy(
     match requests.propose_once(actor, Command::SetLead { change, reason }).await?.outcome {
         Outcome::Rejected(rejection) => Err(Error::Rejected(rejection)),
         Outcome::Confirmed { changed, .. } => Ok(changed),
-        Outcome::ConfirmedWithConflict { .. } => Ok(true),
+        Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Ok(true),
     }
 }

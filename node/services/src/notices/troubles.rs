@@ -14,7 +14,8 @@ use tokio::time::Instant;
 
 /// Warnings about the network: full disks, a forgotten or failing backup, a failed drill, the paper, the erasure list, and
 /// the backups of computers.
-const OF_NETWORK: [u32; 14] = [2105, 2306, 2334, 2335, 2336, 2337, 2338, 2351, 2352, 2360, 2361, 2362, 2363, 2364];
+const OF_NETWORK: [u32; 15] =
+    [2105, 2306, 2334, 2335, 2336, 2337, 2338, 2339, 2351, 2352, 2360, 2361, 2362, 2363, 2364];
 /// Warnings of a node about itself: its key, its certificate, its outbox, its archive, its images.
 const OF_NODE: [u32; 9] = [2001, 2122, 2124, 2301, 2332, 2354, 3101, 3102, 3103];
 

@@ -65,7 +65,7 @@ impl Purger {
         if purge::wanted(view)?.wanted <= done || self.requests.up_to_date().await.is_err() {
             return Ok(());
         }
-        self.requests.forget_patients()?;
+        self.requests.forget_patients().await?;
         self.until(PATIENCE, || Ok(!self.is_another_first()?)).await?;
         let wanted = purge::wanted(view)?;
         self.purge(wanted, done).await?;
@@ -109,7 +109,7 @@ impl Purger {
         let folders = [self.data.log(), self.data.state()];
         blocking(move || folders.iter().filter(|folder| folder.exists()).try_for_each(|folder| sync_dir(folder)))
             .await??;
-        Ok(self.requests.forget_patients()?)
+        Ok(self.requests.forget_patients().await?)
     }
 
     /// Whether a member with a lower number answers and has not purged yet.

@@ -57,6 +57,9 @@ pub(in crate::cmd) struct Setup {
     /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
     #[arg(long, requires = "restore")]
     no_mail: bool,
+    /// Leave the images on the copy, so that the clinic can work sooner. `plantao archive restore-images` then brings them.
+    #[arg(long, requires = "restore")]
+    images_later: bool,
     #[command(flatten)]
     config: ConfigArguments,
 }
@@ -107,7 +110,8 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     match &archive {
         Some(archive) => {
             let mailing = if arguments.no_mail { restore::Mailing::End } else { restore::Mailing::Keep };
-            restore::restore(&config, archive, mailing, Output::Text, runtime)?;
+            let images = if arguments.images_later { restore::Images::Later } else { restore::Images::Now };
+            restore::restore(&config, archive, restore::Choices { mailing, images }, Output::Text, runtime)?;
         }
         None => {
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;

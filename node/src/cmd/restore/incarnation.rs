@@ -15,7 +15,7 @@ use crate::storage::scan::scan;
 use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
-use plantao_domain::archive::{FirstNode, prepare_restore, without_mail};
+use plantao_domain::archive::{FirstNode, begin_image_wait, prepare_restore, without_image_wait, without_mail};
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
@@ -29,6 +29,20 @@ use std::path::Path;
 pub(in crate::cmd) enum Mailing {
     Keep,
     End,
+}
+
+/// When the images and the computers' backups come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::cmd) enum Images {
+    Now,
+    Later,
+}
+
+/// What the operator wants of the restored network.
+#[derive(Clone, Copy)]
+pub(in crate::cmd) struct Choices {
+    pub(in crate::cmd) mailing: Mailing,
+    pub(in crate::cmd) images: Images,
 }
 
 /// What happened after the restored time and must not be undone.
@@ -117,7 +131,7 @@ pub(super) fn begin(
     state: &dyn StateStore,
     replayed: Replayed,
     later: Later,
-    mailing: Mailing,
+    choices: Choices,
     platform: &Platform,
 ) -> anyhow::Result<u64> {
     let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
@@ -143,7 +157,8 @@ pub(super) fn begin(
         FirstNode { node, description, next_node: NodeId(later.next_node), at },
     )?);
 
-    if mailing == Mailing::End {
+    rows.write(if choices.images == Images::Later { begin_image_wait(&rows)? } else { without_image_wait() });
+    if choices.mailing == Mailing::End {
         rows.write(without_mail(&state)?);
     }
     let revocations = later.revocations.len() as u64;

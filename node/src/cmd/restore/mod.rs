@@ -32,7 +32,7 @@ use anyhow::{Context, bail};
 use directory::Unfinished;
 pub(super) use images::put_chunks;
 use incarnation::Later;
-pub(super) use incarnation::Mailing;
+pub(super) use incarnation::{Choices, Images, Mailing};
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
 use plantao_domain::{NodeId, computers, rows, upgrade};
@@ -52,6 +52,9 @@ pub struct Restore {
     /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
     #[arg(long)]
     no_mail: bool,
+    /// Leave the images on the copy, so that the clinic can work sooner. `plantao archive restore-images` then brings them.
+    #[arg(long)]
+    images_later: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = Output::Text)]
     output: Output,
@@ -64,7 +67,8 @@ pub struct Restore {
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Keep };
-    restore(&arguments.config.load()?, &arguments.archive, mailing, arguments.output, runtime)?;
+    let images = if arguments.images_later { Images::Later } else { Images::Now };
+    restore(&arguments.config.load()?, &arguments.archive, Choices { mailing, images }, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other computer")?;
     }
@@ -75,15 +79,17 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
 pub(super) fn restore(
     config: &Config,
     archive: &ArchiveArguments,
-    mailing: Mailing,
+    choices: Choices,
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let _owner = KeepOwner::of(&DataDir::new(&config.node.data_dir));
     let sources = archive.open(runtime)?;
-    let node = NewNode::from_archive(config, &sources, archive.at, mailing)?;
-    put_chunks(config, &sources, &node.state, |_| true)?;
-    images::put_backups(config, &sources, &node.state)?;
+    let node = NewNode::from_archive(config, &sources, archive.at, choices)?;
+    if choices.images == Images::Now {
+        put_chunks(config, &sources, &node.state, |_| true)?;
+        images::put_backups(config, &sources, &node.state)?;
+    }
     let revoked = sources.revoked_certificates()?;
     super::archived::warn_of_buckets(&sources);
     let lost = sources.check_loss()?;
@@ -104,7 +110,7 @@ pub(super) fn restore(
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
             "history": sources.history().id.to_string(), "people_to_review": people,
-            "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
+            "images_later": choices.images == Images::Later, "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
         });
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
@@ -142,7 +148,15 @@ pub(super) fn restore(
     sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
     lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
     access::report(&people, &time);
-    if mailing == Mailing::End {
+    if choices.images == Images::Later {
+        writeln!(
+            out,
+            "the images and the computers' backups are still on the copy: once the node runs, bring them with\n\
+             plantao archive restore-images {}",
+            archive.from.join(" ")
+        )?;
+    }
+    if choices.mailing == Mailing::End {
         writeln!(out, "e-mail is off in the restored network")?;
     } else if recipients > 0 {
         writeln!(
@@ -175,7 +189,7 @@ impl NewNode {
         config: &Config,
         sources: &Sources,
         at_ms: Option<i64>,
-        mailing: Mailing,
+        choices: Choices,
     ) -> anyhow::Result<Self> {
         let (platform, head) = (Platform::default(), sources.newest());
         let tls = certificates(config, &platform.clock)?;
@@ -219,7 +233,7 @@ impl NewNode {
             None => Later::default(),
         };
         let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
-        let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, mailing, &platform)?;
+        let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, choices, &platform)?;
         let level = upgrade::level(&state)?;
         identity.raised = (level > LEVEL_FIRST).then(|| Raised { level, program: PROGRAM.to_owned() });
         Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })

@@ -5,7 +5,7 @@ mod client;
 mod machine;
 
 use super::repositories;
-use super::restore::{Mailing, NewNode, put_chunks};
+use super::restore::{Choices, Images, Mailing, NewNode, put_chunks};
 use crate::app::{App, Platform};
 use crate::archive::{Loss, ReadError, Secret, Sources, chunks_of_image};
 use crate::crypto::RootKey;
@@ -59,7 +59,12 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
         .erasures_mut()
         .add_verified(&Vec::from_iter(order.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
     let machine = Machine::create(&order.directory, &sources.newest().grant.network)?;
-    let node = NewNode::from_archive(&machine.config, &sources, None, Mailing::Keep)?;
+    let node = NewNode::from_archive(
+        &machine.config,
+        &sources,
+        None,
+        Choices { mailing: Mailing::Keep, images: Images::Now },
+    )?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
     let restored_ms = node.replayed.time.millis();
     keep_restored(&mut order.samples, view);

@@ -2,7 +2,7 @@
 //! garbage collection removes those that no image refers to.
 //!
 //! ```text
-//! rows: expected ──┐  not received: verify or fetch ─► put ─► PutReceipts      repair      newest first
+//! rows: expected ──┐  not received: verify or fetch ─► put ─► PutReceipts      repair      booked, newest
 //! directory: held ─┴─ received, and gone ──► fetch ─► put                      repair      at once
 //!        ▲  scrub: every copy is read again on a budget; a bad one is set aside, told to repair
 //!        └─ collect: tombstones of the state, after days ─► unlink ─► FinishGc;  orphans ─► PutTombstones
@@ -15,12 +15,14 @@
 //! (`domain::images`).
 
 pub mod backlog;
+mod booked;
 mod collect;
 mod fetch;
 mod place_anew;
 mod repair;
 mod report;
 mod repositories;
+mod returning;
 mod scrubbing;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -32,6 +34,7 @@ pub use place_anew::place_anew;
 pub use repair::repair;
 pub use report::{DirectoryState, ImagesReport, NodeCopies};
 pub use repositories::tend_repositories;
+pub use returning::{MissingChunks, MissingFrom};
 pub use scrubbing::scrub;
 pub use uploads::end_uploads;
 

@@ -2,7 +2,7 @@
 //! a deleted file.
 //!
 //! ```text
-//! every second: backlog in the store's row? ─► parts without a receipt, newest first ─┐
+//! every second: backlog in the store's row? ─► parts without a receipt, booked first ─┐
 //! now and then, and after each finding: chunks with a receipt that are gone ──────────┴─► lanes ─► 4 at once ─► here
 //!                                                       all chunks of a part are here ─► receipt ─► in batches, the log
 //! ```
@@ -11,11 +11,11 @@
 
 use super::fetch::{FetchError, PeerBackoff, Source, pause};
 use super::wanted::{self, CompareError, Room, WantedPart};
-use super::{Keeper, named};
+use super::{Keeper, booked, named};
 use crate::images::ChunkReceipt;
 use crate::requests::Error;
 use plantao_domain::images::{RECEIPTS_MAX, Receipt};
-use plantao_domain::rows::{self, Amount, PartOf};
+use plantao_domain::rows::{self, Amount, PartOf, StoreRow};
 use plantao_domain::{ChunkId, ClusterTime, Command, Outcome, PartDigest, StoreIncarnation, ViewFault};
 use plantao_node_base::work::blocking_in;
 use plantao_node_store::chunks::Fault;
@@ -46,6 +46,8 @@ const LIST_EVERY: Duration = Duration::from_secs(10);
 /// The node that received an image keeps sending copies for a moment after the commit. Repair takes over after this
 /// time.
 const GRACE_MS: i64 = 10_000;
+/// A backlog of so few chunks is not worth a look at the agendas.
+const FEW_CHUNKS: u64 = 16;
 /// Images of this age and less go ahead of the rest.
 const FRESH_MS: i64 = 48 * 60 * 60 * 1_000;
 /// After a part could not be completed, doubled up to the longest.
@@ -169,7 +171,7 @@ impl Repair {
         let Ok(Some(store)) = rows::live_store(&**state, self.keeper.chunks.node()) else { return };
         let is_moved = self.listed.is_none_or(|(expected, at)| expected != store.expected || now >= at + LIST_EVERY);
         if store.expected != store.received && !self.listing && is_moved && self.waiting() < WAITING_MAX / 2 {
-            self.list(store.expected, now);
+            self.list(&store, now);
         }
         let bad: u64 = self.keeper.chunks.store().map_or(0, |store| store.directory().bad_count());
         if bad != self.bad_seen {
@@ -188,26 +190,34 @@ impl Repair {
         usize::try_from(waiting).unwrap_or(usize::MAX)
     }
 
-    fn list(&mut self, expected: Amount, now: Instant) {
+    fn list(&mut self, store: &StoreRow, now: Instant) {
         self.listing = true;
-        self.listed = Some((expected, now));
+        self.listed = Some((store.expected, now));
         self.later.retain(|_, (_, until)| now < *until + RETRY_MAX);
         if self.later.len() > LATER_MAX {
             self.later.clear();
         }
         let resting = self.later.iter().filter(|(_, (_, until))| now < *until).map(|(of, _)| *of);
-        let skip: BTreeSet<PartOf> = resting.chain(self.parts.keys().copied()).collect();
+        let mut skip: BTreeSet<PartOf> = resting.chain(self.parts.keys().copied()).collect();
         let (state, node) = (Arc::clone(self.keeper.chunks.state()), self.keeper.chunks.node());
         let registered = self.registered;
         let before = self.keeper.requests.consensus().time().millis().saturating_sub(GRACE_MS);
         let backups = usize::try_from(self.lanes.backlog().chunks[Lane::Backup as usize]).unwrap_or(usize::MAX);
-        let room = Room {
+        let is_far_behind = store.expected.minus(store.received).chunks > FEW_CHUNKS;
+        let mut room = Room {
             images: WAITING_MAX.saturating_sub(self.waiting()),
             backups: if self.has_room_for_backups() { BACKUPS_WAITING_MAX.saturating_sub(backups) } else { 0 },
         };
         blocking_in(&mut self.jobs, move || {
             let before = ClusterTime::saturating_from_millis(before);
-            Done::Listed(wanted::unreceived(&*state, (node, registered), before, &skip, room))
+            let mut list = || {
+                let booked = if is_far_behind { booked::uploads(&*state, node, before)? } else { Vec::new() };
+                let mut parts =
+                    wanted::unreceived_of(&*state, (node, registered), (&booked, before), &mut skip, &mut room)?;
+                parts.extend(wanted::unreceived(&*state, (node, registered), before, &skip, room)?);
+                Ok(parts)
+            };
+            Done::Listed(list())
         });
     }
 
@@ -238,8 +248,10 @@ impl Repair {
 
     /// A part comes to wait with all its chunks.
     fn add(&mut self, part: WantedPart) {
-        let WantedPart { of, committed_at, row, is_backup } = part;
-        let age = self.keeper.requests.consensus().time().millis().saturating_sub(committed_at.millis());
+        let WantedPart { of, committed_at, row, is_backup, is_booked } = part;
+        // Chunks of equal time keep the order of the listing.
+        let taken_at = if is_booked { ClusterTime::MAX } else { committed_at };
+        let age = self.keeper.requests.consensus().time().millis().saturating_sub(taken_at.millis());
         let lane = match (is_backup, age) {
             (true, _) => Lane::Backup,
             (false, ..FRESH_MS) => Lane::Fresh,
@@ -253,7 +265,7 @@ impl Repair {
         for (id, bytes) in sizes {
             self.parts_of.entry(id).or_default().insert(of);
             if !self.under_way.contains(&id) {
-                self.push(Waiting { id, bytes, lane, taken_at: committed_at });
+                self.push(Waiting { id, bytes, lane, taken_at });
             }
         }
     }

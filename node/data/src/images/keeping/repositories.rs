@@ -72,7 +72,8 @@ async fn step(
             continue;
         }
         let search = searches.entry(row.id).or_insert_with(Search::of_all);
-        if Instant::now() >= search.due {
+        // After a restore, the files may still be on the copy.
+        if Instant::now() >= search.due && !rows::awaits_images(view)? {
             search.due = Instant::now() + SEARCH_EVERY;
             search_page(keeper, &row, first.number, search).await?;
         }

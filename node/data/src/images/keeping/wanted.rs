@@ -5,7 +5,7 @@ use plantao_domain::images::Holders;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, ExpectedChunks, ExpectedCursor, PAGE_ROWS_MAX, PartOf, PartRow, UploadState};
 use plantao_domain::view::Order;
-use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, View, ViewFault};
+use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, View, ViewFault};
 use plantao_node_store::chunks::ChunkDirectory;
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
@@ -20,6 +20,8 @@ pub(super) struct WantedPart {
     pub(super) committed_at: ClusterTime,
     pub(super) row: PartRow,
     pub(super) is_backup: bool,
+    /// Its patient is booked for today or tomorrow.
+    pub(super) is_booked: bool,
 }
 
 /// How many chunks a listing may bring. The last part of each kind may lead past that.
@@ -45,7 +47,7 @@ pub(super) fn unreceived(
     let mut take = |ExpectedCursor { committed_at, of }, is_backup| {
         let Some(row) = rows::part(view, of)? else { return Ok(0) };
         let chunks = row.chunks.len();
-        found.push(WantedPart { of, committed_at, row, is_backup });
+        found.push(WantedPart { of, committed_at, row, is_backup, is_booked: false });
         Ok::<_, ViewFault>(chunks)
     };
     let mut oldest_backups = VecDeque::new();
@@ -73,6 +75,34 @@ pub(super) fn unreceived(
     for place in oldest_backups {
         if room.backups > 0 {
             room.backups = room.backups.saturating_sub(take(place, true)?);
+        }
+    }
+    Ok(found)
+}
+
+/// The parts of these uploads that [`unreceived`] would find, in their order. `skip` gets them, and `room` shrinks.
+pub(super) fn unreceived_of(
+    view: &dyn View,
+    (node, registered): (NodeId, StoreIncarnation),
+    (uploads, before): (&[UploadId], ClusterTime),
+    skip: &mut BTreeSet<PartOf>,
+    room: &mut Room,
+) -> Result<Vec<WantedPart>, ViewFault> {
+    let mut found = Vec::new();
+    for upload in uploads.iter().copied().filter(|_| !planted(Bug::RepairForgets)) {
+        let state = rows::upload(view, upload)?.map(|row| row.state);
+        let Some(UploadState::Committed(committed_at)) = state else { continue };
+        for (part, row) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
+            let of = PartOf { upload, part };
+            let is_missing =
+                rows::expected_row(view, node, committed_at, of)?.is_some_and(|it| it.received != Some(registered));
+            if is_missing && committed_at < before && skip.insert(of) {
+                room.images = room.images.saturating_sub(row.chunks.len());
+                found.push(WantedPart { of, committed_at, row, is_backup: false, is_booked: true });
+            }
+            if room.images == 0 {
+                return Ok(found);
+            }
         }
     }
     Ok(found)

@@ -99,3 +99,17 @@ fn backups_are_wanted_after_all_images_and_oldest_first() {
     assert_eq!(list(Room { images: 2, backups: 2 }), [1, 2, 3], "newer backups take no room from an old image");
     assert_eq!(list(Room { images: 9, backups: 0 }), [1], "a node that is short of disk space");
 }
+
+#[test]
+fn the_parts_of_booked_patients_take_the_room_before_newer_ones() {
+    let (mut rows, ours) = (Rows::default(), incarnation(7));
+    for n in 1..=5 {
+        rows.image(n, i64::from(n), &[chunk(n).0], (n == 3).then_some(ours));
+    }
+    let (booked, mut skip) = ([2, 3, 1, 9].map(upload), BTreeSet::new());
+    let mut room = Room { images: 3, backups: 0 };
+    let first = unreceived_of(&rows.0, (US, ours), (&booked, before(LATER)), &mut skip, &mut room).unwrap();
+    let rest = unreceived(&rows.0, (US, ours), before(LATER), &skip, room).unwrap();
+    assert_eq!((numbers(&first), numbers(&rest)), (vec![2, 1], vec![5]));
+    assert!(first.iter().all(|part| part.is_booked) && !rest[0].is_booked);
+}

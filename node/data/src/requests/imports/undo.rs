@@ -1,14 +1,13 @@
 //! Undoes an import in parts. `plantao_domain::imports::Undo` says what becomes of each item; this module seals and sends that.
 //!
 //! ```text
-//! the next items ─► their fates ─► one log entry each ─► applied here ─► the next items … until the part's time is over
+//! the next items ─► their fates ─► batches ─► applied here ─► the next items … until the part's time is over
 //! ```
-//! An entry deletes its item, so a part that is repeated finds only what is left.
+//! Each write deletes its item, so a part that is repeated finds only what is left.
 
 use super::{Kind, Rights};
 use crate::deadline;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests};
-use futures_util::future::try_join_all;
 use plantao_domain::images::Shelf;
 use plantao_domain::imports::{BeginUndo, Deed, Fate, Left, Subject, Undo, WithdrawPatient};
 use plantao_domain::outcome::What;
@@ -22,7 +21,7 @@ use tokio::time::Instant;
 /// A part takes no further items after this time, so that it ends well within a client's 5 s for one attempt.
 const PART_TIME: Duration = Duration::from_secs(1);
 /// Items that are planned together, and written together unless they may wait for each other.
-const ITEMS_AHEAD: usize = 64;
+const ITEMS_AHEAD: usize = 128;
 /// Ids that one count lists.
 const LISTED_MAX: usize = 20;
 /// Staff read it in the history of each object.
@@ -82,7 +81,7 @@ impl Requests {
             Undoer { requests: self.without_forecast(), actor: *actor, rights, import, begun_at: row.begun_at };
         if mode == UndoMode::Apply
             && row.undone_at.is_none()
-            && let Some(rejection) = undoer.propose(Command::BeginUndo(BeginUndo(import))).await?
+            && let Some(Some(rejection)) = undoer.propose(vec![Command::BeginUndo(BeginUndo(import))]).await?.pop()
         {
             return Err(Error::Rejected(rejection, self.consensus().progress().index));
         }
@@ -112,7 +111,7 @@ impl Undoer {
             after = Some(last.cursor());
             let steps = match mode {
                 UndoMode::Count => planned.iter().map(|(item, fate)| foreseen(item, fate)).collect(),
-                UndoMode::Apply => try_join_all(planned.iter().map(|(item, fate)| self.apply(item, fate))).await?,
+                UndoMode::Apply => self.apply(&planned).await?,
             };
             for (subject, step) in steps.into_iter().flatten() {
                 let tally = part.counts.entry((self.kind_of(subject)?, step)).or_default();
@@ -141,15 +140,28 @@ impl Undoer {
         items.into_iter().map(|item| Ok((item.clone(), undo.fate(&item)?))).collect()
     }
 
-    async fn apply(&self, item: &ImportItem, fate: &Fate) -> Result<Steps, Error> {
+    async fn apply(&self, planned: &[(ImportItem, Fate)]) -> Result<Vec<Steps>, Error> {
+        let (mut steps, mut sent, mut commands) = (Vec::new(), Vec::new(), Vec::new());
+        for (item, fate) in planned {
+            match Box::pin(self.command(fate.clone())).await {
+                Ok(Some(command)) => {
+                    sent.push((item, fate));
+                    commands.push(command);
+                }
+                Ok(None) => steps.push(foreseen(item, fate)),
+                Err(Error::Erased) => steps.push(foreseen(item, &Fate::Leave(Left::Changed))),
+                Err(error) => return Err(error),
+            }
+        }
+        for ((item, fate), refusal) in sent.into_iter().zip(self.propose(commands).await?) {
+            steps.push(self.steps_of(item, fate, refusal)?);
+        }
+        Ok(steps)
+    }
+
+    fn steps_of(&self, item: &ImportItem, fate: &Fate, refusal: Option<Rejection>) -> Result<Steps, Error> {
         let left = |why| Ok(foreseen(item, &Fate::Leave(why)));
-        let command = match Box::pin(self.command(fate.clone())).await {
-            Ok(Some(command)) => command,
-            Ok(None) => return Ok(foreseen(item, fate)),
-            Err(Error::Erased) => return left(Left::Changed),
-            Err(error) => return Err(error),
-        };
-        match (self.propose(command).await?, fate) {
+        match (refusal, fate) {
             // The other bookings of the entry never come up, because their items are gone now.
             (None, Fate::ReturnBookings { items, .. }) => {
                 let step = |to: &Earlier| if *to == Earlier::Cancelled { Step::Withdrawn } else { Step::Restored };
@@ -189,15 +201,14 @@ impl Undoer {
         Ok(Some(requests.command(draft).await?.for_import(self.import, Deed::Undo)))
     }
 
-    /// Gives the refusal, if there is one, once this node has applied the entry.
-    async fn propose(&self, command: Command) -> Result<Option<Rejection>, Error> {
-        let written = self.requests.propose_once(self.actor, command).await?;
-        let applied = self.requests.consensus().wait_applied(written.index, deadline::bounded(REQUEST_TIME_MAX));
+    /// Gives each command's refusal, if it has one, once this node has applied them.
+    async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
+        let answers = self.requests.propose_each(self.actor, commands).await?;
+        let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
+        let applied = self.requests.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX));
         applied.await.map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
-        Ok(match written.outcome {
-            Outcome::Rejected(rejection) => Some(rejection),
-            _ => None,
-        })
+        let refusal = |outcome| if let Outcome::Rejected(rejection) = outcome { Some(rejection) } else { None };
+        Ok(answers.into_iter().map(|written| refusal(written.outcome)).collect())
     }
 
     /// A restore belongs to one actor, and several may undo parts of one import.

@@ -7,7 +7,7 @@ use plantao_domain::agenda::{BlockTime, PutAppointment};
 use plantao_domain::command::{AppointmentState, KeyOwner, Sealed, Slot};
 use plantao_domain::imports::{Deed, Detail, Subject};
 use plantao_domain::outcome::What;
-use plantao_domain::{AppointmentId, Command, ConsentId, Outcome, PatientId, RecordId, rows};
+use plantao_domain::{AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows};
 use plantao_node_store::crypto::Kind;
 
 /// What a source says about a booking, besides its document.
@@ -21,6 +21,7 @@ pub struct Booking {
 }
 
 /// A validated request that needs an import. Unlike a [`Draft`], it never waits in an outbox.
+#[derive(Clone)]
 pub enum ImportDraft {
     /// `seen_version` is 0 for a new booking.
     Put {
@@ -56,16 +57,25 @@ impl Requests {
         canonical: &[u8],
         draft: ImportDraft,
     ) -> Result<Written, Error> {
-        let Some(import) = caller.import else {
+        match Box::pin(self.seal_for_import(caller.import, draft)).await {
+            Ok(command) => self.write(caller, header, method, canonical, Draft::Plain(command)).await,
+            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(in crate::requests) async fn seal_for_import(
+        &self,
+        import: Option<ImportId>,
+        draft: ImportDraft,
+    ) -> Result<Command, Error> {
+        let Some(import) = import else {
             return Err(Error::Invalid { field: "plantao-import", why: "is missing: only an import may do this" });
         };
         let deed = if matches!(draft, ImportDraft::Put { .. }) { Deed::Write } else { Deed::Retract };
-        match Box::pin(self.import_command(draft)).await {
-            Ok(command) => {
-                self.write(caller, header, method, canonical, Draft::Plain(command.for_import(import, deed))).await
-            }
-            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
-            Err(error) => Err(error),
+        match self.import_command(draft).await {
+            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
+            sealed => Ok(sealed?.for_import(import, deed)),
         }
     }
 

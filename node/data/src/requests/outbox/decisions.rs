@@ -8,7 +8,7 @@ use crate::requests::clock_ahead::is_decision;
 use crate::requests::{Error, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::rows::{self, AuditFrom, PAGE_ROWS_MAX};
-use plantao_domain::{Outcome, RequestId, View, ViewFault};
+use plantao_domain::{Outcome, Rejection, RequestId, View, ViewFault};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -24,6 +24,8 @@ impl From<&Outcome> for Decision {
         match outcome {
             Outcome::Confirmed { version, .. } => Self::Confirmed { version: *version },
             Outcome::ConfirmedWithConflict { .. } => Self::Confirmed { version: 1 },
+            // Only another request under the same id can have had such an answer.
+            Outcome::Batch(_) => Self::Refused { code: Rejection::RequestIdReused.code() },
             Outcome::Rejected(rejection) => Self::Refused { code: rejection.code() },
         }
     }

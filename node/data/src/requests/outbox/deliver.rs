@@ -1,4 +1,7 @@
-//! Delivers the waiting requests, one at a time and in order.
+//! Delivers the waiting requests in order.
+//!
+//! Requests that need no result of each other go ahead in one batch. Each of them keeps its own id, so the batch is only one more
+//! copy that was applied before. The courier then takes them one at a time, and judges those that have no result.
 //!
 //! # Why each takes effect once
 //! - **Deliveries among each other**: the entry that applies a request writes its result, and the rule refuses a request that
@@ -11,17 +14,20 @@ use super::decisions::{Decision, Decisions};
 use super::entry::Entry;
 use super::queue::Waiting;
 use crate::deadline;
+use crate::requests::batch::EntryRoom;
 use crate::requests::clock_ahead::is_decision;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests, Written, node_envelope, propose_as_node};
 use plantao_client_core::identity::Identity;
-use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::audit::Object;
+use plantao_domain::command::{Batch, Grouping, KeyOwner, Part, WrappedKey};
 use plantao_domain::outcome::Field;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::provisional::ServeUnit;
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, codec};
-use std::collections::BTreeMap;
+use plantao_node_raft::consensus::Progress;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -93,7 +99,11 @@ impl Courier {
             return Ok(Step::Idle);
         };
         let entry = requests.under_own_id(&waiting.entry)?;
-        if rows::request_result(&**requests.state(), entry.origin.request)?.is_none() {
+        let is_open = || Ok::<_, Error>(rows::request_result(&**requests.state(), entry.origin.request)?.is_none());
+        if is_open()? {
+            self.send_ahead().await?;
+        }
+        if is_open()? {
             self.deliver(&waiting, &entry).await?;
         }
         requests.count_delivered(&entry)?;
@@ -121,19 +131,70 @@ impl Courier {
         Ok(())
     }
 
+    /// Proposes the first waiting requests as one batch, if there are several that can go together.
+    async fn send_ahead(&mut self) -> Result<(), Error> {
+        let requests = self.requests.clone();
+        let first = Vec::from_iter(requests.outbox().queue().requests.values().take(Batch::PARTS_MAX).cloned());
+        let (mut room, mut objects, mut run) = (EntryRoom::default(), BTreeSet::new(), Vec::new());
+        for waiting in &first {
+            let entry = &waiting.entry;
+            // Its sealing would read, or a verdict would judge, an object that the batch changes.
+            let needs_earlier = entry.patient.is_some_and(|patient| objects.contains(&Object::Patient(patient)));
+            if needs_earlier || !objects.insert(entry.object()) {
+                break;
+            }
+            let Some(delivery) = self.first_delivery(waiting).await?.filter(|delivery| room.take(delivery)) else {
+                break;
+            };
+            run.push(delivery);
+        }
+        let [first, _, ..] = &run[..] else { return Ok(()) };
+        let (now, entropy) = (requests.consensus().time(), &*requests.0.parts.entropy);
+        let outer = node_envelope(requests.node(), first.actor, first.command.clone(), now, entropy);
+        let batch = Batch { grouping: Grouping::Each, parts: run.into_iter().map(Part::request).collect() };
+        let answer = requests.propose_batch(&outer, batch).await?.pop().ok_or(Error::Unknown)?;
+        requests.applied(answer).await.map(drop)
+    }
+
+    /// The envelope of a request that the network has never decided. `None` if the request needs more than that.
+    async fn first_delivery(&mut self, waiting: &Waiting) -> Result<Option<Envelope>, Error> {
+        let (requests, entry) = (self.requests.clone(), &waiting.entry);
+        if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
+            return Ok(None);
+        }
+        let Ok(draft) = self.draft_of(entry)? else { return Ok(None) };
+        let progress = requests.consensus().progress();
+        if self.earlier(waiting, entry, progress).await?.is_some() {
+            return Ok(None);
+        }
+        match self.seal(entry, draft, progress).await {
+            Ok(mut delivery) => requests.choose_role(&mut delivery).map(|()| Some(delivery)),
+            Err(error) if error.is_final() => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The draft with the version that it builds on; or else the fate, if any, of the request that was to make that version.
+    fn draft_of(&self, entry: &Entry) -> Result<Result<Draft, Option<Fate>>, Error> {
+        let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
+        if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
+            match rows::request_result(&**self.requests.state(), after)?.map(|row| row.fate) {
+                Some(Fate::Confirmed { version }) => draft.set_seen_version(version),
+                failed => return Ok(Err(failed)),
+            }
+        }
+        Ok(Ok(draft))
+    }
+
     /// Returns once the request has its result in this node's rows.
     async fn deliver(&mut self, waiting: &Arc<Waiting>, entry: &Entry) -> Result<(), Error> {
         let requests = self.requests.clone();
-        let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
-        if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
-            match rows::request_result(&**requests.state(), after)?.map(|row| row.fate) {
-                Some(Fate::Confirmed { version }) => draft.set_seen_version(version),
-                failed => {
-                    let verdict = requests.hold_behind(entry, failed)?;
-                    return requests.note_delivery(&self.identity, entry, verdict).await;
-                }
+        let draft = match self.draft_of(entry)? {
+            Ok(draft) => draft,
+            Err(failed) => {
+                return requests.note_delivery(&self.identity, entry, requests.hold_behind(entry, failed)?).await;
             }
-        }
+        };
         let decision = match self.decide(waiting, entry, &draft).await {
             Err(error) if error.is_final() => Decision::Refused { code: error.code() },
             other => other?,
@@ -152,17 +213,9 @@ impl Courier {
     async fn decide(&mut self, waiting: &Waiting, entry: &Entry, draft: &Draft) -> Result<Decision, Error> {
         let requests = self.requests.clone();
         let (progress, now) = (requests.consensus().progress(), requests.consensus().time());
-        let is_searched = entry.origin.request == waiting.entry.origin.request && !planted(Bug::TrailNotSearched);
-        let earlier = if is_searched { self.decisions.find(&requests, waiting, progress.index).await? } else { None };
-        let decision = match earlier {
+        let decision = match self.earlier(waiting, entry, progress).await? {
             Some(decision) => decision,
-            None => {
-                let latest = later(now, Envelope::AHEAD_MS_MAX);
-                let is_alive = (progress.time..=latest).contains(&entry.not_after);
-                let not_after = if is_alive { entry.not_after } else { later(now, Envelope::LIFETIME_MS / 2) };
-                let delivery = self.sealer(entry).delivery(entry, draft.clone(), not_after).await?;
-                requests.propose_and_apply(delivery).await?
-            }
+            None => requests.propose_and_apply(self.seal(entry, draft.clone(), progress).await?).await?,
         };
         // A duplicate was the answer to a copy from before the cut. A delivery registers the patient all the same.
         let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
@@ -175,6 +228,25 @@ impl Courier {
             return requests.propose_and_apply(again).await;
         }
         Ok(decision)
+    }
+
+    /// What the rules said to a copy of the request, up to `progress`.
+    async fn earlier(
+        &mut self,
+        waiting: &Waiting,
+        entry: &Entry,
+        progress: Progress,
+    ) -> Result<Option<Decision>, Error> {
+        let is_searched = entry.origin.request == waiting.entry.origin.request && !planted(Bug::TrailNotSearched);
+        if is_searched { self.decisions.find(&self.requests, waiting, progress.index).await } else { Ok(None) }
+    }
+
+    /// `progress` is the one up to which the trail was searched.
+    async fn seal(&mut self, entry: &Entry, draft: Draft, progress: Progress) -> Result<Envelope, Error> {
+        let now = self.requests.consensus().time();
+        let is_alive = (progress.time..=later(now, Envelope::AHEAD_MS_MAX)).contains(&entry.not_after);
+        let not_after = if is_alive { entry.not_after } else { later(now, Envelope::LIFETIME_MS / 2) };
+        self.sealer(entry).delivery(entry, draft, not_after).await
     }
 
     /// The network's keys seal a delivery: both sides may have registered one patient, each with a key of its own.

@@ -12,9 +12,11 @@ use plantao_domain::audit::Object;
 use plantao_domain::provisional::VERSION_MIN;
 use plantao_domain::rows::{self, Fate, prefix};
 use plantao_domain::view::{Order, Row, range_over};
-use plantao_domain::{Changes, ClusterTime, Command, Envelope, Outcome, RequestId, View, ViewFault, foresee};
+use plantao_domain::{
+    Changes, ClusterTime, Command, Envelope, Outcome, PatientId, RequestId, View, ViewFault, foresee,
+};
 use plantao_node_store::storage::state::StateStore;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 pub(super) struct Forecast {
@@ -141,6 +143,18 @@ impl Requests {
         Self(Arc::clone(&self.0), Some(Sight { forecast: Arc::clone(forecast), is_local: true }))
     }
 
+    /// A handle with a forecast of its own, for sealing one batch. It asks no leader.
+    pub(in crate::requests) fn sketch(&self) -> Self {
+        self.with_forecast(&self.empty_forecast())
+    }
+
+    /// Lets a [`Self::sketch`] see what the envelope would write. Gives whether that changes its object.
+    pub(in crate::requests) fn add_to_sketch(&self, envelope: &Envelope) -> Result<bool, Error> {
+        let (outcome, rows) = foresee(self.view(), envelope)?;
+        let sight = self.1.as_ref().filter(|_| matches!(outcome, Outcome::Confirmed { changed: true, .. }));
+        Ok(sight.map(|sight| sight.forecast.add_rows(rows)).is_some())
+    }
+
     pub(super) fn empty_forecast(&self) -> Arc<Forecast> {
         let (below, index) = (Arc::clone(self.state()), self.consensus().progress().index);
         Arc::new(Forecast { below, index, layer: RwLock::default() })
@@ -163,6 +177,14 @@ impl Requests {
         let layer = sight.forecast.layer();
         self.state().read(&mut |view, _| reader(&Over(&layer.rows, view)));
         layer.time
+    }
+
+    /// The patients whom the forecast of this handle has registered or changed.
+    pub(in crate::requests) fn provisional_patients(&self) -> BTreeSet<PatientId> {
+        let Some(sight) = &self.1 else { return BTreeSet::new() };
+        let layer = sight.forecast.layer();
+        let keys = layer.rows.range(vec![prefix::PATIENT]..vec![prefix::PATIENT + 1]);
+        keys.filter_map(|(key, _)| key.last_chunk().copied().map(PatientId::from_bytes)).collect()
     }
 
     /// Whether this handle answers without asking a leader.

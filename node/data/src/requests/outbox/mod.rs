@@ -112,6 +112,6 @@ pub(crate) fn derived_id(purpose: &str, from: &[&[u8]]) -> [u8; 16] {
     *digest.first_chunk().expect("a digest has 32 bytes")
 }
 
-fn derived_request(purpose: &str, from: &[&[u8]]) -> RequestId {
+pub(super) fn derived_request(purpose: &str, from: &[&[u8]]) -> RequestId {
     RequestId::from_bytes(derived_id(purpose, from))
 }

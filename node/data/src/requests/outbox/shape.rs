@@ -92,6 +92,11 @@ impl Draft {
         })
     }
 
+    /// The object of a draft that may be provisional or part of a batch.
+    pub(in crate::requests) fn object(&self) -> Option<Object> {
+        self.shape().map(|(_, object)| object)
+    }
+
     /// Whether it makes version 1 of its object.
     pub(super) fn is_creation(&self) -> bool {
         matches!(self, Self::Patient { .. } | Self::Book { .. } | Self::Record { .. } | Self::Consent { .. })

@@ -1,7 +1,7 @@
 //! Applies a restore plan, and plans again until nothing is left to do.
 //!
 //! ```text
-//! plan ─► bookings, entry after entry ─► patients and records, several at once ─► plan ─► … ─► nothing to do: the end
+//! plan ─► bookings, entry after entry ─► patients and records, in batches ─► plan ─► … ─► nothing to do: the end
 //! ```
 //! Changes that others make after the restore began are kept, because the caller never saw them in a plan. If another
 //! writer is faster, the rules reject the write that was planned on the old version, and the next plan uses the new
@@ -14,7 +14,6 @@ use super::scope::Scope;
 use crate::requests::Caller;
 use crate::requests::write::{envelope, tag};
 use crate::requests::{Consistency, Draft, Error, Header, Requests, Written};
-use futures_util::{StreamExt, stream};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module};
 use plantao_domain::command::{Envelope, KeyOwner, Returned};
@@ -26,7 +25,7 @@ use tokio::sync::mpsc;
 /// Plans in a row that bring nothing.
 const VAIN_MAX: u32 = 3;
 /// Patients and records that are written at once.
-const WRITES_AHEAD: usize = 16;
+const WRITES_AHEAD: usize = 64;
 
 /// A request to restore.
 #[derive(Clone, Debug)]
@@ -82,7 +81,7 @@ impl Requests {
             if left == 0 || vain == VAIN_MAX || told.is_closed() {
                 return Ok(plan);
             }
-            let writer = Writer { requests: self, caller, actor, restore, round };
+            let writer = Writer { requests: self, actor, restore, round };
             writer.bookings(&plan, told).await?;
             writer.documents(&plan, told).await?;
         }
@@ -137,7 +136,6 @@ impl Requests {
 /// One round of writes.
 struct Writer<'a> {
     requests: &'a Requests,
-    caller: &'a Caller,
     actor: Actor,
     restore: &'a Restore,
     round: u32,
@@ -177,28 +175,33 @@ impl Writer<'_> {
     /// Patients and records: a new version with the old content.
     async fn documents(&self, plan: &Plan, told: &mpsc::Sender<Restored>) -> Result<(), Error> {
         let is_document = |item: &&Item| item.is_to_do() && item.module() != Module::Agenda;
-        let items: Vec<Item> = plan.items.iter().filter(is_document).cloned().collect();
-        let mut writes = stream::iter(items).map(|item| self.return_document(item)).buffer_unordered(WRITES_AHEAD);
-        while let Some(written) = writes.next().await {
-            let (item, written) = written?;
-            let restored = Restored { module: item.module(), ids: vec![*item.id()] };
-            if is_done(&written) && told.send(restored).await.is_err() {
-                return Ok(());
+        let items: Vec<&Item> = plan.items.iter().filter(is_document).collect();
+        for some in items.chunks(WRITES_AHEAD) {
+            let (mut sent, mut commands) = (Vec::new(), Vec::new());
+            for item in some {
+                match self.requests.command(self.document(item)?).await {
+                    // The next plan shows what stands in its way.
+                    Err(Error::Rejected(..)) => continue,
+                    command => commands.push(command?),
+                }
+                sent.push(*item);
+            }
+            for (item, written) in sent.into_iter().zip(self.requests.propose_each(self.actor, commands).await?) {
+                let restored = Restored { module: item.module(), ids: vec![*item.id()] };
+                if is_done(&written) && told.send(restored).await.is_err() {
+                    return Ok(());
+                }
             }
         }
         Ok(())
     }
 
-    async fn return_document(&self, item: Item) -> Result<(Item, Written), Error> {
-        let requests = self.requests;
+    fn document(&self, item: &Item) -> Result<Draft, Error> {
         let (versions, reason) = ((item.seen, item.to.unwrap_or(item.seen)), self.restore.reason.clone());
-        let draft = match item.subject {
-            Subject::Record { id, .. } => requests.record_as_it_was(item.patient, id, versions, reason)?,
-            _ => requests.patient_as_it_was(item.patient, versions, reason)?,
-        };
-        let (header, canonical) = self.request(&[&item]);
-        let written = requests.write(self.caller, header, "ApplyRestore", &canonical, draft).await?;
-        Ok((item, written))
+        match item.subject {
+            Subject::Record { id, .. } => self.requests.record_as_it_was(item.patient, id, versions, reason),
+            _ => self.requests.patient_as_it_was(item.patient, versions, reason),
+        }
     }
 
     /// The id follows from what is done, so a repetition after a broken stream gets the first answer.

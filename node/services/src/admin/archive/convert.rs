@@ -8,10 +8,10 @@ use plantao_domain::archive::{
     CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, NoteCopy, ReportCopy, Scenario, Verdict,
 };
 use plantao_domain::upgrade::LEVEL_HISTORIES;
-use plantao_domain::{ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
+use plantao_domain::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
 use plantao_node_data::archive::{State, chunks_of_upload};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
-use plantao_node_data::images::keeping::ImagesReport;
+use plantao_node_data::images::keeping::{ImagesReport, MissingChunks, MissingFrom};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1;
 
@@ -62,6 +62,7 @@ pub(super) fn archive(
         has_leader: has_leader(requests),
         copies: copies.collect(),
         records_kinds: requests.level()? >= LEVEL_HISTORIES,
+        awaits_images: rows::awaits_images(&**requests.state())?,
     })
 }
 
@@ -115,6 +116,39 @@ pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::List
         }
     }
     Ok(page)
+}
+
+pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_domain::archive::EndImageWait);
+
+pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
+    bytes.try_into().map(ChunkId::from_bytes).map_err(|_| Error::Invalid { field: "id", why: "must be 32 bytes" })
+}
+
+/// A token is empty, or a letter and perhaps the id of an upload.
+pub(super) fn missing_from(token: &[u8]) -> Result<MissingFrom, Error> {
+    let after = |rest: &[u8]| (!rest.is_empty()).then(|| id("page_token", rest).map(UploadId::from_bytes)).transpose();
+    match token {
+        [] => Ok(MissingFrom::Booked),
+        [b'i', rest @ ..] => after(rest).map(MissingFrom::Images),
+        [b'b', rest @ ..] => after(rest).map(MissingFrom::Backups),
+        _ => Err(Error::Invalid { field: "page_token", why: "is not from this list" }),
+    }
+}
+
+pub(super) fn missing_chunks(from: MissingFrom, page: MissingChunks) -> v1::ListMissingChunksResponse {
+    let token = |letter: u8, after: Option<UploadId>| {
+        std::iter::once(letter).chain(after.into_iter().flat_map(|upload| *upload.as_bytes())).collect()
+    };
+    let chunk = |(id, bytes): (ChunkId, u32)| v1::MissingChunk { id: Bytes::copy_from_slice(id.as_bytes()), bytes };
+    v1::ListMissingChunksResponse {
+        chunks: page.chunks.into_iter().map(chunk).collect(),
+        next_page_token: match page.next {
+            None | Some(MissingFrom::Booked) => Bytes::new(),
+            Some(MissingFrom::Images(after)) => token(b'i', after),
+            Some(MissingFrom::Backups(after)) => token(b'b', after),
+        },
+        of_booked_patients: from == MissingFrom::Booked,
+    }
 }
 
 pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {

@@ -7,10 +7,12 @@ pub(super) use warnings::warnings;
 
 use crate::admin::About;
 use crate::api::convert::status as status_of;
+use crate::api::image_status;
 use crate::plugged_disk::PluggedDisk;
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::identity::Identity;
+use plantao_node_base::work;
 use plantao_node_data::archive::ArchiveSender;
 use plantao_node_data::drill::{Drills, signed_report};
 use plantao_node_data::images::keeping::Keeper;
@@ -120,6 +122,36 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
         let Some((_, disk)) = &self.service else { return answer(Err(Error::Denied)) };
         disk.set(request.get_ref().state());
         answer(Ok(v1::ShowDiskResponse {}))
+    }
+
+    async fn list_missing_chunks(
+        &self,
+        request: Request<v1::ListMissingChunksRequest>,
+    ) -> Answer<v1::ListMissingChunksResponse> {
+        self.operator(&request)?;
+        let from = convert::missing_from(&request.get_ref().page_token).map_err(|error| status_of(&error))?;
+        let keeper = self.keeper.clone();
+        let listed =
+            work::blocking(move || keeper.missing_chunks(from)).await.map_err(|_| status_of(&Error::Damaged))?;
+        Ok(Response::new(convert::missing_chunks(from, listed.map_err(|error| image_status(&error))?)))
+    }
+
+    async fn return_chunk(&self, request: Request<v1::ReturnChunkRequest>) -> Answer<v1::ReturnChunkResponse> {
+        self.operator(&request)?;
+        let v1::ReturnChunkRequest { id, content } = request.into_inner();
+        let id = convert::chunk_id(&id).map_err(|error| status_of(&error))?;
+        let intact = self.keeper.return_chunk(id, content).await.map_err(|error| image_status(&error))?;
+        Ok(Response::new(v1::ReturnChunkResponse { intact }))
+    }
+
+    async fn end_image_wait(&self, request: Request<v1::EndImageWaitRequest>) -> Answer<v1::EndImageWaitResponse> {
+        let actor = self.operator(&request)?;
+        let ending = async {
+            let written = self.requests.propose_once(actor, convert::END_IMAGE_WAIT).await?;
+            self.requests.applied(written).await?.confirmed()?;
+            Ok(v1::EndImageWaitResponse {})
+        };
+        answer(ending.await)
     }
 
     async fn start_drill(&self, request: Request<v1::StartDrillRequest>) -> Answer<v1::StartDrillResponse> {

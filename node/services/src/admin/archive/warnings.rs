@@ -35,6 +35,13 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
         return;
     }
     // Rows that cannot be read stop the node.
+    if rows::awaits_images(&**requests.state()).unwrap_or_default() {
+        warn(
+            2339,
+            "the restore has left the images and the computers' backups on the backup copy".to_owned(),
+            "keep that copy, and run plantao archive restore-images with it",
+        );
+    }
     let copies = Backup::all(&**requests.state(), requests.consensus().time()).unwrap_or_default();
     for copy in &copies {
         // Disks that take turns at one path are separate incidents, and the operator must know which one is meant.

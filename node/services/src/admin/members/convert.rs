@@ -93,7 +93,7 @@ pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
     match &written.outcome {
         Outcome::Confirmed { version, changed, .. } => Ok((*version, *changed)),
         Outcome::Rejected(rejection) => Err(refused(&Refusal::Rules(rejection.clone()))),
-        Outcome::ConfirmedWithConflict { .. } => Err(status(&Error::Unknown)),
+        Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(status(&Error::Unknown)),
     }
 }
 

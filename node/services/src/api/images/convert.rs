@@ -23,7 +23,7 @@ const REMARKS_CHARS_MAX: usize = 2_000;
 const CONTENT_BYTES_MAX: usize = 3_700;
 
 /// A status with its number, what to do, and whether anything was done.
-pub(super) fn status(error: &Error) -> Status {
+pub(crate) fn status(error: &Error) -> Status {
     let grpc = match (error, error.class()) {
         (Error::Request(error), _) => return crate::api::convert::status(error),
         (_, Some(Class::Invalid)) => Code::InvalidArgument,

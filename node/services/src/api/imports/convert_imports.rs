@@ -71,7 +71,7 @@ fn booking(booking: Option<&v1::Booking>) -> Checked<Booking> {
     })
 }
 
-pub(super) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDraft> {
+pub(in crate::api) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDraft> {
     Ok(ImportDraft::Put {
         id: convert::appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,

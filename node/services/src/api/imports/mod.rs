@@ -2,6 +2,8 @@
 
 mod convert_imports;
 
+pub(super) use convert_imports::put_draft;
+
 use super::{PublicServices, caller, convert, refuse, writes};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::imports::{ImportDraft, UndoMode};
@@ -29,7 +31,7 @@ writes! {
         &self,
         request: Request<v1::PutAppointmentRequest>,
     ) -> Result<Response<v1::PutAppointmentResponse>, Status> {
-        let (header, draft) = (request.get_ref().header.as_ref(), convert_imports::put_draft(request.get_ref()));
+        let (header, draft) = (request.get_ref().header.as_ref(), put_draft(request.get_ref()));
         let outcome = self.write_for_import(&request, header, "PutAppointment", draft).await?;
         Ok(Response::new(v1::PutAppointmentResponse { outcome }))
     }

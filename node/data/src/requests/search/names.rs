@@ -1,19 +1,32 @@
 //! Compares names as people spell them: D'Ávila, Dávila and D Avila are one name, and so are Villas-Boas and Villas Boas.
 
 use plantao_client_core::words::fold;
-use zeroize::Zeroize;
+use std::borrow::Cow;
 
 /// Below this length, one letter more or less makes another name: Ana, Ani, Ian.
-const TYPO_LETTERS_MIN: usize = 4;
+pub(super) const TYPO_LETTERS_MIN: usize = 4;
 
 /// A name in lower case without accents, with one blank wherever it had blanks, apostrophes, hyphens or dots.
-#[derive(Default, Zeroize)]
-pub(super) struct Name(String);
+pub(super) struct Name<'a>(Cow<'a, str>);
 
-impl Name {
+impl<'a> Name<'a> {
     pub(super) fn new(text: &str) -> Self {
         let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.".contains(c);
-        Self(fold(text).split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" "))
+        Self(fold(text).split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ").into())
+    }
+
+    /// Takes what [`Name::as_str`] gave.
+    pub(super) fn folded(text: &'a str) -> Self {
+        Self(text.into())
+    }
+
+    pub(super) fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// All its letters, without the blanks.
+    pub(super) fn letters(&self) -> impl Iterator<Item = char> {
+        letters(&self.0)
     }
 
     pub(super) fn words(&self) -> impl DoubleEndedIterator<Item = &str> + Clone {

@@ -1,0 +1,131 @@
+//! `plantao archive restore-images`: brings a running node the chunks that it lacks, from disks or buckets.
+//!
+//! The chunks are encrypted and named by their digests, so the command needs no passphrase, and the node verifies each one.
+//! It keeps nothing itself: a second run asks the node again what is missing.
+
+use super::Archives;
+use crate::escape::shell_word;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use clap::Args;
+use futures_util::{StreamExt as _, stream};
+use plantao_client::AdminNode;
+use plantao_client::archive::{Files as _, Place, chunk_path};
+use plantao_proto::admin::v1::{ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
+use plantao_text::archive::ArchiveSay;
+use plantao_text::{Lang, Word};
+use serde_json::{Map, json};
+use std::collections::HashSet;
+
+/// Chunks on their way: one is read while the node syncs the others.
+const CHUNKS_AT_ONCE: usize = 4;
+
+/// From where, to which node.
+#[derive(Debug, Args)]
+pub(crate) struct RestoreImagesArgs {
+    /// A directory, or s3://BUCKET/PREFIX with the AWS_* variables set. Further ones replace damaged files
+    #[arg(value_name = "DIR", required = true)]
+    places: Vec<String>,
+    /// The node that takes the images. Default: the unit's node that lacks the most
+    #[arg(long, value_name = "NODE")]
+    node: Option<String>,
+    /// Give up the images that no copy has intact, and end the warning PLT-2339
+    #[arg(long)]
+    accept_loss: bool,
+}
+
+/// What a run did, in chunks.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Returned {
+    pub(crate) chunks: u64,
+    pub(crate) bytes: u64,
+    /// No copy has them intact.
+    pub(crate) missing: u64,
+}
+
+pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Exit, Failure> {
+    let places = args.places.iter().map(|name| Place::open(name)).collect::<Result<Vec<_>, _>>()?;
+    let mut nodes = Archives::ask(session).await?.only(args.node.as_deref())?.nodes;
+    nodes.sort_by_key(|(_, one)| (!one.unsealed, std::cmp::Reverse(one.image_backlog_bytes), one.node_id));
+    let (node, about) = nodes.swap_remove(0);
+    for place in &places {
+        // Refuses an empty mount point, which would look like a copy that has lost everything.
+        if place.list("archive").await?.is_empty() {
+            return Err(place.has_no_archive().into());
+        }
+    }
+    let (chunks, booked) = missing(&node).await?;
+    let bar = session
+        .out
+        .progress(chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum(), "{wide_bar} {bytes}/{total_bytes} {eta}");
+    let mut sent = stream::iter(&chunks).map(|chunk| send(&node, &places, chunk)).buffered(CHUNKS_AT_ONCE);
+    let mut returned = Returned::default();
+    while let Some(bytes) = sent.next().await {
+        match bytes? {
+            Some(bytes) => (returned.chunks, returned.bytes) = (returned.chunks + 1, returned.bytes + bytes),
+            None => returned.missing += 1,
+        }
+        bar.set_position(returned.bytes);
+        if returned.chunks == booked && returned.missing == 0 {
+            bar.suspend(|| session.out.remark(&ArchiveSay::BookedImagesHere.say(session.out.lang)));
+        }
+    }
+    bar.finish_and_clear();
+    let is_done = returned.missing == 0 || args.accept_loss;
+    if is_done && about.awaits_images {
+        node.end_image_wait().await.map_err(Failure::of_order)?;
+    }
+    session.out.report(&report(session.out.lang, &about.node_name, &args.places[0], returned))?;
+    Ok(if is_done { Exit::Done } else { Exit::Integrity })
+}
+
+/// Each missing chunk once, the most urgent first, and how many of them belong to booked patients.
+async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> {
+    let (mut chunks, mut booked, mut seen, mut page_token) = (Vec::new(), 0, HashSet::new(), Default::default());
+    loop {
+        let page = node.list_missing_chunks(ListMissingChunksRequest { page_token }).await?;
+        chunks.extend(page.chunks.into_iter().filter(|chunk| seen.insert(chunk.id.clone())));
+        if page.of_booked_patients {
+            booked = chunks.len() as u64;
+        }
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            return Ok((chunks, booked));
+        }
+    }
+}
+
+/// Gives the bytes of the chunk, or `None` if no place has it intact.
+async fn send(node: &AdminNode, places: &[Place], chunk: &MissingChunk) -> Result<Option<u64>, Failure> {
+    let id = chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol("an id of another length"))?;
+    for place in places {
+        let content = place.read(&chunk_path(id)).await?.filter(|content| content.len() == chunk.bytes as usize);
+        if let Some(content) = content
+            && node.return_chunk(ReturnChunkRequest { id: chunk.id.clone(), content }).await?.intact
+        {
+            return Ok(Some(chunk.bytes.into()));
+        }
+    }
+    Ok(None)
+}
+
+pub(crate) fn report(lang: Lang, node: &str, place: &str, returned: Returned) -> Report {
+    let Returned { chunks, bytes, missing } = returned;
+    let verdict = match missing {
+        0 => ArchiveSay::AllImagesHere { node }.say(lang),
+        chunks => ArchiveSay::ImagesNotOnCopy { chunks, place: &shell_word(place) }.say(lang),
+    };
+    let mut footer = vec![ArchiveSay::ImagesReturned { chunks, bytes }.say(lang)];
+    footer.extend(verdict.lines().map(str::to_owned));
+    Report {
+        kind: "archive_images",
+        head: Map::new(),
+        items: Items::One(
+            "images",
+            json!({ "node": node, "chunks": chunks, "bytes": bytes, "missing_chunks": missing }),
+        ),
+        table: Table { footer, ..Table::pairs(lang, vec![(Word::Node, node.into())]) },
+    }
+}

@@ -1,0 +1,64 @@
+//! Many writes in one call.
+
+use super::{Written, decided};
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::retry::{self, Answered, Intent};
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_service_client::BatchServiceClient;
+use plantao_proto::public::v1::batch_write::Write;
+
+impl Cluster {
+    /// Gives one answer for each write, in their order. An error of the whole call holds for all of them.
+    pub fn write_batch(
+        &self,
+        mut request: v1::WriteBatchRequest,
+    ) -> BoxFuture<'_, Result<Vec<Result<Written, Error>>, Error>> {
+        Box::pin(async move {
+            let is_new = request.header.is_none();
+            let header = self.header(request.header.take())?;
+            request.header = Some(header.clone());
+            let (request_id, until) = self.life(&header);
+            let call = |channel, timeout| {
+                let mut message = self.request(request.clone());
+                message.set_timeout(timeout);
+                async move { BatchServiceClient::new(channel).write_batch(message).await }
+            };
+            let Answered { message, attempts, doubtful, endpoint } =
+                retry::call(self, Intent::Write { request_id }, until, call).await?;
+            if message.outcomes.len() != request.writes.len() {
+                return Err(Error::Protocol("another number of outcomes than writes"));
+            }
+            let answer = |outcome| {
+                let answered =
+                    Answered { message: (Some(outcome), ()), attempts, doubtful, endpoint: endpoint.clone() };
+                decided(request_id, answered).map(|(written, ())| written)
+            };
+            let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));
+            let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_after(&header, first));
+            let Some(next) = next else { return Ok(answers) };
+            // With a header of its own it is not sent a third time.
+            request.header = Some(next);
+            self.write_batch(request).await
+        })
+    }
+
+    /// Makes one write of a batch as a call of its own, which networks below format level 5 need.
+    pub fn write_alone(&self, write: Write) -> BoxFuture<'_, Result<Written, Error>> {
+        match write {
+            Write::RegisterPatient(request) => self.register_patient(request),
+            Write::AmendPatient(request) => self.amend_patient(request),
+            Write::Book(request) => self.book(request),
+            Write::MoveAppointment(request) => self.move_appointment(request),
+            Write::ChangeAppointmentState(request) => self.change_appointment_state(request),
+            Write::AmendAppointment(request) => self.amend_appointment(request),
+            Write::AddRecord(request) => self.add_record(request),
+            Write::AmendRecord(request) => self.amend_record(request),
+            Write::WithdrawRecord(request) => self.withdraw_record(request),
+            Write::GrantConsent(request) => self.grant_consent(request),
+            Write::RevokeConsent(request) => self.revoke_consent(request),
+            Write::PutAppointment(request) => self.put_appointment(request),
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Gathers the writes that wait at the same time into batches. Each item's code makes one write and gets one answer, and knows
+//! nothing of the others.
+
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::services::Written;
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use plantao_proto::limits::{BATCH_BYTES_MAX, BATCH_WRITE_OVERHEAD_BYTES, BATCH_WRITES_MAX};
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{BatchMode, BatchWrite, WriteBatchRequest};
+use std::collections::VecDeque;
+use tokio::sync::{mpsc, oneshot};
+
+/// One batch travels while the nodes apply the other. A booking at reception would wait behind each further one.
+const CALLS_MAX: usize = 2;
+
+/// `None`: the write must go alone, to learn whether it is the one that the node did not accept.
+type Answer = Option<Result<Written, Error>>;
+type Waiting = (Write, oneshot::Sender<Answer>);
+
+/// The handle of the task that sends the batches. The task ends with it.
+pub(super) struct Gatherer(mpsc::Sender<Waiting>);
+
+impl Gatherer {
+    pub(super) fn start(cluster: Cluster) -> Self {
+        let (queue, waiting) = mpsc::channel(BATCH_WRITES_MAX);
+        tokio::spawn(run(cluster, waiting));
+        Self(queue)
+    }
+
+    pub(super) async fn write(&self, write: Write) -> Answer {
+        let (reply, answer) = oneshot::channel();
+        self.0.send((write, reply)).await.ok()?;
+        answer.await.ok()?
+    }
+}
+
+async fn run(cluster: Cluster, mut queue: mpsc::Receiver<Waiting>) {
+    let (mut waiting, mut calls) = (VecDeque::new(), FuturesUnordered::new());
+    loop {
+        let mut arrived = Vec::new();
+        tokio::select! {
+            count = queue.recv_many(&mut arrived, BATCH_WRITES_MAX), if waiting.len() < BATCH_WRITES_MAX => {
+                if count == 0 {
+                    return;
+                }
+                waiting.extend(arrived);
+            }
+            Some(sent) = calls.next() => {
+                // The network has been silent for a write's whole life. The others would only wait as long again.
+                if let Err(Error::Unavailable(last) | Error::Unknown { last, .. }) = sent {
+                    answer_all(waiting.drain(..).map(|(_, reply)| reply), &Some(Err(Error::Unavailable(last))));
+                }
+            }
+        }
+        waiting.retain(|(_, reply)| !reply.is_closed());
+        while calls.len() < CALLS_MAX && !waiting.is_empty() {
+            let count = fitting(waiting.iter().map(|(write, _)| write.encoded_len()));
+            calls.push(send(&cluster, waiting.drain(..count).collect()));
+        }
+    }
+}
+
+/// How many writes of these sizes make a batch; at least one.
+fn fitting(sizes: impl Iterator<Item = usize>) -> usize {
+    let sums = sizes.take(BATCH_WRITES_MAX).scan(0, |sum, bytes| {
+        *sum += bytes + BATCH_WRITE_OVERHEAD_BYTES;
+        Some(*sum)
+    });
+    sums.take_while(|sum| *sum <= BATCH_BYTES_MAX).count().max(1)
+}
+
+async fn send(cluster: &Cluster, batch: Vec<Waiting>) -> Result<(), Error> {
+    let (writes, replies): (Vec<_>, Vec<_>) =
+        batch.into_iter().map(|(write, reply)| (BatchWrite { write: Some(write) }, reply)).unzip();
+    match cluster.write_batch(WriteBatchRequest { header: None, mode: BatchMode::Each.into(), writes }).await {
+        Ok(answers) => replies.into_iter().zip(answers).for_each(|(reply, answer)| drop(reply.send(Some(answer)))),
+        Err(Error::Invalid(_)) => answer_all(replies, &None),
+        Err(error) => {
+            answer_all(replies, &Some(Err(error.clone())));
+            return Err(error);
+        }
+    }
+    Ok(())
+}
+
+/// An item that has gone needs no answer.
+fn answer_all(replies: impl IntoIterator<Item = oneshot::Sender<Answer>>, answer: &Answer) {
+    replies.into_iter().for_each(|reply| drop(reply.send(answer.clone())));
+}

@@ -1,0 +1,188 @@
+//! A batch does what its commands would do alone, or nothing at all.
+
+use crate::bytes::{print_rows, printed};
+use crate::world::*;
+use plantao_domain::archive::{EndImageWait, begin_image_wait};
+use plantao_domain::audit::verify_chain;
+use plantao_domain::command::{Batch, Grouping, Overlap, Part};
+use plantao_domain::outcome::{Field, What};
+use plantao_domain::rows::{self, AuditFrom, prefix};
+use plantao_domain::*;
+use proptest::prelude::*;
+
+fn write(command: Command) -> Part {
+    Part::Write { role: Role::Clinician, builds_on: None, command: Box::new(command) }
+}
+
+fn building_on(base: u16, command: Command) -> Part {
+    Part::Write { role: Role::Clinician, builds_on: Some(base), command: Box::new(command) }
+}
+
+fn batch(grouping: Grouping, parts: Vec<Part>) -> Command {
+    Command::Batch(Batch { grouping, parts })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let parts =
+        vec![write(add_record(1, 1, 1)), building_on(0, grant(1, 1, 1)), Part::Refused(Rejection::PatientErased)];
+    vec![batch(Grouping::Each, parts), Command::EndImageWait(EndImageWait)]
+}
+
+fn answers(outcome: Outcome) -> Vec<Outcome> {
+    let Outcome::Batch(parts) = outcome else { panic!("{outcome:?}") };
+    parts.into_iter().map(Outcome::from).collect()
+}
+
+/// The entries after a log index, once the whole chain is checked.
+fn trail_after(world: &World, index: u64) -> Vec<audit::AuditEntry> {
+    let entries = rows::audit(&world.rows, AuditFrom::Index(0), u64::MAX, 1_000).unwrap();
+    let head = rows::trail_head(&world.rows).unwrap();
+    assert_eq!(verify_chain(entries.iter().map(|(_, entry)| entry), 0, [0; 32]), Ok((head.sequence, head.digest)));
+    entries.into_iter().map(|(_, entry)| entry).filter(|entry| entry.index > index).collect()
+}
+
+/// Few objects, so that commands often meet.
+fn command_of([kind, n, whom, hour]: [u8; 4]) -> Command {
+    let (n, whom, hour) = (1 + n % 5, 1 + whom % 6, i64::from(hour % 4));
+    match kind % 5 {
+        0 => register_patient(whom, 1, vec![tag(100 + n)]),
+        1 => book(n, whom, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse),
+        2 => state(n, 1, command::AppointmentState::Cancelled),
+        3 => add_record(n, whom, 1),
+        _ => grant(n, whom, 1),
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_batch_equals_its_commands_alone_or_leaves_only_one_refusal(raws in prop::collection::vec(any::<[u8; 4]>(), 1..12)) {
+        let (before, commands) = (World::begun_at(5), Vec::from_iter(raws.into_iter().map(command_of)));
+        let (mut alone, mut each, mut atomic) = (before.clone(), before.clone(), before.clone());
+        alone.now += 1_000;
+        let mut expected = Vec::new();
+        for command in &commands {
+            let envelope = alone.envelope(command.clone());
+            expected.push(alone.apply(&envelope).outcome);
+        }
+        let parts = Vec::from_iter(commands.into_iter().map(write));
+        let said = |world: &World| {
+            let entries = trail_after(world, before.index).into_iter();
+            Vec::from_iter(entries.map(|entry| (entry.actor, entry.action, entry.object, entry.version, entry.refusal)))
+        };
+        prop_assert_eq!(&answers(each.send(batch(Grouping::Each, parts.clone()))), &expected);
+        prop_assert_eq!((each.objects(), said(&each)), (alone.objects(), said(&alone)));
+
+        let got = answers(atomic.send(batch(Grouping::AllOrNothing, parts)));
+        match expected.iter().position(|outcome| matches!(outcome, Outcome::Rejected(_))) {
+            None => prop_assert_eq!((got, atomic.objects(), said(&atomic)), (expected, alone.objects(), said(&alone))),
+            Some(first) => {
+                let mut only = vec![rejected(Rejection::BatchBroken); expected.len()];
+                only[first] = expected[first].clone();
+                prop_assert_eq!((got, atomic.objects(), said(&atomic)), (only, before.objects(), vec![said(&alone)[first]]));
+            }
+        }
+    }
+}
+
+/// Patient 1 exists, so the record was sealed with a key that the network does not keep.
+pub(crate) fn broken() -> Rejection {
+    let mut world = World::begun_at(5);
+    let again = furniture().into_iter().find(|command| matches!(command, Command::RegisterPatient { .. })).unwrap();
+    let parts = vec![write(again), building_on(0, add_record(1, 1, 1)), write(add_record(2, 1, 1))];
+    let [first, Outcome::Rejected(second), third] = &answers(world.send(batch(Grouping::Each, parts)))[..] else {
+        panic!()
+    };
+    assert_eq!([first, third], [&confirmed(1, false), &confirmed(1, true)]);
+    assert_eq!(rows::record(&world.rows, record(1)).unwrap(), None);
+    second.clone()
+}
+
+#[test]
+fn a_write_is_refused_if_the_one_that_it_builds_on_changed_nothing() {
+    assert_eq!(broken(), Rejection::BatchBroken);
+    let parts = vec![
+        write(register_patient(9, 1, vec![tag(9)])),
+        building_on(0, add_record(1, 9, 1)),
+        building_on(2, grant(1, 9, 1)),
+    ];
+    let got = answers(World::begun_at(5).send(batch(Grouping::Each, parts)));
+    assert_eq!(got, [confirmed(1, true), confirmed(1, true), rejected(Rejection::BatchBroken)]);
+}
+
+#[test]
+fn each_write_needs_its_own_right_and_a_repetition_gets_the_same_answers() {
+    let mut world = World::begun_at(5);
+    let as_reception = |command| Part::Write { role: Role::Reception, builds_on: None, command: Box::new(command) };
+    let unknown = Rejection::Unknown { what: What::Patient };
+    let booking = book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse);
+    let parts = vec![as_reception(booking), as_reception(add_record(1, 1, 1)), Part::Refused(unknown.clone())];
+    let envelope = world.envelope(batch(Grouping::Each, parts));
+    let first = world.apply(&envelope).outcome;
+    assert_eq!(answers(first.clone()), [confirmed(1, true), rejected(Rejection::Denied), rejected(unknown)]);
+    let again = world.apply(&envelope);
+    assert_eq!((again.outcome, again.changes.len()), (first, 0));
+}
+
+#[test]
+fn a_request_in_a_batch_and_its_copy_alone_take_effect_once_and_nothing_overtakes_an_expired_one() {
+    let mut world = World::begun_at(5);
+    let booking = |n| book(n, n, slot(1, 1, 1, hours(n.into(), i64::from(n) + 1)), Overlap::Refuse);
+    let [early, late, mut expired, last] = [1, 2, 3, 4].map(|n| world.envelope(booking(n)));
+    expired.not_after = time(START);
+    assert_eq!(world.apply(&early).outcome, confirmed(1, true));
+    let parts = [&early, &late, &expired, &last].map(|envelope| Part::request(envelope.clone()));
+    let index = world.index;
+    let got = answers(world.send(batch(Grouping::Each, parts.into())));
+    assert_eq!(
+        got,
+        [confirmed(1, true), confirmed(1, true), rejected(Rejection::Expired), rejected(Rejection::BatchBroken)]
+    );
+    let audited = Vec::from_iter(trail_after(&world, index).into_iter().filter_map(|entry| entry.request_id));
+    assert_eq!(audited, [late.request_id, expired.request_id]);
+    let copy = world.apply(&late);
+    assert_eq!((copy.outcome, copy.changes.len()), (confirmed(1, true), 0));
+}
+
+#[test]
+fn a_batch_takes_only_the_clinics_work_and_never_another_batch() {
+    let invalid = rejected(Rejection::Invalid { field: Field::Kind });
+    let mut world = World::begun_at(5);
+    let own = Part::request(world.envelope(add_record(1, 1, 1)));
+    for (grouping, parts) in [
+        (Grouping::Each, Vec::new()),
+        (Grouping::Each, vec![write(add_record(1, 1, 1)); Batch::PARTS_MAX + 1]),
+        (Grouping::Each, vec![write(add_record(1, 1, 1)), write(Command::ExpireIntents)]),
+        (Grouping::AllOrNothing, vec![own]),
+    ] {
+        let before = world.objects();
+        assert_eq!((world.send(batch(grouping, parts)), world.objects()), (invalid.clone(), before));
+    }
+    let inner = batch(Grouping::Each, vec![write(add_record(1, 1, 1))]);
+    let imported = inner.clone().for_import(ImportId::default(), imports::Deed::Write);
+    for nested in [batch(Grouping::Each, vec![write(inner.clone())]), imported] {
+        assert!(codec::decode_envelope(&codec::encode_envelope(&world.envelope(nested))).is_err());
+    }
+    assert_eq!(World::newest().send(inner), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+}
+
+/// To accept an addition: the failing test prints the file as it is now.
+#[test]
+fn formats_of_batches_and_of_the_wait_for_images_are_total_and_the_golden_ones() {
+    let mut world = World::begun_at(5);
+    let own = Part::request(world.envelope(add_record(2, 1, 1)));
+    let parts =
+        vec![write(add_record(1, 1, 1)), building_on(0, grant(1, 1, 1)), Part::Refused(Rejection::PatientErased), own];
+    let commands = vec![batch(Grouping::Each, parts), Command::EndImageWait(EndImageWait)];
+    let mut text = printed(commands.clone(), vec![Rejection::BatchBroken]);
+    let outcome = world.send(commands[0].clone());
+    assert_eq!(codec::decode_outcome(&codec::encode_outcome(&outcome)).unwrap(), outcome);
+    world.rows.write(&begin_image_wait(&world.rows).unwrap());
+    print_rows(&mut text, &world, |first| [prefix::OUTCOME, prefix::IMAGE_WAIT].contains(&first));
+    assert_eq!(text, include_str!("../batches.golden"), "the file now:\n{text}");
+
+    assert_eq!(world.send_as(who(Role::Manager, None), commands[1].clone()), rejected(Rejection::Denied));
+    assert_eq!([(); 2].map(|()| world.send(commands[1].clone())), [confirmed(0, true), confirmed(0, false)]);
+    assert!(!rows::awaits_images(&world.rows).unwrap() && begin_image_wait(&World::newest().rows).unwrap().is_empty());
+}

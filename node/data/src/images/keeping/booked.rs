@@ -1,0 +1,48 @@
+//! Finds the images and documents that staff will ask for soonest: those of the patients who are booked for today or tomorrow.
+
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
+use plantao_domain::view::Order;
+use plantao_domain::{ClusterTime, Interval, NodeId, PatientId, UnitId, UploadId, View, ViewFault};
+use std::collections::BTreeSet;
+
+const HOUR_MS: i64 = 60 * 60 * 1_000;
+/// From the morning of today to the evening of tomorrow, at any hour and in any time zone.
+const BEFORE_MS: i64 = 12 * HOUR_MS;
+const AFTER_MS: i64 = 48 * HOUR_MS;
+/// Of one unit: more than it sees in that time.
+const BOOKINGS_MAX: usize = 2_000;
+/// Further ones come in the ordinary order.
+const UPLOADS_MAX: usize = 20_000;
+
+/// Those of the patients of the unit that `node` serves come first, and within a unit the earlier booking.
+pub(super) fn uploads(view: &dyn View, node: NodeId, now: ClusterTime) -> Result<Vec<UploadId>, ViewFault> {
+    let [start, end] =
+        [-BEFORE_MS, AFTER_MS].map(|ms| ClusterTime::saturating_from_millis(now.millis().saturating_add(ms)));
+    let (own, mut units) = (rows::served_unit(view, node)?, rows::units(view, None, PAGE_ROWS_MAX)?);
+    units.sort_by_key(|(unit, _)| Some(*unit) != own);
+    let (mut seen, mut found) = (BTreeSet::new(), Vec::new());
+    for (unit, _) in units {
+        for booked in patients(view, unit, Interval { start, end })? {
+            for patient in rows::same_person(view, booked)?.into_iter().filter(|patient| seen.insert(*patient)) {
+                let images = rows::images_of_patient(view, patient, None, Order::Descending, None, PAGE_ROWS_MAX)?;
+                let documents = rows::documents_of_patient(view, patient, Order::Descending, None, PAGE_ROWS_MAX)?;
+                found.extend(images.iter().chain(&documents).map(|(_, row)| row.upload));
+            }
+            if found.len() >= UPLOADS_MAX {
+                return Ok(found);
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn patients(view: &dyn View, unit: UnitId, days: Interval) -> Result<Vec<PatientId>, ViewFault> {
+    let (mut found, mut after) = (Vec::new(), None);
+    while found.len() < BOOKINGS_MAX {
+        let page = rows::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::Held, after, PAGE_ROWS_MAX)?;
+        found.extend(page.iter().map(|(_, row)| row.patient));
+        let Some((id, row)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
+        after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });
+    }
+    Ok(found)
+}

@@ -1,0 +1,93 @@
+//! Takes chunks back from a disk or a bucket, which an operator's tool reads. The node only says what it lacks.
+//!
+//! A returned chunk needs no entry in the log. Readers find it at once, and repair verifies it and gives the receipt.
+
+use super::{Keeper, booked};
+use crate::images::{Error, KeepError};
+use bytes::Bytes;
+use plantao_domain::images::{Copies, Holders};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX, UploadRow};
+use plantao_domain::{ChunkId, UploadId};
+use plantao_node_store::chunks::PutError;
+
+/// Uploads that one page looks at, and chunks after which it ends.
+const PAGE_UPLOADS: usize = 500;
+const PAGE_CHUNKS: usize = 20_000;
+
+/// Where the list of missing chunks goes on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum MissingFrom {
+    /// The images of booked patients, in one page.
+    Booked,
+    /// All images and documents, after this upload.
+    Images(Option<UploadId>),
+    /// The computers' backups, after this upload.
+    Backups(Option<UploadId>),
+}
+
+pub struct MissingChunks {
+    /// Each with the bytes of its file.
+    pub chunks: Vec<(ChunkId, u32)>,
+    pub next: Option<MissingFrom>,
+}
+
+impl Keeper {
+    /// One page of the chunks that this node lacks, if they are placed here or no other node has them. Blocks.
+    ///
+    /// # Errors
+    /// The node has no chunk directory, or its rows cannot be read.
+    pub fn missing_chunks(&self, from: MissingFrom) -> Result<MissingChunks, Error> {
+        let (view, node) = (self.requests.view(), self.chunks.node());
+        let (directory, holders) = (self.chunks.store().ok_or(Error::NoStore)?.directory(), Holders::read(view)?);
+        let mut uploads = Vec::<(UploadId, UploadRow)>::new();
+        match from {
+            MissingFrom::Booked => {
+                for id in booked::uploads(view, node, self.requests.consensus().time())? {
+                    uploads.extend(rows::upload(view, id)?.map(|row| (id, row)));
+                }
+            }
+            MissingFrom::Images(after) | MissingFrom::Backups(after) => {
+                uploads = rows::uploads(view, after, PAGE_UPLOADS)?
+            }
+        }
+        let (mut chunks, mut last) = (Vec::new(), None);
+        for (id, row) in uploads {
+            last = Some(id);
+            if !row.is_committed() || row.is_backup() != matches!(from, MissingFrom::Backups(_)) {
+                continue;
+            }
+            if row.placement.contains(&node) || Copies::of(view, &holders, id)?.nodes.iter().all(|one| *one == node) {
+                let entries = rows::parts(view, id, None, PAGE_ROWS_MAX)?.into_iter().flat_map(|(_, part)| part.chunks);
+                let missing = entries.filter(|entry| directory.held(&entry.chunk).is_none());
+                chunks.extend(missing.map(|entry| (entry.chunk, entry.stored_bytes)));
+            }
+            if chunks.len() >= PAGE_CHUNKS {
+                break;
+            }
+        }
+        let next = match (from, last) {
+            (MissingFrom::Booked, _) => Some(MissingFrom::Images(None)),
+            (MissingFrom::Images(_), Some(_)) => Some(MissingFrom::Images(last)),
+            (MissingFrom::Images(_), None) => Some(MissingFrom::Backups(None)),
+            (MissingFrom::Backups(_), _) => last.map(|_| MissingFrom::Backups(last)),
+        };
+        Ok(MissingChunks { chunks, next })
+    }
+
+    /// Gives whether the bytes are that chunk. One that no image names any more is dropped.
+    ///
+    /// # Errors
+    /// The chunk directory takes nothing.
+    pub async fn return_chunk(&self, id: ChunkId, sealed: Bytes) -> Result<bool, Error> {
+        if !rows::is_named(self.requests.view(), id)? {
+            return Ok(true);
+        }
+        match self.chunks.put(id, sealed, None).await {
+            Ok(_) => Ok(true),
+            Err(KeepError::Put(PutError::OtherBytes { .. } | PutError::Size { .. })) => Ok(false),
+            Err(KeepError::Put(PutError::Full { .. })) => Err(Error::Full),
+            Err(KeepError::State(fault)) => Err(fault.into()),
+            Err(KeepError::NoStore | KeepError::Put(_)) => Err(Error::NoStore),
+        }
+    }
+}

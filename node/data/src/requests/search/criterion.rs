@@ -1,0 +1,229 @@
+//! What a search compares: the traits of a patient, and the criteria that they may fit.
+//!
+//! Each criterion also has a filter, which lets every patient pass who fits it and few others. The filter only saves time, and
+//! [`Criterion::fits`] alone decides.
+
+use super::names::{Name, TYPO_LETTERS_MIN};
+use super::table::{Filter, Term};
+use crate::requests::DemographicsContent;
+use crate::requests::phones::{self, LINE_DIGITS};
+use zeroize::Zeroizing;
+
+/// Any two ways of writing one telephone number agree in so many last digits, if both have that many.
+const LAST_DIGITS: usize = 4;
+
+/// One line for each field, in one allocation: a network may have half a million of these in memory.
+pub(super) struct Traits(Zeroizing<Box<str>>);
+
+struct Fields<'a> {
+    has_cpf: bool,
+    birth_date: &'a str,
+    phones: &'a str,
+    civil_name: &'a str,
+    social_name: &'a str,
+    email: &'a str,
+}
+
+impl Traits {
+    pub(super) fn of(who: &DemographicsContent) -> Self {
+        let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(Name::new);
+        let (cpf, phones) = (if who.cpf.is_empty() { "" } else { "cpf" }, who.phones.join(" "));
+        let lines = [cpf, &who.birth_date, &phones, civil.as_str(), social.as_str(), &who.email.to_lowercase()];
+        Self(Zeroizing::new(lines.join("\n").into()))
+    }
+
+    fn fields(&self) -> Fields<'_> {
+        let mut lines = self.0.splitn(6, '\n');
+        let [cpf, birth_date, phones, civil_name, social_name, email] = [(); 6].map(|()| lines.next().unwrap_or(""));
+        Fields { has_cpf: !cpf.is_empty(), birth_date, phones, civil_name, social_name, email }
+    }
+
+    /// Everything that a filter may ask of this patient.
+    pub(super) fn terms(&self) -> Vec<Term> {
+        let fields = self.fields();
+        let mut terms = Vec::with_capacity(128);
+        terms.extend([fields.birth_date, fields.email].into_iter().flat_map(Term::whole));
+        terms.extend(fields.phones().map(last_digits).flat_map(Term::whole));
+        for name in fields.names() {
+            terms.extend(Term::pieces(name.letters()));
+            for word in name.words() {
+                terms.extend(Term::pieces(std::iter::once(EDGE).chain(word.chars()).chain([EDGE])));
+            }
+        }
+        terms
+    }
+}
+
+/// Stands before and after a word.
+const EDGE: char = ' ';
+
+impl<'a> Fields<'a> {
+    fn names(&self) -> impl Iterator<Item = Name<'a>> + use<'a> {
+        let social = Some(self.social_name).filter(|name| !name.is_empty());
+        [self.civil_name].into_iter().chain(social).map(Name::folded)
+    }
+
+    fn phones(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        self.phones.split_terminator(' ')
+    }
+
+    fn has_phone(&self, digits: &str) -> bool {
+        self.phones().any(|phone| phones::finds(digits, phone))
+    }
+
+    /// Families share surnames and phones, and twins a birthday, so the first name must always agree.
+    fn is_like(&self, other: &Self) -> bool {
+        let agree = |test: fn(&Name<'a>, &Name<'a>) -> bool| {
+            self.names().any(|ours| other.names().any(|theirs| test(&ours, &theirs)))
+        };
+        if (self.has_cpf && other.has_cpf) || !agree(Name::has_first_name_of) {
+            return false;
+        }
+        let same_phone = other.phones().any(|phone| self.has_phone(&phone[phone.len().saturating_sub(LINE_DIGITS)..]));
+        if self.birth_date.is_empty() || other.birth_date.is_empty() {
+            return same_phone || agree(Name::is_same);
+        }
+        self.birth_date == other.birth_date && (same_phone || agree(Name::has_last_name_of))
+    }
+}
+
+/// Whether a word may differ by one letter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Spelling {
+    Exact,
+    OneTypo,
+}
+
+pub(super) enum Criterion {
+    /// Every word is in the civil or the social name.
+    Words(Name<'static>, Spelling),
+    Phone(String),
+    BirthDate(String),
+    /// In lower case.
+    Email(String),
+    Like(Traits),
+    All(Vec<Criterion>),
+    Any(Vec<Criterion>),
+}
+
+impl Criterion {
+    pub(super) fn fits(&self, traits: &Traits) -> bool {
+        let one = traits.fields();
+        match self {
+            Self::Words(typed, Spelling::Exact) => typed.words().all(|word| one.names().any(|name| name.has(word))),
+            Self::Words(typed, Spelling::OneTypo) => {
+                typed.words().all(|word| one.names().any(|name| name.nearly_has(word)))
+            }
+            Self::Phone(digits) => one.has_phone(digits),
+            Self::BirthDate(date) => one.birth_date == date,
+            Self::Email(address) => one.email == address,
+            Self::Like(other) => one.is_like(&other.fields()),
+            Self::All(all) => all.iter().all(|criterion| criterion.fits(traits)),
+            Self::Any(all) => all.iter().any(|criterion| criterion.fits(traits)),
+        }
+    }
+
+    pub(super) fn filter(&self) -> Filter {
+        let whole = |text: &str| Filter::terms(Term::whole(text));
+        match self {
+            Self::Words(typed, spelling) => Filter::All(typed.words().map(|word| of_word(word, *spelling)).collect()),
+            Self::Phone(digits) if digits.len() < LAST_DIGITS => Filter::All(Vec::new()),
+            // The second is for stored numbers that are too short to have last digits.
+            Self::Phone(digits) => Filter::Any(vec![whole(last_digits(digits)), whole(last_digits(""))]),
+            Self::BirthDate(text) | Self::Email(text) => whole(text),
+            Self::Like(other) => {
+                let first_name = |name: Name<'_>| of_word(name.words().next().unwrap_or_default(), Spelling::Exact);
+                Filter::Any(other.fields().names().map(first_name).collect())
+            }
+            Self::All(all) => Filter::All(all.iter().map(Self::filter).collect()),
+            Self::Any(all) => Filter::Any(all.iter().map(Self::filter).collect()),
+        }
+    }
+}
+
+fn last_digits(phone: &str) -> &str {
+    phone.len().checked_sub(LAST_DIGITS).and_then(|from| phone.get(from..)).unwrap_or("short")
+}
+
+/// A typo spoils at most two neighbouring letters. The word's letters before them and after them stay as they were typed.
+fn of_word(word: &str, spelling: Spelling) -> Filter {
+    let (exact, letters) = (Filter::terms(Term::pieces(word.chars())), Vec::from_iter(word.chars()));
+    if spelling == Spelling::Exact || letters.len() < TYPO_LETTERS_MIN {
+        return exact;
+    }
+    let with_typo = |at: usize| {
+        let before = std::iter::once(EDGE).chain(letters.iter().copied().take(at));
+        let after = letters.iter().copied().skip(at + 2).chain([EDGE]);
+        Filter::terms(Term::pieces(before).chain(Term::pieces(after)))
+    };
+    Filter::Any((0..letters.len()).map(with_typo).chain([exact]).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::table::Table;
+    use super::*;
+    use plantao_domain::PatientId;
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use std::collections::{BTreeMap, BTreeSet};
+
+    /// Few letters and digits, so that most searches find somebody.
+    fn person() -> impl Strategy<Value = DemographicsContent> {
+        let name = || "[abcé]{1,5}([ '-][abcé]{1,5}){0,2}";
+        let traits =
+            (name(), proptest::option::of(name()), vec("(55)?(11)?9?[78]{2,8}", 0..3), "|199[01]-01-01", "|a@b");
+        traits.prop_map(|(name, social_name, phones, birth_date, email)| DemographicsContent {
+            name,
+            social_name,
+            phones,
+            birth_date,
+            email,
+            ..DemographicsContent::default()
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn the_table_finds_exactly_those_whom_a_scan_of_all_finds(
+            changes in vec((0..150_u8, proptest::option::weighted(0.8, person())), 0..250),
+            typed in person(),
+        ) {
+            let (mut table, mut naive) = (Table::default(), BTreeMap::new());
+            for (number, who) in changes {
+                let id = PatientId::from_bytes([number; 16]);
+                table.set(id, who.as_ref().map(Traits::of));
+                naive.insert(id, who.as_ref().map(Traits::of));
+            }
+            let words = |spelling| Criterion::Words(Name::new(&typed.name), spelling);
+            let mut criteria = Vec::from_iter(typed.phones.iter().cloned().map(Criterion::Phone));
+            criteria.extend([
+                words(Spelling::Exact),
+                words(Spelling::OneTypo),
+                Criterion::All(vec![words(Spelling::OneTypo), Criterion::BirthDate(typed.birth_date.clone())]),
+                Criterion::Any(vec![Criterion::Email(typed.email.clone()), words(Spelling::Exact)]),
+                Criterion::Like(Traits::of(&typed)),
+            ]);
+            for criterion in criteria {
+                let fitting = naive.iter().filter(|(_, traits)| traits.as_ref().is_some_and(|it| criterion.fits(it)));
+                let found = table.passing(&criterion.filter()).filter(|(_, traits)| criterion.fits(traits)).map(|(id, _)| id).collect::<BTreeSet<_>>();
+                prop_assert_eq!(found, BTreeSet::from_iter(fitting.map(|(id, _)| *id)));
+            }
+        }
+    }
+
+    #[test]
+    fn a_filter_leaves_few_patients_to_compare() {
+        let mut table = Table::default();
+        for number in 0..10_000_u32 {
+            let phones = vec![format!("119{:08}", number * 7_919)];
+            let who = DemographicsContent { name: "Maria Silva Santos".to_owned(), phones, ..Default::default() };
+            table.set(PatientId::from_bytes(u128::from(number).to_be_bytes()), Some(Traits::of(&who)));
+        }
+        for criterion in
+            [Criterion::Phone("00007919".into()), Criterion::Words(Name::new("Zuleica"), Spelling::OneTypo)]
+        {
+            assert!(table.passing(&criterion.filter()).count() < 100);
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! Keeps the table of patients as new as the rows. The table lives in memory only, so no file and no row key reveals a name.
+//!
+//! ```text
+//! start ─► list all patients ──────────────────┐
+//! the audit trail ─► patients who have changed ─┴─► open the demographics ─► table
+//! ```
+//! A task does this in the background. A search first does whatever is left, so it never sees an older table than the rows.
+
+use super::criterion::{Criterion, Traits};
+use super::table::Table;
+use crate::requests::{Error, Requests};
+use plantao_domain::PatientId;
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::rows::{self, AuditFrom};
+use plantao_node_base::work;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tracing::warn;
+
+/// Patients, or entries of the trail, in one step: a few milliseconds.
+const STEP: usize = 256;
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(in crate::requests) struct Index(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    table: Table,
+    /// `None` until the listing begins.
+    trail: Option<AuditFrom>,
+    /// The listing goes on after this patient.
+    listed: Option<PatientId>,
+    is_listed: bool,
+    /// Patients whose place in the table may be outdated.
+    changed: BTreeSet<PatientId>,
+    /// Patients whom a doubted erasure hides. Any step of the data protection officer may bring them back.
+    hidden: BTreeSet<PatientId>,
+}
+
+impl State {
+    /// Gives `true` if nothing was left to do up to this log index.
+    fn step(&mut self, requests: &Requests, index: u64) -> Result<bool, Error> {
+        let view = requests.view();
+        if self.changed.is_empty() {
+            // The rows that the listing reads are at least as new as `index`.
+            let from = *self.trail.get_or_insert(AuditFrom::Index(index.saturating_add(1)));
+            let entries = rows::audit(view, from, index.saturating_add(1), STEP)?;
+            for (place, entry) in &entries {
+                self.trail = Some(AuditFrom::After(*place));
+                if matches!(entry.module, Module::Patients | Module::Privacy) && entry.action != Action::Read {
+                    self.changed.extend(entry.patient);
+                }
+                if entry.module == Module::Privacy {
+                    self.changed.append(&mut self.hidden);
+                }
+            }
+            if entries.len() < STEP && self.changed.is_empty() {
+                if self.is_listed {
+                    return Ok(true);
+                }
+                let page = rows::every_patient(view, self.listed, STEP)?;
+                (self.listed, self.is_listed) = (page.last().copied(), page.len() < STEP);
+                self.changed.extend(page);
+            }
+        }
+        for id in Vec::from_iter(self.changed.iter().copied().take(STEP)) {
+            let traits = requests.traits_of(id)?;
+            if traits.is_none() && rows::is_hidden(view, id)? {
+                self.hidden.insert(id);
+            }
+            self.table.set(id, traits);
+            self.changed.remove(&id);
+        }
+        Ok(false)
+    }
+}
+
+impl Requests {
+    /// `None` for a patient whom no search may find.
+    pub(super) fn traits_of(&self, id: PatientId) -> Result<Option<Traits>, Error> {
+        let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
+            return Ok(None);
+        };
+        match self.open_patient(id, &row, row.version) {
+            Err(Error::Erased) => Ok(None),
+            opened => Ok(Some(Traits::of(&opened?.content))),
+        }
+    }
+
+    /// Brings the table up to what this node has applied, and then reads it. Other searches get their turns between the steps.
+    async fn with_table<T: Send + 'static>(&self, read: impl FnOnce(&Table) -> T + Send + 'static) -> Result<T, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        let (index, mut read) = (self.consensus().progress().index, read);
+        loop {
+            let (mut state, requests) = (Arc::clone(&self.0.index.0).lock_owned().await, self.without_forecast());
+            let stepping = work::blocking(move || {
+                Ok::<_, Error>(if state.step(&requests, index)? { Ok(read(&state.table)) } else { Err(read) })
+            });
+            match stepping.await.map_err(|_| Error::Damaged)?? {
+                Ok(found) => return Ok(found),
+                Err(unused) => read = unused,
+            }
+        }
+    }
+
+    /// At most `limit` patients who fit, as this handle sees them.
+    pub(super) async fn fitting(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
+        let (provisional, mut found) = (self.provisional_patients(), Vec::new());
+        for id in &provisional {
+            found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
+            tokio::task::consume_budget().await;
+        }
+        self.with_table(move |table| {
+            let filter = criterion.filter();
+            let decided =
+                table.passing(&filter).filter(|(id, traits)| criterion.fits(traits) && !provisional.contains(id));
+            found.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
+        })
+        .await
+    }
+
+    /// Returns once the table holds nothing of the patients who are erased by now.
+    pub(in crate::requests) async fn drop_erased_names(&self) {
+        if self.with_table(|_| ()).await.is_err() {
+            *self.0.index.0.lock().await = State::default();
+        }
+    }
+}
+
+/// Keeps the index ready for searches, for as long as the node runs.
+pub async fn index_patients(requests: Requests) {
+    let (mut indexed, mut has_warned) = (None, false);
+    loop {
+        let index = requests.consensus().progress().index;
+        if indexed != Some(index) {
+            match requests.with_table(|_| ()).await {
+                Ok(()) => (indexed, has_warned) = (Some(index), false),
+                Err(Error::Sealed) => {}
+                Err(error) if !std::mem::replace(&mut has_warned, true) => {
+                    warn!(%error, code = error.code(), "patients cannot be indexed, so searches fail on this node");
+                }
+                Err(_) => {}
+            }
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}

@@ -1,0 +1,117 @@
+//! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only.
+
+mod criterion;
+mod index;
+mod names;
+mod table;
+
+pub(super) use index::Index;
+pub use index::index_patients;
+
+use super::people::or_erased;
+use super::{DemographicsContent, Error, OpenPatient, Requests};
+use criterion::{Criterion, Spelling, Traits};
+use names::Name;
+use plantao_client_core::words::fold;
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
+use plantao_domain::{Actor, PatientId, rows};
+use plantao_node_store::crypto::SearchTerm;
+
+const FOUND_MAX: usize = 50;
+
+/// The criterion of a patient search.
+pub enum Search {
+    /// All eleven digits.
+    Cpf(String),
+    /// The last digits, or the number in any way of dialling it.
+    Phone(String),
+    /// Eleven digits that may be either.
+    CpfOrPhone(String),
+    /// Words of the civil or the social name, in any order.
+    Name(String),
+    /// Words as in [`Search::Name`], in which a typo is forgiven if nobody has them, and a birth date. Either may be empty.
+    Typed { words: String, birth_date: String },
+    /// Eight digits that may be either.
+    BirthDateOrPhone { birth_date: String, digits: String },
+    /// The whole address, in any case.
+    Email(String),
+    /// Patients who are probably this person.
+    Like(DemographicsContent),
+}
+
+/// What a search found.
+pub struct Matches {
+    /// The main registrations of at most 50 people, by name.
+    pub patients: Vec<OpenPatient>,
+    pub has_more: bool,
+    /// The names differ by a letter from what was typed.
+    pub is_approximate: bool,
+}
+
+impl Requests {
+    /// Each patient found is an audited read.
+    pub async fn find_patients(&self, actor: &Actor, search: &Search) -> Result<Matches, Error> {
+        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let mut is_approximate = false;
+        let found = match search {
+            Search::Cpf(cpf) => self.with_cpf(cpf)?,
+            Search::Phone(digits) => self.find(Criterion::Phone(digits.clone())).await?,
+            Search::CpfOrPhone(digits) => {
+                [self.with_cpf(digits)?, self.find(Criterion::Phone(digits.clone())).await?].concat()
+            }
+            Search::BirthDateOrPhone { birth_date, digits } => {
+                let either = vec![Criterion::BirthDate(birth_date.clone()), Criterion::Phone(digits.clone())];
+                self.find(Criterion::Any(either)).await?
+            }
+            Search::Email(address) => self.find(Criterion::Email(address.to_lowercase())).await?,
+            Search::Name(words) => self.with_words(words, "", Spelling::Exact).await?,
+            Search::Typed { words, birth_date } => {
+                let mut found = self.with_words(words, birth_date, Spelling::Exact).await?;
+                if found.is_empty() {
+                    found = self.with_words(words, birth_date, Spelling::OneTypo).await?;
+                    is_approximate = !found.is_empty();
+                }
+                found
+            }
+            Search::Like(who) => {
+                [self.with_cpf(&who.cpf)?, self.find(Criterion::Like(Traits::of(who))).await?].concat()
+            }
+        };
+        let (view, mut patients) = (self.view(), Vec::<OpenPatient>::new());
+        for id in found.iter().take(FOUND_MAX) {
+            let main = rows::same_person(view, *id)?.first().copied().unwrap_or(*id);
+            // A hidden patient still has tokens, and may be in the index.
+            let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
+            if let Some(row) = rows::patient(view, main)?.filter(|_| is_wanted) {
+                self.note(actor, Object::Patient(main), Some(main), Some(row.version)).await?;
+                patients.extend(or_erased(self.open_with_duplicates(main, &row).map(Some))?);
+            }
+        }
+        patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).called()));
+        Ok(Matches { patients, has_more: found.len() > FOUND_MAX, is_approximate })
+    }
+
+    async fn with_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
+        let typed = Name::new(words);
+        // Punctuation alone would find everybody.
+        if typed.words().next().is_none() && born.is_empty() {
+            return Ok(Vec::new());
+        }
+        let born = (!born.is_empty()).then(|| Criterion::BirthDate(born.to_owned()));
+        self.find(Criterion::All(born.into_iter().chain([Criterion::Words(typed, spelling)]).collect())).await
+    }
+
+    fn with_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
+        if digits.is_empty() {
+            return Ok(Vec::new());
+        }
+        let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, digits))?;
+        Ok(rows::patients_by_token(self.view(), &token, None, FOUND_MAX)?.into_iter().map(|(id, _)| id).collect())
+    }
+
+    /// One more than an answer shows, which tells that there are more.
+    async fn find(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
+        self.fitting(criterion, FOUND_MAX + 1).await
+    }
+}

@@ -1,0 +1,41 @@
+//! Many writes in one call.
+
+mod convert_batches;
+
+use super::{PublicServices, caller, convert, refuse};
+use plantao_node_data::requests::BatchDraft;
+use plantao_proto::public::v1;
+use prost::Message as _;
+use tonic::{Request, Response, Status};
+
+#[tonic::async_trait]
+impl v1::batch_service_server::BatchService for PublicServices {
+    async fn write_batch(
+        &self,
+        request: Request<v1::WriteBatchRequest>,
+    ) -> Result<Response<v1::WriteBatchResponse>, Status> {
+        let (who, message) = (caller(&request)?, request.get_ref());
+        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(refuse)?;
+        let grouping = convert_batches::grouping(message).map_err(refuse)?;
+        let draft = |(number, write)| convert_batches::draft(write).map_err(|error| of_write(number, &refuse(error)));
+        let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
+        let answers = self.0.write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
+        let mut outcomes = Vec::with_capacity(drafts.len());
+        for (written, draft) in answers.map_err(refuse)?.into_iter().zip(&drafts) {
+            let is_kept = match draft {
+                BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
+                    self.0.is_kept(written.index, draft).await
+                }
+                _ => None,
+            };
+            outcomes.extend(convert::outcome_comparing(written, is_kept));
+        }
+        Ok(Response::new(v1::WriteBatchResponse { outcomes }))
+    }
+}
+
+/// Says which write is meant, counted from 0.
+fn of_write(number: usize, status: &Status) -> Status {
+    let message = format!("{} (in writes[{number}])", status.message());
+    Status::with_metadata(status.code(), message, status.metadata().clone())
+}
