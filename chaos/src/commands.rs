@@ -5,7 +5,7 @@ use clap::{Parser, Subcommand};
 use plantao_chaos_common::ground::{self, CommandRun};
 use plantao_chaos_common::wires;
 use plantao_chaos_measure::{
-    compare, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scarce, straggler,
+    compare, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scale, scarce, straggler,
     thin_line,
 };
 use std::process::ExitCode;
@@ -35,6 +35,7 @@ const EXAMPLES: &str = "Examples:
   chaos nine --json nine.json                   from three nodes to nine and back under load, a kill in each step
   chaos compare --clients 64 --json etcd.json   writes, bookings and reads beside etcd (needs etcd-server)
   chaos growth --json growth.json               a million records later: how fast still, in how much memory?
+  chaos scale --only import,search              ten years of a large network (needs postgresql and etcd-server)
   chaos thin-line --rate 1mbit --backlog 200MB  bookings beside a backlog of images (needs root)
   chaos many-chunks --chunks 100000             status, proof and scrub of many chunks
   chaos flips --count 2000                      single bits of every kind of file of a node
@@ -69,6 +70,8 @@ enum Command {
     Compare(compare::Compare),
     /// A network with a million records in turn with a small one: is it as fast, in how much memory?
     Growth(growth::Growth),
+    /// Ten years of a large network: import, disk space, search, restart, restore, etcd, and fifty units
+    Scale(scale::Scale),
     /// The off-site node behind a thin line, with images waiting for it: do bookings notice, and when do records get there?
     ThinLine(thin_line::ThinLine),
     /// Nodes that hold many chunks: how long do a status and a proof take, does the scrub keep to its budget?
@@ -100,6 +103,7 @@ pub async fn main() -> ExitCode {
         Command::Nine(arguments) => nine::run(arguments),
         Command::Compare(arguments) => compare::run(arguments),
         Command::Growth(arguments) => growth::run(arguments),
+        Command::Scale(arguments) => scale::run(arguments),
         Command::ThinLine(arguments) => thin_line::run(arguments),
         Command::ManyChunks(arguments) => many_chunks::run(arguments),
         Command::Flips(arguments) => flips::run(arguments),

@@ -14,6 +14,7 @@ pub mod many_chunks;
 pub mod nine;
 pub mod overload;
 pub mod power;
+pub mod scale;
 pub mod scarce;
 mod starts;
 pub mod straggler;

@@ -3,6 +3,7 @@
 
 use super::chunks::ChunkDisk;
 use super::engine::EngineDisk;
+use super::line::Line;
 use super::log::LogDisk;
 use super::sockets::{self, Silent};
 use crate::checks::Lie;
@@ -292,6 +293,7 @@ pub(crate) struct Cluster {
     /// Of each host.
     pub(super) addresses: Rc<BTreeMap<u64, IpAddr>>,
     silent: Silent,
+    pub(super) lines: Rc<BTreeMap<u64, Line>>,
     pub(super) authority: Rc<Authority>,
     pub(super) name: Slug,
     /// Nodes that have joined: they do so one after another, which makes a host's number its node's.
@@ -337,6 +339,7 @@ impl Cluster {
             twin: Rc::default(),
             addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host(id)))).collect()),
             silent: Silent::default(),
+            lines: Rc::new(hosts.clone().map(|id| (id, Line::default())).collect()),
             authority: Rc::new(authority),
             name,
             joined: Rc::default(),
@@ -384,6 +387,10 @@ impl Cluster {
 
     pub(super) fn address(&self, id: u64, port: u16) -> String {
         format!("{}:{port}", self.addresses[&id])
+    }
+
+    fn network_at(&self, place: u64) -> Network {
+        sockets::network_of(self.addresses[&place], self.silent.clone(), self.lines[&place].clone())
     }
 
     fn write_keys(&self, id: u64) -> anyhow::Result<()> {
@@ -443,7 +450,7 @@ impl Cluster {
 
     async fn run_node(&self, id: u64, place: u64) -> anyhow::Result<()> {
         let machine = &self.machines[&id];
-        let platform = machine.platform(machine, sockets::network_of(self.addresses[&place], self.silent.clone()));
+        let platform = machine.platform(machine, self.network_at(place));
         let config = Self::config(&self.directory(id))?;
         if self.joined.get() < id {
             self.join(id, &config, &platform).await?;
@@ -478,7 +485,7 @@ impl Cluster {
     async fn run_twin(&self, place: u64) -> anyhow::Result<()> {
         let twin = self.twin.borrow().as_ref().map(|twin| (Arc::clone(&twin.machine), twin.directory.clone()));
         let (machine, directory) = twin.context("nobody made a copy")?;
-        let platform = machine.platform(&machine, sockets::network_of(self.addresses[&place], self.silent.clone()));
+        let platform = machine.platform(&machine, self.network_at(place));
         if let Ok(app) = App::start(&Self::config(&directory)?, &platform).await {
             let _ = app.fatal().await;
         }

@@ -15,6 +15,7 @@ mod copies;
 mod engine;
 mod faults;
 mod invariants;
+mod line;
 mod log;
 mod operator;
 mod outboxes;
@@ -24,5 +25,6 @@ pub(crate) mod run;
 mod sockets;
 mod time;
 mod trace;
+mod uplink;
 
 pub(crate) use faults::KINDS;

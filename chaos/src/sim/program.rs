@@ -42,6 +42,9 @@ struct Arguments {
     /// Every photographer leaves most uploads unfinished, and comes back while their chunks are being deleted.
     #[arg(long)]
     careless: bool,
+    /// No faults and no checks: limit each node's line to so many kbit/s, and print what the leader sends.
+    #[arg(long, value_name = "KBIT", value_parser = clap::value_parser!(u64).range(64..=10_000_000))]
+    uplink: Option<u64>,
     /// An empty directory for the nodes' files; it stays.
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
@@ -112,6 +115,18 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
         out: arguments.out,
         first_only: arguments.first_only,
     };
+    if let Some(line_kbit) = arguments.uplink {
+        return match super::uplink::run(&plan.options, line_kbit) {
+            Ok(figures) => {
+                let _ = writeln!(std::io::stdout(), "{}", serde_json::json!(figures));
+                ExitCode::SUCCESS
+            }
+            Err(error) => {
+                let _ = writeln!(std::io::stderr(), "seed {seed}: {error:#}");
+                ExitCode::from(3)
+            }
+        };
+    }
     let report = match run(&plan) {
         Ok(report) => report,
         Err(error) => {

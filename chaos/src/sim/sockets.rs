@@ -1,12 +1,13 @@
 //! The simulated network's sockets, as the product wants them. TLS and everything above is the product's.
 
+use super::line::{Line, Sender};
 use plantao_client::transport::{Later, Network, Port, Socket, Sockets};
 use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use turmoil::net::{TcpListener, TcpStream};
@@ -33,17 +34,18 @@ impl Silent {
 
 /// The network of the simulation as programs have it. To be used on its hosts only.
 pub(crate) fn network() -> Network {
-    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), Silent::default())
+    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), Silent::default(), Line::default())
 }
 
 /// The same for the node at this address.
-pub(crate) fn network_of(own: IpAddr, silent: Silent) -> Network {
-    Network::Foreign(Arc::new(Simulated { own, silent }))
+pub(crate) fn network_of(own: IpAddr, silent: Silent, line: Line) -> Network {
+    Network::Foreign(Arc::new(Simulated { own, silent, line }))
 }
 
 struct Simulated {
     own: IpAddr,
     silent: Silent,
+    line: Line,
 }
 
 impl Sockets for Simulated {
@@ -53,7 +55,7 @@ impl Sockets for Simulated {
                 tokio::time::sleep(DIALLED_EVERY).await;
             }
             let stream = TcpStream::connect(address).await?;
-            Ok(Box::new(Connection(stream)) as Box<dyn Socket>)
+            Ok(Box::new(Connection(stream, self.line.sender())) as Box<dyn Socket>)
         })
     }
 
@@ -61,12 +63,12 @@ impl Sockets for Simulated {
         Box::pin(async move {
             // A host has one address, and the simulator opens ports on all of them only.
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await?;
-            Ok(Box::new(OpenPort(listener)) as Box<dyn Port>)
+            Ok(Box::new(OpenPort(listener, self.line.clone())) as Box<dyn Port>)
         })
     }
 }
 
-struct OpenPort(TcpListener);
+struct OpenPort(TcpListener, Line);
 
 impl Port for OpenPort {
     fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -76,12 +78,12 @@ impl Port for OpenPort {
     fn accept(&self) -> Later<'_, io::Result<(Box<dyn Socket>, SocketAddr)>> {
         Box::pin(async move {
             let (stream, from) = self.0.accept().await?;
-            Ok((Box::new(Connection(stream)) as Box<dyn Socket>, from))
+            Ok((Box::new(Connection(stream, self.1.sender())) as Box<dyn Socket>, from))
         })
     }
 }
 
-struct Connection(TcpStream);
+struct Connection(TcpStream, Sender);
 
 impl Socket for Connection {
     fn peer_addr(&self) -> io::Result<SocketAddr> {
@@ -97,7 +99,10 @@ impl AsyncRead for Connection {
 
 impl AsyncWrite for Connection {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(cx, buf)
+        let bytes = ready!(self.1.poll_room(cx, buf.len()));
+        let sent = ready!(Pin::new(&mut self.0).poll_write(cx, &buf[..bytes]))?;
+        self.1.note(sent);
+        Poll::Ready(Ok(sent))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

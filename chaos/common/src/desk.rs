@@ -1,0 +1,69 @@
+//! One reception desk: a unit with a professional, a room and a patient that nobody else uses, for single timed writes.
+
+use plantao_client_core::{Cluster, Id};
+use plantao_proto::public::v1;
+use std::cell::Cell;
+
+/// 2031-01-01, where no import has bookings.
+const FIRST_SLOT_MS: i64 = 1_924_992_000_000;
+const SLOT_MS: i64 = 10 * 60 * 1_000;
+
+pub struct Desk {
+    cluster: Cluster,
+    /// Without its time.
+    slot: v1::Slot,
+    patient: Id,
+    booked: Cell<i64>,
+}
+
+impl Desk {
+    /// Registers what it needs.
+    pub async fn open(cluster: Cluster) -> anyhow::Result<Self> {
+        let [unit, practitioner, room, patient] = [Id::random()?, Id::random()?, Id::random()?, Id::random()?];
+        let (unit_id, name) = (unit.to_wire(), format!("desk-{}", &unit.to_string()[..8]));
+        let unit = v1::Unit { id: unit_id.clone(), slug: name.clone(), name: name.clone(), ..Default::default() };
+        cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(unit) }).await?;
+        let slot = v1::Slot {
+            unit_id: unit_id.clone(),
+            practitioner_id: practitioner.to_wire(),
+            room_id: room.to_wire(),
+            ..Default::default()
+        };
+        let (id, unit_id, name) = (practitioner.to_wire(), || unit_id.clone(), || name.clone());
+        let practitioner = Some(v1::Practitioner { id, unit_id: unit_id(), name: name(), ..Default::default() });
+        cluster.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
+        let room = Some(v1::Room { id: room.to_wire(), unit_id: unit_id(), name: name(), ..Default::default() });
+        cluster.register_room(v1::RegisterRoomRequest { header: None, room }).await?;
+        let (patient_id, demographics) =
+            (patient.to_wire(), Some(v1::Demographics { name: name(), ..Default::default() }));
+        cluster
+            .register_patient(v1::RegisterPatientRequest { header: None, patient_id, unit_id: unit_id(), demographics })
+            .await?;
+        Ok(Self { cluster, slot, patient, booked: Cell::new(0) })
+    }
+
+    /// Books the next free slot.
+    pub async fn book(&self) -> anyhow::Result<()> {
+        let start_ms = FIRST_SLOT_MS + self.booked.replace(self.booked.get() + 1) * SLOT_MS;
+        let request = v1::BookRequest {
+            appointment_id: Id::random()?.to_wire(),
+            patient_id: self.patient.to_wire(),
+            slot: Some(v1::Slot { start_ms, end_ms: start_ms + SLOT_MS, ..self.slot.clone() }),
+            ..Default::default()
+        };
+        Ok(self.cluster.book(request).await.map(drop)?)
+    }
+
+    pub async fn add_record(&self, document_bytes: usize) -> anyhow::Result<()> {
+        let request = v1::AddRecordRequest {
+            header: None,
+            record_id: Id::random()?.to_wire(),
+            patient_id: self.patient.to_wire(),
+            unit_id: self.slot.unit_id.clone(),
+            kind: "Observation".to_owned(),
+            authored_ms: FIRST_SLOT_MS,
+            document: vec![b' '; document_bytes].into(),
+        };
+        Ok(self.cluster.add_record(request).await.map(drop)?)
+    }
+}

@@ -1,0 +1,121 @@
+//! A large invented clinic of three units, as FHIR files. `client::synthetic` holds a clinic in memory and compares each
+//! booking with all others, which suits only small ones.
+
+use plantao_client::synthetic::cpf;
+use plantao_client::time::format_rfc3339;
+use serde_json::{Value, json};
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+
+const UNITS: [&str; 3] = ["centro", "jardins", "moema"];
+/// Each has a professional and a room.
+const DESKS: u32 = 24;
+const GIVEN: &str = "Maria Ana Francisca Antônia Adriana Juliana Márcia Fernanda Patrícia Aline José João Antônio Francisco \
+    Carlos Paulo Pedro Lucas Luiz Marcos Camila Bruna Letícia Jéssica Beatriz";
+const FAMILY: &str = "Silva Santos Oliveira Souza Rodrigues Ferreira Alves Pereira Lima Gomes Costa Ribeiro Martins Carvalho \
+    Almeida Lopes Soares Fernandes Vieira Barbosa Rocha Dias Nascimento Andrade Moreira Nunes Marques Machado Mendes Freitas";
+/// 2020-01-06 at 8 o'clock in São Paulo.
+const FIRST_MS: i64 = 1_578_308_400_000;
+const HALF_HOUR_MS: i64 = 30 * 60 * 1_000;
+const DAY_MS: i64 = 48 * HALF_HOUR_MS;
+
+/// How many of each.
+#[derive(Clone, Copy)]
+pub(super) struct Clinic {
+    pub(super) patients: u32,
+    pub(super) bookings: u32,
+    pub(super) records: u32,
+}
+
+/// The same bits for the same arguments (SplitMix64).
+fn drawn(purpose: u32, number: u32) -> u64 {
+    let mut bits = (u64::from(purpose) << 32 | u64::from(number)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    bits ^ (bits >> 31)
+}
+
+/// In random order, as the ids of an old program are.
+fn id(kind: u32, number: u32) -> String {
+    let bits = u128::from(drawn(kind, number)) << 64 | u128::from(drawn(kind + 1, number));
+    plantao_client::Id::from_bytes(bits.to_be_bytes()).to_string()
+}
+
+fn patient(number: u32) -> String {
+    format!("Patient/{}", id(10, number))
+}
+
+/// Three family names, so that few of half a million people share a name.
+pub(super) fn name(number: u32) -> String {
+    let pick = |purpose, names: &'static str| names.split(' ').cycle().nth((drawn(purpose, number) % 150) as usize);
+    [pick(1, GIVEN), pick(2, FAMILY), pick(3, FAMILY), pick(4, FAMILY)].map(Option::unwrap_or_default).join(" ")
+}
+
+pub(super) fn phone(number: u32) -> String {
+    format!("119{:08}", drawn(5, number) % 100_000_000)
+}
+
+fn time(ms: i64) -> String {
+    format_rfc3339(ms).unwrap_or_default()
+}
+
+impl Clinic {
+    pub(super) fn write(self, directory: &Path) -> io::Result<()> {
+        fs::create_dir_all(directory)?;
+        let write = |file: &str, count: u32, resource: &dyn Fn(u32) -> Value| {
+            let mut file = BufWriter::new(File::create(directory.join(format!("{file}.ndjson")))?);
+            (0..count).try_for_each(|number| writeln!(file, "{}", resource(number)))?;
+            file.flush()
+        };
+        let unit = |number: u32| UNITS[number as usize % UNITS.len()];
+        let of_unit = |number| json!({ "reference": format!("Organization/{}", unit(number)) });
+        let [professional, room] = ["prof", "sala"].map(|kind| move |desk| format!("{}-{kind}-{desk}", unit(desk)));
+        write("organizations", 3, &|n| json!({ "resourceType": "Organization", "id": unit(n), "name": unit(n) }))?;
+        write(
+            "practitioners",
+            DESKS,
+            &|n| json!({ "resourceType": "Practitioner", "id": professional(n), "name": [{ "text": name(n) }] }),
+        )?;
+        write(
+            "locations",
+            DESKS,
+            &|n| json!({ "resourceType": "Location", "id": room(n), "name": format!("Sala {n}"), "managingOrganization": of_unit(n) }),
+        )?;
+        write("patients", self.patients, &|n| {
+            json!({
+                "resourceType": "Patient", "id": id(10, n), "name": [{ "text": name(n) }],
+                "identifier": [{ "system": "urn:oid:2.16.840.1.113883.13.237", "value": cpf(100_000_000 + n * 7) }],
+                "telecom": [{ "system": "phone", "value": phone(n) }], "managingOrganization": of_unit(n),
+                "birthDate": time(FIRST_MS - (drawn(6, n) % 25_000) as i64 * DAY_MS)[..10],
+            })
+        })?;
+        if self.bookings > 0 {
+            write("appointments", self.bookings, &|n| {
+                let (desk, slot) = (n % DESKS, i64::from(n / DESKS));
+                let start = FIRST_MS + slot / 20 * DAY_MS + slot % 20 * HALF_HOUR_MS;
+                let actors = [
+                    patient(n % self.patients),
+                    format!("Practitioner/{}", professional(desk)),
+                    format!("Location/{}", room(desk)),
+                ];
+                json!({
+                    "resourceType": "Appointment", "id": id(20, n), "status": "booked",
+                    "start": time(start), "end": time(start + HALF_HOUR_MS), "serviceType": [{ "text": "Avaliação" }],
+                    "participant": actors.map(|actor| json!({ "actor": { "reference": actor }, "status": "accepted" })),
+                })
+            })?;
+        }
+        if self.records > 0 {
+            write("records", self.records, &|n| {
+                json!({
+                    "resourceType": "Observation", "id": id(30, n), "status": "final", "code": { "text": "Evolução" },
+                    "subject": { "reference": patient(n % self.patients) },
+                    "effectiveDateTime": time(FIRST_MS + i64::from(n % 2_000) * DAY_MS),
+                    "valueString": "Paciente retorna para avaliação, sem queixas. ".repeat(12),
+                })
+            })?;
+        }
+        Ok(())
+    }
+}

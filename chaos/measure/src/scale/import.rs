@@ -1,0 +1,82 @@
+//! An import in turn with PostgreSQL: its time, its disk space, and what it does to bookings at reception.
+
+use super::clinic::Clinic;
+use super::{discard, mebibytes, median, network, postgres};
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::{Standing, micros, percentile, say};
+use plantao_client::ConnectOptions;
+use plantao_node::storage::fs::DataDir;
+use plantao_node_local::local_network::{LocalNetwork, Node};
+use serde_json::{Value, json};
+use std::path::Path;
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+const BOOKING_PAUSE: Duration = Duration::from_millis(20);
+const UNDISTURBED: Duration = Duration::from_secs(5);
+/// A node looks twice at its rows before it rewrites grown files, and then needs some seconds.
+const REST: Duration = Duration::from_secs(45);
+
+pub(super) async fn measure(standing: &Standing, patients: u32, runs: usize) -> anyhow::Result<Value> {
+    let files = standing.directory.join("import-files");
+    Clinic { patients, bookings: 3 * patients, records: 3 * patients }.write(&files)?;
+    say(&format!("import: {} rows, {:.0} MiB", 7 * patients, mebibytes(&files)));
+    let (mut theirs, mut ours, mut disk) = (Vec::new(), Vec::new(), Value::Null);
+    for run in 1..=runs {
+        let loaded = postgres::load(&files).await?;
+        let (network, operator) = network(standing, "import").await?;
+        let took = operator.done(&[Path::new("import"), &files]).await?.took.as_secs_f64();
+        say(&format!("  run {run}: PostgreSQL {:.1} s, Plantão {took:.1} s", loaded.seconds));
+        if run == runs {
+            let at_once = disk_space(&network);
+            sleep(REST).await;
+            disk = json!({ "postgres": loaded.mebibytes.round(), "at_once": at_once, "at_rest": disk_space(&network) });
+            say(&format!("  rows and indexes in MiB: {disk}"));
+        }
+        theirs.push(loaded.seconds);
+        ours.push(took);
+        discard(network).await?;
+    }
+    let (theirs, ours) = (median(theirs), median(ours));
+    say(&format!("  medians: PostgreSQL {theirs:.1} s, Plantão {ours:.1} s, {:.1} times as long", ours / theirs));
+
+    let (network, operator) = network(standing, "import").await?;
+    let desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+    let alone = slowest_percent_ms(&desk, async {
+        sleep(UNDISTURBED).await;
+        Ok(())
+    })
+    .await?;
+    let meanwhile =
+        slowest_percent_ms(&desk, async { operator.done(&[Path::new("import"), &files]).await.map(drop) }).await?;
+    say(&format!("  slowest 1 % of bookings: {alone:.1} ms alone, {meanwhile:.1} ms during an import"));
+    discard(network).await?;
+    Ok(json!({
+        "rows": 7 * patients, "postgres_seconds": theirs, "seconds": ours, "mebibytes": disk,
+        "booking_p99_ms": { "alone": alone, "during_import": meanwhile },
+    }))
+}
+
+fn disk_space(network: &LocalNetwork) -> Value {
+    let rows = |node: &Node| (node.name().to_owned(), json!(mebibytes(&DataDir::new(node.data_dir()).state()).round()));
+    Value::Object(network.nodes().iter().map(rows).collect())
+}
+
+/// Books again and again until `work` ends.
+async fn slowest_percent_ms(desk: &Desk, work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<f64> {
+    let mut times = Vec::new();
+    let booking = async {
+        loop {
+            let began = Instant::now();
+            desk.book().await?;
+            times.push(micros(began.elapsed()));
+            sleep(BOOKING_PAUSE).await;
+        }
+    };
+    let ended: anyhow::Result<()> = tokio::select! {
+        ended = work => ended,
+        failed = booking => failed,
+    };
+    times.sort_unstable();
+    ended.map(|()| percentile(&times, 99) as f64 / 1_000.0)
+}

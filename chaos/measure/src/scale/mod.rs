@@ -1,0 +1,157 @@
+//! `chaos scale`: the figures of a large network after ten years. Each part has its own networks, and prints as it goes.
+//!
+//! ```text
+//! import   beside PostgreSQL: time, disk, bookings meanwhile      search   a tenth of the patients, and all of them
+//! recover  all nodes restart; from a disk to the first booking    etcd     `chaos compare`      units   the leader's uplink
+//! ```
+//! It judges no figure, because they depend on the machine. `docs/performance.md` has them with their goals.
+
+mod clinic;
+mod import;
+mod postgres;
+mod recover;
+mod search;
+
+use anyhow::{Context as _, ensure};
+use plantao_chaos_common::ground::{self, CommandRun, Ground, Standing, beside, say, until_signal};
+use plantao_chaos_common::operator::Operator;
+use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use serde_json::{Map, Value, json};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::process::{ExitCode, Stdio};
+use tokio::process::Command;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+enum Part {
+    Import,
+    Search,
+    Recover,
+    Etcd,
+    Units,
+}
+
+/// Which figures, at which sizes.
+#[derive(Debug, clap::Args)]
+pub struct Scale {
+    /// The parts to run.
+    #[arg(
+        long,
+        value_enum,
+        value_name = "PART,…",
+        value_delimiter = ',',
+        default_value = "import,search,recover,etcd,units"
+    )]
+    only: Vec<Part>,
+    /// Runs of each measurement; the median counts.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
+    runs: u8,
+    /// Import: patients, each with three bookings and three records.
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    import_patients: u32,
+    /// Search: patients of the large network.
+    #[arg(long, default_value_t = 500_000, value_parser = clap::value_parser!(u32).range(10..=5_000_000))]
+    search_patients: u32,
+    /// Recover: records; there are a tenth as many patients and bookings.
+    #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10..=100_000_000))]
+    records: u32,
+    /// Recover: images. The directory needs four times as much space.
+    #[arg(long, value_name = "BYTES", default_value = "20GB", value_parser = ground::bytes)]
+    images: u64,
+    /// Units: the sizes of the simulated networks.
+    #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "3,10,25,50",
+        value_parser = clap::value_parser!(u8).range(3..=50))]
+    nodes: Vec<u8>,
+    /// Units: the uplink of each node, in kbit/s.
+    #[arg(long, value_name = "KBIT", default_value_t = 5_000)]
+    line: u64,
+    #[command(flatten)]
+    ground: Ground,
+}
+
+/// Runs it.
+pub fn run(arguments: &Scale) -> CommandRun<'_> {
+    Box::pin(async move {
+        let standing = arguments.ground.stand()?;
+        until_signal(measure(arguments, &standing)).await
+    })
+}
+
+async fn measure(arguments: &Scale, standing: &Standing) -> anyhow::Result<ExitCode> {
+    std::fs::create_dir_all(&standing.directory)?;
+    let (runs, mut figures) = (usize::from(arguments.runs), Map::from_iter([("schema_version".to_owned(), json!(1))]));
+    for part in &arguments.only {
+        let (name, found) = match part {
+            Part::Import => ("import", Box::pin(import::measure(standing, arguments.import_patients, runs)).await?),
+            Part::Search => ("search", Box::pin(search::measure(standing, arguments.search_patients)).await?),
+            Part::Recover => {
+                ("recover", Box::pin(recover::measure(standing, arguments.records, arguments.images, runs)).await?)
+            }
+            Part::Etcd => ("etcd", etcd(standing, arguments.runs).await?),
+            Part::Units => ("units", units(&arguments.nodes, arguments.line).await?),
+        };
+        figures.insert(name.to_owned(), found);
+        arguments.ground.write(&figures)?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn etcd(standing: &Standing, runs: u8) -> anyhow::Result<Value> {
+    let (file, mut compare) = (standing.directory.join("etcd.json"), Command::new(std::env::current_exe()?));
+    compare.args(["compare", "--clients", "1,64", "--runs", &runs.to_string(), "--json"]).arg(&file);
+    compare.arg("--program").arg(&standing.program).arg("--dir").arg(standing.directory.join("etcd"));
+    compare.kill_on_drop(true).status().await?;
+    Ok(serde_json::from_slice(&std::fs::read(file).context("chaos compare wrote no figures")?)?)
+}
+
+async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
+    say(&format!("units: the leader's uplink, on simulated lines of {line_kbit} kbit/s"));
+    let mut rows = Vec::new();
+    for nodes in sizes {
+        let (directory, mut sim) = (tempfile::tempdir()?, Command::new(beside(None, "chaos-sim", "its directory")?));
+        // An even seed has the timers and the delays of the internet. The pace keeps the upkeep of images as rare as in a clinic.
+        sim.args(["--seed", "0", "--pace", "1000", "--nodes", &nodes.to_string(), "--uplink", &line_kbit.to_string()]);
+        let row: Value = serde_json::from_str(&output_of(sim.arg("--dir").arg(directory.path())).await?)?;
+        say(&format!(
+            "  {nodes:>2} nodes: idle {} kbit/s, two writes a second {} kbit/s, {} bytes a write and node, a write takes {} ms",
+            row["idle_kbit"], row["busy_kbit"], row["bytes_per_write_and_node"], row["write_median_ms"]
+        ));
+        ensure!(row["is_same_leader"] == true, "the leader changed: the line is too thin for {nodes} nodes");
+        rows.push(row);
+    }
+    Ok(rows.into())
+}
+
+/// A new network of two units and the off-site node, and the `plantao` beside the measured program.
+async fn network(standing: &Standing, name: &str) -> anyhow::Result<(LocalNetwork, Operator)> {
+    let options = NetworkOptions::clinic(standing.program.clone(), name.parse()?, Timers::Wan);
+    let network = LocalNetwork::create(&standing.directory.join(name), &options).await?;
+    let operator = Operator::of(&network, &standing.program.with_file_name("plantao"));
+    Ok((network, operator))
+}
+
+/// Stops it and frees its disk space.
+async fn discard(mut network: LocalNetwork) -> anyhow::Result<()> {
+    network.kill_all().await?;
+    Ok(std::fs::remove_dir_all(network.directory())?)
+}
+
+async fn output_of(command: &mut Command) -> anyhow::Result<String> {
+    let program = command.as_std().get_program().to_string_lossy().into_owned();
+    let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await;
+    let output = output.with_context(|| format!("cannot start {program}"))?;
+    ensure!(output.status.success(), "{program} failed: {}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+fn median(values: impl IntoIterator<Item = f64>) -> f64 {
+    let mut values = Vec::from_iter(values);
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or(0.0)
+}
+
+/// The disk space of a directory.
+fn mebibytes(path: &Path) -> f64 {
+    let own = path.symlink_metadata().map_or(0, |found| found.blocks() * 512) as f64 / f64::from(1 << 20);
+    own + std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| mebibytes(&entry.path())).sum::<f64>()
+}

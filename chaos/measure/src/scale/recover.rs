@@ -1,0 +1,111 @@
+//! A large network comes back: all nodes after a power cut, and one node from a backup disk and the paper.
+
+use super::clinic::Clinic;
+use super::{discard, mebibytes, median, network, output_of};
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::{Standing, say};
+use plantao_client::bench::{self, BenchKind, BenchOptions};
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_local::local_network::LocalNetwork;
+use serde_json::{Value, json};
+use std::path::Path;
+use std::time::{Duration, Instant};
+use tokio::process::Command;
+
+const PUTTING: Duration = Duration::from_secs(5);
+
+pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64, runs: usize) -> anyhow::Result<Value> {
+    let [files, disk] = ["recover-files", "disk"].map(|name| standing.directory.join(name));
+    Clinic { patients: records / 10, bookings: records / 10, records }.write(&files)?;
+    let (mut network, operator) = network(standing, "recover").await?;
+    let import = operator.done(&[Path::new("import"), &files]).await?.took;
+    std::fs::remove_dir_all(&files)?;
+    put_images(&network, image_bytes).await?;
+    network.settle().await?;
+    std::fs::create_dir(&disk)?;
+    operator.done(&[Path::new("archive"), Path::new("attach"), &disk]).await?;
+    let age = Age::of(&disk)?;
+    say(&format!(
+        "recover: {records} records, imported in {:.0} s; the disk has {:.0} MiB, and {:.0} MiB of entries after its snapshot",
+        import.as_secs_f64(),
+        mebibytes(&disk),
+        age.entry_mebibytes
+    ));
+
+    let mut restarts = Vec::new();
+    for _ in 0..runs {
+        network.kill_all().await?;
+        let began = Instant::now();
+        network.start_all().await?;
+        book(&network).await?;
+        restarts.push(began.elapsed().as_secs_f64());
+        say(&format!("  all nodes restart: {:.1} s until the first booking", began.elapsed().as_secs_f64()));
+    }
+    network.kill_all().await?;
+    network.nodes().iter().skip(1).try_for_each(|node| std::fs::remove_dir_all(node.data_dir()))?;
+
+    let mut restores = Vec::new();
+    for _ in 0..runs {
+        network.kill_all().await?;
+        std::fs::remove_dir_all(network.nodes()[0].data_dir())?;
+        let (began, mut restore) = (Instant::now(), Command::new(&standing.program));
+        restore.arg("restore").arg("--config").arg(network.nodes()[0].config()).arg("--from").arg(&disk);
+        restore.arg("--recovery-file").arg(network.recovery_file()).args((image_bytes > 0).then_some("--images-later"));
+        output_of(&mut restore).await?;
+        let restored = began.elapsed().as_secs_f64();
+        network.start(0).await?;
+        book(&network).await?;
+        restores.push(began.elapsed().as_secs_f64());
+        say(&format!("  restore: {restored:.1} s, and {:.1} s until the first booking", began.elapsed().as_secs_f64()));
+    }
+    let mut images = None;
+    if image_bytes > 0 {
+        let took = operator.done(&[Path::new("archive"), Path::new("restore-images"), &disk]).await?.took.as_secs_f64();
+        say(&format!("  the images follow in {took:.1} s"));
+        images = Some(took);
+    }
+    discard(network).await?;
+    std::fs::remove_dir_all(disk)?;
+    Ok(json!({
+        "records": records, "image_bytes": image_bytes, "entry_mebibytes_after_snapshot": age.entry_mebibytes,
+        "restart_seconds": median(restarts), "restore_seconds": median(restores), "images_seconds": images,
+    }))
+}
+
+async fn put_images(network: &LocalNetwork, bytes: u64) -> anyhow::Result<()> {
+    let options = BenchOptions {
+        clients: 4,
+        duration: PUTTING,
+        warmup: Duration::ZERO,
+        ..BenchOptions::new(BenchKind::ImagePut)
+    };
+    let (cluster, mut stored) = (network.connect(&ConnectOptions::default())?, 0);
+    while stored < bytes {
+        stored += bench::run(&cluster, &options).await?.ops * options.image_bytes as u64;
+    }
+    Ok(())
+}
+
+/// Through the first node, which is the only one of a restored network.
+async fn book(network: &LocalNetwork) -> anyhow::Result<()> {
+    let mut context = network.context("sistema");
+    context.endpoints = vec![network.nodes()[0].public()];
+    Desk::open(Cluster::open(&context, &ConnectOptions::default())?).await?.book().await
+}
+
+/// How old the newest snapshot of a disk is, in the entries that a restore replays.
+struct Age {
+    entry_mebibytes: f64,
+}
+
+impl Age {
+    /// The name of an archive's file begins with its time.
+    fn of(disk: &Path) -> anyhow::Result<Self> {
+        let series = Vec::from_iter(std::fs::read_dir(disk.join("archive"))?.flatten().map(|entry| entry.path()));
+        let files =
+            |kind| series.iter().flat_map(move |one| std::fs::read_dir(one.join(kind)).into_iter().flatten().flatten());
+        let snapshot = files("snapshots").map(|entry| entry.file_name()).max();
+        let later = files("log").filter(|entry| Some(entry.file_name()) > snapshot);
+        Ok(Self { entry_mebibytes: later.map(|entry| mebibytes(&entry.path())).sum() })
+    }
+}

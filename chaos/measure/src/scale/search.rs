@@ -1,0 +1,76 @@
+//! Searches among a tenth of the patients, and among all of them.
+
+use super::clinic::{self, Clinic};
+use super::{discard, median, network};
+use anyhow::ensure;
+use plantao_chaos_common::ground::{Standing, say};
+use plantao_chaos_common::operator::resident_peak;
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_proto::public::v1::FindPatientsRequest;
+use plantao_proto::public::v1::find_patients_request::By;
+use serde_json::{Map, Value, json};
+use std::path::Path;
+use std::time::Instant;
+
+/// Of each kind, for other patients each time.
+const SEARCHES: u32 = 41;
+
+/// The search for the patient with this number.
+type Query = fn(u32) -> By;
+
+pub(super) async fn measure(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
+    let mut rows = Vec::new();
+    for patients in [patients / 10, patients] {
+        rows.push(Box::pin(among(standing, patients)).await?);
+    }
+    Ok(rows.into())
+}
+
+async fn among(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
+    let files = standing.directory.join("search-files");
+    Clinic { patients, bookings: 0, records: 0 }.write(&files)?;
+    let (mut network, operator) = network(standing, "search").await?;
+    let import = operator.done(&[Path::new("import"), &files]).await?.took;
+    network.settle().await?;
+    say(&format!("search: {patients} patients, imported in {:.0} s", import.as_secs_f64()));
+    let filled = resident_peak(&network.nodes()[0])? >> 20;
+
+    network.stop(0).await?;
+    network.start(0).await?;
+    let mut context = network.context("sistema");
+    context.endpoints = vec![network.nodes()[0].public()];
+    let cluster = Cluster::open(&context, &ConnectOptions::default())?;
+    let first = search(&cluster, By::Phone(clinic::phone(0)), true).await?;
+
+    let kinds: [(&str, Query, bool); 4] = [
+        ("name", |number| By::Name(clinic::name(number)), true),
+        ("phone", |number| By::Phone(clinic::phone(number)), true),
+        ("name_with_typo", |number| By::Text(format!("{}x", clinic::name(number))), true),
+        ("unknown_name", |_| By::Text("Zuleica".to_owned()), false),
+    ];
+    let mut medians = Map::new();
+    for (kind, by, is_there) in kinds {
+        let mut times = Vec::new();
+        for nth in 0..SEARCHES {
+            times.push(search(&cluster, by(patients / SEARCHES * nth), is_there).await?);
+        }
+        let worst = times.iter().copied().fold(0.0, f64::max);
+        say(&format!("  {kind}: {:.1} ms, at worst {worst:.1} ms", median(times.clone())));
+        medians.insert(kind.to_owned(), json!(median(times)));
+    }
+    let memory = resident_peak(&network.nodes()[0])? >> 20;
+    say(&format!("  first search after a start: {first:.0} ms; memory: {memory} MiB, during the import {filled} MiB"));
+    discard(network).await?;
+    Ok(json!({
+        "patients": patients, "median_ms": medians, "first_after_start_ms": first,
+        "memory_mebibytes": memory, "import_memory_mebibytes": filled,
+    }))
+}
+
+/// Gives its milliseconds.
+async fn search(cluster: &Cluster, by: By, is_there: bool) -> anyhow::Result<f64> {
+    let began = Instant::now();
+    let found = cluster.find_patients(FindPatientsRequest { read: None, by: Some(by) }).await?;
+    ensure!(found.patients.is_empty() != is_there, "a search gave a wrong answer");
+    Ok(began.elapsed().as_secs_f64() * 1_000.0)
+}

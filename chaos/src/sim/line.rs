@@ -1,0 +1,77 @@
+//! The uplink of one simulated host. It counts what all sockets of the host send, and may limit their rate.
+
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+use tokio::time::{Sleep, sleep};
+
+/// What one TCP segment carries, and what its IP and TCP headers add.
+const SEGMENT_BYTES: usize = 1_448;
+const HEADER_BYTES: usize = 52;
+/// What a limited line takes from one socket at once.
+const BURST_BYTES: usize = 4 * SEGMENT_BYTES;
+/// What the router holds before it makes senders wait.
+const QUEUE: Duration = Duration::from_millis(50);
+
+/// Clones are the same line.
+#[derive(Clone, Default)]
+pub(crate) struct Line(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    sent_bytes: u64,
+    bits_per_second: Option<u64>,
+    /// When all that was sent has left, in simulated time.
+    free_at: Duration,
+}
+
+impl Line {
+    pub(crate) fn limit(&self, bits_per_second: u64) {
+        self.state().bits_per_second = Some(bits_per_second);
+    }
+
+    /// With the headers of IP and TCP, and without bare acknowledgements.
+    pub(crate) fn sent_bytes(&self) -> u64 {
+        self.state().sent_bytes
+    }
+
+    pub(super) fn sender(&self) -> Sender {
+        Sender { line: self.clone(), pause: None }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One socket's use of a line.
+pub(super) struct Sender {
+    line: Line,
+    pause: Option<Pin<Box<Sleep>>>,
+}
+
+impl Sender {
+    /// How many of `bytes` may go now. A socket that has waited for its turn goes, so none starves.
+    pub(super) fn poll_room(&mut self, cx: &mut Context<'_>, bytes: usize) -> Poll<usize> {
+        let State { bits_per_second: Some(_), free_at, .. } = *self.line.state() else { return Poll::Ready(bytes) };
+        let wait = free_at.saturating_sub(now() + QUEUE);
+        if self.pause.is_some() || !wait.is_zero() {
+            ready!(self.pause.get_or_insert_with(|| Box::pin(sleep(wait))).as_mut().poll(cx));
+            self.pause = None;
+        }
+        Poll::Ready(bytes.min(BURST_BYTES))
+    }
+
+    pub(super) fn note(&self, bytes: usize) {
+        let (mut state, bytes) = (self.line.state(), (bytes + bytes.div_ceil(SEGMENT_BYTES) * HEADER_BYTES) as u64);
+        state.sent_bytes += bytes;
+        if let Some(rate) = state.bits_per_second {
+            state.free_at = state.free_at.max(now()) + Duration::from_micros(bytes * 8_000_000 / rate);
+        }
+    }
+}
+
+fn now() -> Duration {
+    turmoil::sim_elapsed().unwrap_or_default()
+}

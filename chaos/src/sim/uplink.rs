@@ -1,0 +1,94 @@
+//! `chaos-sim --uplink`: what the other nodes cost the leader's uplink, on slow lines and without faults.
+//!
+//! ```text
+//! the network makes itself ─► every line is limited ─► nobody works: count ─► one program adds records: count
+//! ```
+
+use super::cluster::{Cluster, Options, simulation};
+use anyhow::{Context as _, anyhow};
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::{median_and_worst, millis};
+use plantao_client::identity::Kind;
+use serde::Serialize;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+use tokio::time::{Instant, interval, sleep, timeout};
+
+const TICK: Duration = Duration::from_millis(10);
+/// Nodes join one by one.
+const JOINING_MAX: Duration = Duration::from_secs(30);
+/// Until the last node's start is no news any more.
+const CALMING: Duration = Duration::from_secs(6);
+const COUNTED: Duration = Duration::from_secs(8);
+/// Fifty busy units together.
+const WRITE_EVERY: Duration = Duration::from_millis(500);
+const DOCUMENT_BYTES: usize = 500;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Figures {
+    nodes: u64,
+    line_kbit: u64,
+    /// What the leader sends while nobody works, and while records come.
+    idle_kbit: u64,
+    busy_kbit: u64,
+    /// What one record adds, for each other node.
+    bytes_per_write_and_node: u64,
+    write_median_ms: u64,
+    write_worst_ms: u64,
+    /// Otherwise the line was too thin, and the figures say little.
+    is_same_leader: bool,
+}
+
+pub(super) fn run(options: &Options, line_kbit: u64) -> anyhow::Result<Figures> {
+    let mut sim = simulation(options, TICK);
+    let (cluster, figures) = (Cluster::start(&mut sim, options)?, Rc::new(RefCell::new(None)));
+    let measured = Rc::clone(&figures);
+    sim.client("desk", async move {
+        measured.replace(Some(Box::pin(measure(&cluster, line_kbit)).await));
+        Ok(())
+    });
+    sim.run().map_err(|error| anyhow!("{error}"))?;
+    figures.take().context("the measurement did not end")?
+}
+
+async fn measure(cluster: &Cluster, line_kbit: u64) -> anyhow::Result<Figures> {
+    let nodes = cluster.options.nodes;
+    let joining = async {
+        while !cluster.is_whole() {
+            sleep(Duration::from_secs(1)).await;
+        }
+    };
+    timeout(JOINING_MAX * u32::try_from(nodes)?, joining).await.context("the network does not make itself")?;
+    let leader = cluster.leader_now().context("nobody leads")?;
+    // Through another node, so that the leader sends nothing to the program.
+    let desk = Desk::open(cluster.way(Kind::Integration, leader)?).await?;
+    cluster.lines.values().for_each(|line| line.limit(line_kbit * 1_000));
+    sleep(CALMING).await;
+
+    let line = &cluster.lines[&leader];
+    let kbit = |bytes: u64, time: Duration| bytes * 8 / millis(time);
+    let before = line.sent_bytes();
+    sleep(COUNTED).await;
+    let idle = line.sent_bytes() - before;
+
+    let (began, mut turns, mut times) = (Instant::now(), interval(WRITE_EVERY), Vec::new());
+    while began.elapsed() < COUNTED {
+        let sent = turns.tick().await;
+        desk.add_record(DOCUMENT_BYTES).await?;
+        times.push(millis(sent.elapsed()));
+    }
+    let (busy, time) = (line.sent_bytes() - before - idle, began.elapsed());
+    let of_writes = busy.saturating_sub(idle * millis(time) / millis(COUNTED));
+    let (write_median_ms, write_worst_ms) = median_and_worst(times.iter().copied());
+    Ok(Figures {
+        nodes,
+        line_kbit,
+        idle_kbit: kbit(idle, COUNTED),
+        busy_kbit: kbit(busy, time),
+        bytes_per_write_and_node: of_writes / times.len() as u64 / (nodes - 1),
+        write_median_ms,
+        write_worst_ms,
+        is_same_leader: cluster.leader_now() == Some(leader),
+    })
+}
