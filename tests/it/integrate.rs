@@ -27,6 +27,7 @@ const PAGES: &str = concat!(
     include_str!("../../docs/integrate/watching-changes.md"),
     include_str!("../../docs/integrate/provisional.md"),
     include_str!("../../docs/integrate/imports.md"),
+    include_str!("../../docs/integrate/batches.md"),
     include_str!("../../docs/integrate/other-languages.md"),
     include_str!("../../docs/integrate/compatibility.md"),
 );

@@ -55,7 +55,7 @@ pub(crate) struct Replay {
     /// Where each request was decided, and what the trail says of it.
     decided: BTreeMap<Id, Entry>,
     /// Where each request changed something.
-    effects: BTreeMap<Id, u64>,
+    effects: BTreeMap<Id, (u64, usize)>,
     /// Index, version and number of every version of a record, in order.
     records: BTreeMap<Id, Vec<(u64, u32, u64)>>,
     /// Index and row of every version of a booking, in order of the log.
@@ -90,7 +90,8 @@ impl Replay {
                 Ok(Ruled { refusal, version, changed })
                     if refusal == entry.refusal && (refusal > 0 || version == entry.version) =>
                 {
-                    replay.effects.extend(changed.then_some((entry.request, entry.index)));
+                    let place = (entry.index, replay.effects.len());
+                    replay.effects.extend(changed.then_some((entry.request, place)));
                 }
                 Ok(Ruled { refusal, version, .. }) => findings.add(
                     "rules",
@@ -266,8 +267,8 @@ impl Replay {
         }
     }
 
-    /// The log index at which a request changed something.
-    pub(crate) fn effect_of(&self, request: Id) -> Option<u64> {
+    /// The log index at which a request changed something, and a number that orders the requests of one batch.
+    pub(crate) fn effect_of(&self, request: Id) -> Option<(u64, usize)> {
         self.effects.get(&request).copied()
     }
 

@@ -223,7 +223,7 @@ fn has_reason(asked: &Operation, code: u32, refusal: Option<u32>) -> bool {
 /// A clerk makes one call at a time, so the order of its calls is the order of its outbox. A new booking is always work of the
 /// clerk's own unit, so it queues behind what waits even if its answer is an ordinary one.
 fn check_order(calls: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
-    let mut last: BTreeMap<u32, (&Call, u64)> = BTreeMap::new();
+    let mut last: BTreeMap<u32, (&Call, (u64, usize))> = BTreeMap::new();
     for call in calls.iter().filter(|call| call.opts_in) {
         let has_its_place = matches!(
             (&call.operation, &call.outcome),
@@ -236,7 +236,8 @@ fn check_order(calls: &[Call], replay: &Replay, breaks: &[Break], findings: &mut
             && !may_overtake(breaks, before, call)
         {
             findings.require(earlier < index, "outbox order", || {
-                format!("{:?} took effect at {earlier}, and the later {:?} at {index}", before.request, call.request)
+                let (first, second) = (before.request, call.request);
+                format!("{first:?} took effect at {earlier:?}, and the later {second:?} at {index:?}")
             });
         }
     }
