@@ -1,18 +1,17 @@
 //! Gathers the writes that wait at the same time into batches. Each item's code makes one write and gets one answer, and knows
 //! nothing of the others.
 
+use super::pace::{Answered, Pace};
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::services::Written;
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use plantao_proto::limits::{BATCH_BYTES_MAX, BATCH_WRITE_OVERHEAD_BYTES, BATCH_WRITES_MAX};
+use plantao_proto::limits::{BATCH_WRITE_OVERHEAD_BYTES, BATCH_WRITES_MAX};
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{BatchMode, BatchWrite, WriteBatchRequest};
 use std::collections::VecDeque;
 use tokio::sync::{mpsc, oneshot};
-
-/// One batch travels while the nodes apply the other. A booking at reception would wait behind each further one.
-const CALLS_MAX: usize = 2;
+use tokio::time::Instant;
 
 /// `None`: the write must go alone, to learn whether it is the one that the node did not accept.
 type Answer = Option<Result<Written, Error>>;
@@ -36,7 +35,7 @@ impl Gatherer {
 }
 
 async fn run(cluster: Cluster, mut queue: mpsc::Receiver<Waiting>) {
-    let (mut waiting, mut calls) = (VecDeque::new(), FuturesUnordered::new());
+    let (mut waiting, mut calls, mut pace) = (VecDeque::new(), FuturesUnordered::new(), Pace::new());
     loop {
         let mut arrived = Vec::new();
         tokio::select! {
@@ -46,42 +45,52 @@ async fn run(cluster: Cluster, mut queue: mpsc::Receiver<Waiting>) {
                 }
                 waiting.extend(arrived);
             }
-            Some(sent) = calls.next() => {
+            Some(sent) = calls.next() => match sent {
+                Ok(Some(batch)) => pace.note(&batch, calls.len(), Instant::now()),
                 // The network has been silent for a write's whole life. The others would only wait as long again.
-                if let Err(Error::Unavailable(last) | Error::Unknown { last, .. }) = sent {
+                Err(Error::Unavailable(last) | Error::Unknown { last, .. }) => {
                     answer_all(waiting.drain(..).map(|(_, reply)| reply), &Some(Err(Error::Unavailable(last))));
                 }
-            }
+                Ok(None) | Err(_) => {}
+            },
         }
         waiting.retain(|(_, reply)| !reply.is_closed());
-        while calls.len() < CALLS_MAX && !waiting.is_empty() {
-            let count = fitting(waiting.iter().map(|(write, _)| write.encoded_len()));
-            calls.push(send(&cluster, waiting.drain(..count).collect()));
+        while calls.len() < pace.calls_max(Instant::now()) && !waiting.is_empty() {
+            let (count, bytes) = fitting(waiting.iter().map(|(write, _)| write.encoded_len()), pace.bytes_max());
+            calls.push(send(&cluster, waiting.drain(..count).collect(), bytes));
         }
     }
 }
 
-/// How many writes of these sizes make a batch; at least one.
-fn fitting(sizes: impl Iterator<Item = usize>) -> usize {
+/// How many writes of these sizes make a batch, and its bytes. The first write always fits.
+fn fitting(sizes: impl Iterator<Item = usize>, bytes_max: usize) -> (usize, usize) {
     let sums = sizes.take(BATCH_WRITES_MAX).scan(0, |sum, bytes| {
         *sum += bytes + BATCH_WRITE_OVERHEAD_BYTES;
         Some(*sum)
     });
-    sums.take_while(|sum| *sum <= BATCH_BYTES_MAX).count().max(1)
+    (1..).zip(sums).take_while(|(count, sum)| *count == 1 || *sum <= bytes_max).last().unwrap_or_default()
 }
 
-async fn send(cluster: &Cluster, batch: Vec<Waiting>) -> Result<(), Error> {
+/// `None` if the network stored no write of the batch.
+async fn send(cluster: &Cluster, batch: Vec<Waiting>, bytes: usize) -> Result<Option<Answered>, Error> {
     let (writes, replies): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|(write, reply)| (BatchWrite { write: Some(write) }, reply)).unzip();
+    let began = Instant::now();
     match cluster.write_batch(WriteBatchRequest { header: None, mode: BatchMode::Each.into(), writes }).await {
-        Ok(answers) => replies.into_iter().zip(answers).for_each(|(reply, answer)| drop(reply.send(Some(answer)))),
-        Err(Error::Invalid(_)) => answer_all(replies, &None),
+        Ok(answers) => {
+            let index = answers.iter().flatten().map(|written| written.index).max();
+            replies.into_iter().zip(answers).for_each(|(reply, answer)| drop(reply.send(Some(answer))));
+            Ok(index.map(|index| Answered { bytes, took: began.elapsed(), index }))
+        }
+        Err(Error::Invalid(_)) => {
+            answer_all(replies, &None);
+            Ok(None)
+        }
         Err(error) => {
             answer_all(replies, &Some(Err(error.clone())));
-            return Err(error);
+            Err(error)
         }
     }
-    Ok(())
 }
 
 /// An item that has gone needs no answer.

@@ -31,6 +31,7 @@ mod ledger;
 mod merges;
 mod network;
 mod overlaps;
+mod pace;
 mod patients;
 mod places;
 mod records;

@@ -6,13 +6,16 @@ use plantao_chaos_common::desk::Desk;
 use plantao_chaos_common::ground::{Standing, say};
 use plantao_client::bench::{self, BenchKind, BenchOptions};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_node_local::local_network::LocalNetwork;
+use plantao_node_local::local_network::{LocalNetwork, Node};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
 const PUTTING: Duration = Duration::from_secs(5);
+/// A node archives a snapshot when the import is over and has left more entries than this.
+const FEW_MEBIBYTES: f64 = 64.0;
+const SNAPSHOTS_WAIT_MAX: Duration = Duration::from_secs(240);
 
 pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64, runs: usize) -> anyhow::Result<Value> {
     let [files, disk] = ["recover-files", "disk"].map(|name| standing.directory.join(name));
@@ -22,6 +25,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     std::fs::remove_dir_all(&files)?;
     put_images(&network, image_bytes).await?;
     network.settle().await?;
+    wait_for_snapshots(&network).await;
     std::fs::create_dir(&disk)?;
     operator.done(&[Path::new("archive"), Path::new("attach"), &disk]).await?;
     let age = Age::of(&disk)?;
@@ -84,6 +88,15 @@ async fn put_images(network: &LocalNetwork, bytes: u64) -> anyhow::Result<()> {
         stored += bench::run(&cluster, &options).await?.ops * options.image_bytes as u64;
     }
     Ok(())
+}
+
+/// As in the night after an import. Without them the restore takes longer, and the printed age shows why.
+async fn wait_for_snapshots(network: &LocalNetwork) {
+    let (began, is_old) =
+        (Instant::now(), |node: &Node| Age::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES));
+    while network.nodes().iter().any(is_old) && began.elapsed() < SNAPSHOTS_WAIT_MAX {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
 }
 
 /// Through the first node, which is the only one of a restored network.

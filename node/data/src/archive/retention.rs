@@ -1,4 +1,4 @@
-//! Decides which archive files may be deleted. The functions are pure.
+//! Decides which archive files may be deleted, and when a snapshot pays. The functions are pure.
 //!
 //! ```text
 //!  S───log───S───log─┊─S───log───S───log───S──log──► time
@@ -8,6 +8,9 @@
 
 use plantao_client_core::archive::{DAY_MS, FileKind, FileName, KEPT_DAYS_MIN, periods};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// A restore replays fewer entries than these within seconds.
+const QUICK_REPLAY_BYTES: u64 = 64 << 20;
 
 /// Files with their lengths.
 pub(super) type Sizes = BTreeMap<FileName, u64>;
@@ -25,6 +28,17 @@ pub(super) fn cutoff_ms(files: &Sizes, days: u32, now_ms: i64) -> i64 {
     let active: BTreeSet<i64> = files.keys().map(|name| name.time_ms.div_euclid(DAY_MS)).collect();
     let by_activity = active.iter().rev().nth(days as usize).map_or(i64::MIN, |day| day * DAY_MS);
     by_activity.min(now_ms - i64::from(days) * DAY_MS)
+}
+
+/// Whether a new snapshot would shorten a restore a lot, as after a large import. While the import runs, each snapshot would
+/// be outdated at once, so the last run must have added little: `fresh_bytes`.
+pub(super) fn is_snapshot_worthwhile(files: &Sizes, fresh_bytes: u64) -> bool {
+    let Some(snapshot) = files.keys().rfind(|name| name.kind == FileKind::Snapshot) else { return false };
+    let bytes = |kind, from| -> u64 {
+        files.iter().filter(|(name, _)| name.kind == kind && name.last >= from).map(|(_, bytes)| bytes).sum()
+    };
+    let replayed = bytes(FileKind::Log, snapshot.last + 1);
+    replayed > QUICK_REPLAY_BYTES.max(bytes(FileKind::Snapshot, snapshot.last) / 4) && fresh_bytes < replayed / 256
 }
 
 /// The files that stay.
@@ -79,6 +93,22 @@ mod tests {
     fn rebuilds(files: &Sizes, day: u64) -> bool {
         let has = |kind| files.keys().any(|name| (name.kind, name.last) == (kind, day));
         has(FileKind::Snapshot) || has(FileKind::Log) && rebuilds(files, day - 1)
+    }
+
+    #[test]
+    fn a_snapshot_pays_once_a_large_import_has_ended() {
+        let is_worthwhile = |snapshot_mib: u64, log_mib: u64, fresh_mib: u64| {
+            let name = |kind, first, last| FileName { kind, first, last, time_ms: 0, part: 0 };
+            let files = Sizes::from([
+                (name(FileKind::Log, 1, 5), u64::from(u32::MAX)),
+                (name(FileKind::Snapshot, 0, 5), snapshot_mib << 20),
+                (name(FileKind::Log, 6, 9), log_mib << 20),
+            ]);
+            is_snapshot_worthwhile(&files, fresh_mib << 20)
+        };
+        assert!(is_worthwhile(1, 600, 0) && is_worthwhile(2_000, 600, 1));
+        assert!(!is_worthwhile(1, 600, 30), "the import still runs");
+        assert!(!is_worthwhile(1, 60, 0) && !is_worthwhile(3_000, 600, 0), "the entries are few");
     }
 
     proptest! {

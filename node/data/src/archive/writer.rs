@@ -7,7 +7,7 @@
 use super::content::{CONTENT_BYTES, Entry, LogFile, RowsFile, SnapshotEnd, Totals};
 use super::error::WriteError;
 use super::patient_keys;
-use super::retention::Policy;
+use super::retention::{Policy, is_snapshot_worthwhile};
 use super::series::{Series, Written};
 use crate::requests::privacy::erased_keys;
 use minicbor::bytes::ByteVec;
@@ -65,7 +65,7 @@ impl Writer {
         // Before the rows are read, so that they include these changes.
         let wanted = purge::wanted(&*self.input.state).map_err(WriteError::input)?;
         let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
-        let written = self.write_all(now_ms, stale_ms).await;
+        let written = self.write_all(now_ms, stale_ms, complete_ms).await;
         if matches!(written, Err(WriteError::Rotated)) {
             return written;
         }
@@ -85,19 +85,29 @@ impl Writer {
     }
 
     /// A set of keys up to the time `stale_ms` may hold a key that was destroyed.
-    async fn write_all(&mut self, now_ms: i64, stale_ms: Option<i64>) -> Result<(), WriteError> {
+    async fn write_all(
+        &mut self,
+        now_ms: i64,
+        stale_ms: Option<i64>,
+        complete_ms: Option<i64>,
+    ) -> Result<(), WriteError> {
+        // A backup or an erasure waits for this run.
+        let is_awaited = complete_ms.or(stale_ms).is_some();
         self.has_replaced_keys = false;
         if !self.series.has_space(0).await {
             return Err(WriteError::NoSpace);
         }
         let meta = self.input.state.meta();
         self.check_not_rotated()?;
+        let bytes_before: u64 = self.series.files().values().sum();
         self.write_entries(&meta).await?;
+        let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
+        let is_worthwhile = !is_awaited && is_snapshot_worthwhile(self.series.files(), fresh_bytes);
         let is_older =
             |file: Option<&FileName>, age_ms| file.is_none_or(|file| meta.last_time - file.time_ms >= age_ms);
         let has_gap = self.end().is_none_or(|end| end.last < index_of(&meta));
         let snapshot = self.series.files().keys().rfind(|name| name.kind == FileKind::Snapshot);
-        if has_gap || is_older(snapshot, SNAPSHOT_EVERY_MS) {
+        if has_gap || is_worthwhile || is_older(snapshot, SNAPSHOT_EVERY_MS) {
             if self.all_keys().is_some() {
                 self.publish(None).await?;
             }

@@ -69,6 +69,8 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
             }
         }
         let (status, now) = (consensus.status(), Instant::now());
+        let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
+        consensus.0.pace.learners.follow(learners, tokio::time::Instant::now());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
         let members: BTreeMap<u64, String> = status.members.iter().map(member).collect();
         let is_new = members.is_empty();

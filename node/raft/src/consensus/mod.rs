@@ -14,6 +14,7 @@ pub mod disk_space;
 pub mod forward;
 mod greetings;
 pub mod handle;
+mod heartbeats;
 mod hello;
 mod inbound;
 pub mod incarnations;

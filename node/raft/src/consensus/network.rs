@@ -299,6 +299,11 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
+        let (learners, now) = (&self.network.pace.learners, tokio::time::Instant::now());
+        // The time limit of a heartbeat is its interval. No answer is no acknowledgement.
+        if self.lane == Lane::Heartbeat && !learners.take_turn(self.target, option.hard_ttl(), now) {
+            return Box::pin(async { Ok(Box::pin(futures_util::stream::empty()) as BoxStream<'s, _>) });
+        }
         let paced = self.network.pace.of(input);
         stream_append_sequential(self, paced, option)
     }

@@ -15,6 +15,7 @@ use openraft::raft::AppendEntriesRequest;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::heartbeats::LearnerHeartbeats;
 use super::types::TypeConfig;
 
 /// How much later than without this a follower may apply what nobody waits for.
@@ -30,17 +31,20 @@ struct State {
 
 /// Paces the replication requests of one node. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub struct Pace(watch::Sender<State>);
+pub struct Pace {
+    state: watch::Sender<State>,
+    pub(super) learners: LearnerHeartbeats,
+}
 
 impl Pace {
     /// The log has entries up to the one before `next_index`.
     pub(super) fn appended(&self, next_index: u64) {
-        self.0.send_modify(|state| state.next_index = next_index);
+        self.state.send_modify(|state| state.next_index = next_index);
     }
 
     /// A follower waits for what is committed.
     pub(super) fn hurry(&self) {
-        self.0.send_modify(|state| state.hurries += 1);
+        self.state.send_modify(|state| state.hurries += 1);
     }
 
     /// The same requests, and after one with entries the next is not asked for before it is due.
@@ -51,7 +55,7 @@ impl Pace {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     {
-        let state = (requests, self.0.subscribe(), None::<State>);
+        let state = (requests, self.state.subscribe(), None::<State>);
         Box::pin(stream::unfold(state, |(mut requests, mut pace, sent)| async move {
             if let Some(sent) = sent {
                 let due = |now: &State| now.next_index > sent.next_index || now.hurries != sent.hurries;

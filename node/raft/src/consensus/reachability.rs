@@ -153,7 +153,9 @@ impl Reachability {
 
     /// Where a node says that it is to be called.
     pub(super) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
-        self.fresh_reports(now).remove(&node)?.address
+        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_fresh = |report: &&Report| node == self.node || now <= report.made + REPORT_AGE_MAX;
+        reports.get(&node).filter(is_fresh)?.address.clone()
     }
 
     /// Members that are to be called elsewhere than the membership says, which a leader may write down; see `addresses`.

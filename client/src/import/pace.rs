@@ -1,0 +1,110 @@
+//! Sizes an import's batches, so that a booking at reception does not wait long behind them.
+//!
+//! ```text
+//! a batch came back in time ─► the next may be larger        it came late ─► the next is a quarter smaller
+//! in time: twice the fastest call, or 100 ms while nobody else writes
+//! ```
+//! The import sees the writes of others as gaps between the log indexes of its own batches.
+
+use plantao_proto::limits::BATCH_BYTES_MAX;
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A person does not notice a wait of this length.
+const UNNOTICED: Duration = Duration::from_millis(100);
+/// About one write.
+const STEP_BYTES: usize = 512;
+/// The network is busy if it had this many gaps within [`BUSY_FOR`]. The nodes' own entries are rarer.
+const BUSY_GAPS: usize = 10;
+const BUSY_FOR: Duration = Duration::from_secs(2);
+/// One batch travels while the nodes apply the other. A booking would wait behind each further one.
+const CALLS_MAX: usize = 2;
+
+pub(super) struct Pace {
+    bytes_max: usize,
+    fastest: Duration,
+    /// The highest log index of a batch.
+    index: u64,
+    /// When the last gaps were seen.
+    gaps: VecDeque<Instant>,
+}
+
+/// A batch that the network has decided.
+pub(super) struct Answered {
+    pub(super) bytes: usize,
+    pub(super) took: Duration,
+    pub(super) index: u64,
+}
+
+impl Pace {
+    /// The first batch has a single write, which measures the fastest call.
+    pub(super) fn new() -> Self {
+        Self { bytes_max: 0, fastest: Duration::MAX, index: 0, gaps: VecDeque::new() }
+    }
+
+    pub(super) fn bytes_max(&self) -> usize {
+        self.bytes_max
+    }
+
+    pub(super) fn calls_max(&self, now: Instant) -> usize {
+        if self.is_busy(now) { 1 } else { CALLS_MAX }
+    }
+
+    /// `others` is the number of further batches under way, which may have taken the indexes before this one.
+    pub(super) fn note(&mut self, batch: &Answered, others: usize, now: Instant) {
+        if batch.index > self.index + 1 + others as u64 {
+            self.gaps.push_back(now);
+            self.gaps.drain(..self.gaps.len().saturating_sub(BUSY_GAPS));
+        }
+        self.index = self.index.max(batch.index);
+        self.fastest = self.fastest.min(batch.took);
+        let in_time = (self.fastest * 2).max(if self.is_busy(now) { Duration::ZERO } else { UNNOTICED });
+        self.bytes_max = if batch.took > in_time {
+            self.bytes_max.min(batch.bytes) * 3 / 4
+        } else {
+            self.bytes_max.max(batch.bytes + batch.bytes / 4 + STEP_BYTES).min(BATCH_BYTES_MAX)
+        };
+    }
+
+    fn is_busy(&self, now: Instant) -> bool {
+        self.gaps.len() == BUSY_GAPS && self.gaps.front().is_some_and(|first| now < *first + BUSY_FOR)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The longest of the last calls, on a line with this round trip and speed. Others write `foreign` entries between two batches.
+    fn settled(round_trip_ms: u64, bytes_per_ms: u64, foreign: u64) -> (Duration, Pace, Instant) {
+        let (mut pace, mut now, mut times) = (Pace::new(), Instant::now(), Vec::new());
+        for call in 1..200 {
+            let bytes = pace.bytes_max().max(STEP_BYTES);
+            let took = Duration::from_millis(round_trip_ms + bytes as u64 / bytes_per_ms);
+            now += took;
+            pace.note(&Answered { bytes, took, index: call * (1 + foreign) }, 0, now);
+            times.push(took);
+        }
+        (times[100..].iter().copied().max().unwrap_or_default(), pace, now)
+    }
+
+    #[test]
+    fn batches_fill_up_in_a_fast_and_quiet_network() {
+        let (_, pace, now) = settled(2, 4_000, 0);
+        assert_eq!((pace.bytes_max(), pace.calls_max(now)), (BATCH_BYTES_MAX, 2));
+    }
+
+    #[test]
+    fn a_batch_on_a_slow_line_takes_two_or_three_round_trips() {
+        let (longest, ..) = settled(80, 100, 0);
+        assert!((160..240).contains(&longest.as_millis()), "{longest:?}");
+    }
+
+    #[test]
+    fn an_import_steps_back_while_others_write() {
+        let (longest, pace, now) = settled(2, 4_000, 1);
+        assert!(longest <= Duration::from_millis(6), "{longest:?}");
+        assert_eq!([pace.calls_max(now), pace.calls_max(now + BUSY_FOR)], [1, 2]);
+    }
+}
