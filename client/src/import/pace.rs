@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 /// A person does not notice a wait of this length.
 const UNNOTICED: Duration = Duration::from_millis(100);
-/// About one write.
+/// The least by which a batch may grow.
 const STEP_BYTES: usize = 512;
 /// The network is busy if it had this many gaps within [`BUSY_FOR`]. The nodes' own entries are rarer.
 const BUSY_GAPS: usize = 10;
@@ -60,11 +60,12 @@ impl Pace {
         self.index = self.index.max(batch.index);
         self.fastest = self.fastest.min(batch.took);
         let in_time = (self.fastest * 2).max(if self.is_busy(now) { Duration::ZERO } else { UNNOTICED });
-        self.bytes_max = if batch.took > in_time {
-            self.bytes_max.min(batch.bytes) * 3 / 4
-        } else {
-            self.bytes_max.max(batch.bytes + batch.bytes / 4 + STEP_BYTES).min(BATCH_BYTES_MAX)
-        };
+        if batch.took > in_time {
+            self.bytes_max = self.bytes_max.min(batch.bytes) * 3 / 4;
+        } else if batch.bytes * 2 >= self.bytes_max {
+            // A batch that was nearly empty says nothing about a larger one.
+            self.bytes_max = (self.bytes_max.max(batch.bytes) * 5 / 4 + STEP_BYTES).min(BATCH_BYTES_MAX);
+        }
     }
 
     fn is_busy(&self, now: Instant) -> bool {
@@ -76,11 +77,13 @@ impl Pace {
 mod tests {
     use super::*;
 
+    const WRITE_BYTES: usize = 900;
+
     /// The longest of the last calls, on a line with this round trip and speed. Others write `foreign` entries between two batches.
     fn settled(round_trip_ms: u64, bytes_per_ms: u64, foreign: u64) -> (Duration, Pace, Instant) {
         let (mut pace, mut now, mut times) = (Pace::new(), Instant::now(), Vec::new());
         for call in 1..200 {
-            let bytes = pace.bytes_max().max(STEP_BYTES);
+            let bytes = (pace.bytes_max() / WRITE_BYTES).max(1) * WRITE_BYTES;
             let took = Duration::from_millis(round_trip_ms + bytes as u64 / bytes_per_ms);
             now += took;
             pace.note(&Answered { bytes, took, index: call * (1 + foreign) }, 0, now);
