@@ -41,6 +41,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/images.proto",
     "plantao/public/v1/imports.proto",
     "plantao/public/v1/outbox.proto",
+    "plantao/public/v1/oversight.proto",
     "plantao/public/v1/page.proto",
     "plantao/public/v1/patients.proto",
     "plantao/public/v1/people.proto",

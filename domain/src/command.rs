@@ -20,8 +20,8 @@ use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::{
-    agenda, archive, certificates, computers, consents, directory, imports, notices, patients, people, privacy, purge,
-    retirement, rotation,
+    agenda, archive, certificates, computers, consents, directory, imports, notices, oversight, patients, people,
+    privacy, purge, retirement, rotation,
 };
 use minicbor::{Decode, Encode};
 
@@ -852,4 +852,41 @@ pub enum Command {
     /// The images that a restore left on the backup have arrived.
     #[n(161)]
     EndImageWait(#[n(0)] archive::EndImageWait),
+
+    /// The officer sets the limits of alerts, and the calendar.
+    #[n(170)]
+    SetDeskSettings(#[n(0)] oversight::SetSettings),
+    /// The officer fills in the inventory.
+    #[n(171)]
+    SetStatement(#[n(0)] oversight::SetStatement),
+    /// The officer lets a clinician export a patient's copy.
+    #[n(172)]
+    OpenCopy(#[n(0)] oversight::OpenCopy),
+    /// The clinician has that copy.
+    #[n(173)]
+    NoteExported(#[n(0)] oversight::NoteExported),
+    /// It was delivered, or is not wanted.
+    #[n(174)]
+    EndCopy(#[n(0)] oversight::EndCopy),
+    /// The leader has read the trail, and may raise an alert.
+    #[n(175)]
+    NoteUse(#[n(0)] oversight::NoteUse),
+    /// A person explains an alert.
+    #[n(176)]
+    ReviewAlert(#[n(0)] oversight::ReviewAlert),
+    /// The officer opens the file of an incident.
+    #[n(177)]
+    OpenIncident(#[n(0)] oversight::OpenIncident),
+    /// The officer adds to it.
+    #[n(178)]
+    AddIncidentEntry(#[n(0)] oversight::AddEntry),
+    /// A person signs the review of access.
+    #[n(179)]
+    SignReview(#[n(0)] oversight::SignReview),
+    /// Data may go to a country.
+    #[n(180)]
+    SetTransferBasis(#[n(0)] oversight::SetBasis),
+    /// A node or a copy is in a country.
+    #[n(181)]
+    DeclareCountry(#[n(0)] oversight::DeclareCountry),
 }

@@ -113,6 +113,8 @@ id! {
     ImageId,
     /// One try to bring an image in. Its manifest stays under this id after the commit.
     UploadId,
+    /// A copy request, an alert, an incident, one of its entries, or an access review.
+    MatterId,
     /// One restore of earlier states, in however many log entries.
     RestoreId,
     /// One run of an importer, in however many log entries.

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! computers, privacy, rotation, purge, waits,
+//! oversight, computers, privacy, rotation, purge, waits,
 //! imports, provisional, people, retirement, notices, certificates,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
@@ -45,6 +45,7 @@ mod level;
 mod members;
 pub mod notices;
 pub mod outcome;
+pub mod oversight;
 pub mod patients;
 pub mod people;
 pub mod planted;

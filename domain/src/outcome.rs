@@ -509,4 +509,16 @@ pub enum Rejection {
     #[n(160)]
     #[error("it depends on another write of its batch, which was not done")]
     BatchBroken,
+    /// Closing needs a scope and settled notices, and a closed file takes only notes.
+    #[n(170)]
+    #[error("the file of this incident is incomplete, or closed")]
+    IncidentIncomplete,
+    /// LGPD art. 33 allows a transfer only on a ground.
+    #[n(171)]
+    #[error("no legal basis is recorded for data in this country")]
+    NoBasis,
+    /// Only a clinician may read a chart.
+    #[n(172)]
+    #[error("this person or certificate is no active clinician")]
+    NoClinician,
 }

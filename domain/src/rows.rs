@@ -9,7 +9,7 @@
 //! 20 to 26  directory                       50 to 52  records               70 to 74  audit
 //! 30 to 33  patients                        58 to 5c  consents              80 to 8f, b0, b1  images; 81, 82: members
 //! c0 to c4  imports                         d0 to d4  provisional work        e0 to ef  privacy, rotation, purge
-//! b8 to be  computers                       b2        archive
+//! b8 to be  computers                       b2        archive                 a8 to ae  oversight; af: members
 //! ```
 //! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
 //! is never written again.
@@ -57,8 +57,10 @@ pub mod prefix {
     pub use crate::keys::rows::prefix::*;
     pub use crate::lead::rows::prefix::*;
     pub use crate::level::prefix::*;
+    pub use crate::members::abroad::prefix::*;
     pub use crate::members::rows::prefix::*;
     pub use crate::notices::rows::prefix::*;
+    pub use crate::oversight::prefix::*;
     pub use crate::patients::rows::prefix::*;
     pub use crate::people::rows::prefix::*;
     pub use crate::provisional::rows::prefix::*;

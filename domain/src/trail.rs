@@ -39,7 +39,7 @@ pub enum Module {
     /// Provisional work that waits for a person.
     #[n(12)]
     Pending,
-    /// Retention, legal holds and erasures.
+    /// Retention, legal holds, erasures, and the rest of the officer's desk.
     #[n(13)]
     Privacy,
     /// The clinic's other computers and their restic repositories.
@@ -152,6 +152,14 @@ pub enum Object {
     Pending(#[n(0)] RequestId),
     #[n(15)]
     Computer(#[n(0)] ComputerId),
+    #[n(16)]
+    CopyRequest(#[n(0)] MatterId),
+    #[n(17)]
+    Alert(#[n(0)] MatterId),
+    #[n(18)]
+    Incident(#[n(0)] MatterId),
+    #[n(19)]
+    AccessReview(#[n(0)] MatterId),
     /// Days of a unit's agenda with patients' names, as the rows were at `as_of`.
     #[n(12)]
     Agenda {

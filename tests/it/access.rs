@@ -44,7 +44,7 @@ struct Things {
 
 /// One deed of each kind that the table tells apart on the public plane. Each is made to fail harmlessly after the right was
 /// looked at, or to do something that is in nobody's way.
-const DEEDS: [(Module, Action); 30] = [
+const DEEDS: [(Module, Action); 32] = [
     (Module::Directory, Action::Create),
     (Module::Patients, Action::Read),
     (Module::Patients, Action::Create),
@@ -63,6 +63,8 @@ const DEEDS: [(Module, Action); 30] = [
     (Module::Privacy, Action::Amend),
     (Module::Privacy, Action::Discard),
     (Module::Privacy, Action::Restore),
+    (Module::Privacy, Action::Move),
+    (Module::Privacy, Action::Create),
     (Module::Keys, Action::Discard),
     (Module::Backups, Action::Read),
     (Module::Backups, Action::Create),
@@ -163,6 +165,14 @@ async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> 
         }
         (Module::Privacy, Action::Discard) => {
             refused_with(UNKNOWN, who.cancel_erasure(wire::CancelErasureRequest { header: None, number: 9_999 }).await)
+        }
+        (Module::Privacy, Action::Move) => {
+            let basis = Some(wire::TransferBasis { country: "PT".into(), basis: "adequação".into() });
+            who.set_transfer_basis(wire::SetTransferBasisRequest { header: None, basis }).await.map(drop)
+        }
+        (Module::Privacy, Action::Create) => {
+            let request = wire::OpenIncidentRequest { id: id().to_wire(), title: "teste".into(), ..Default::default() };
+            who.open_incident(request).await.map(drop)
         }
         (Module::Privacy, _) => {
             let request = wire::ReleasePatientRequest { header: None, patient_id: on.patient.to_wire() };

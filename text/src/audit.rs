@@ -21,6 +21,10 @@ const KEYS: &[(&str, &str)] = &[
     ("privacy", "privacidade"),
     ("backups", "backups de computadores"),
     ("computer", "computador"),
+    ("copy_request", "pedido de cópia"),
+    ("alert", "alerta"),
+    ("incident", "incidente"),
+    ("access_review", "revisão de acessos"),
     // What was done.
     ("read", "consultou"),
     ("create", "criou"),

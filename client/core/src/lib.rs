@@ -10,6 +10,7 @@
 pub mod archive;
 pub mod config;
 pub mod connect;
+pub mod country;
 mod detour;
 pub mod error;
 mod files;

@@ -78,6 +78,7 @@ fn module_of(object: Object, patient: Option<PatientId>) -> Module {
         Object::Image(_) => Module::Images,
         Object::Pending(_) => Module::Pending,
         Object::Computer(_) => Module::Backups,
+        Object::CopyRequest(_) | Object::Alert(_) | Object::Incident(_) | Object::AccessReview(_) => Module::Privacy,
         Object::Document(_) if patient.is_some() => Module::Documents,
         Object::Document(_) => Module::UnitDocuments,
         // A list of one patient's documents, or a search over patients.

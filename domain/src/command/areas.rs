@@ -198,6 +198,18 @@ impl Command {
             Self::NoteBackupServer(command) => ask(command),
             Self::Batch(command) => ask(command),
             Self::EndImageWait(command) => ask(command),
+            Self::SetDeskSettings(command) => ask(command),
+            Self::SetStatement(command) => ask(command),
+            Self::OpenCopy(command) => ask(command),
+            Self::NoteExported(command) => ask(command),
+            Self::EndCopy(command) => ask(command),
+            Self::NoteUse(command) => ask(command),
+            Self::ReviewAlert(command) => ask(command),
+            Self::OpenIncident(command) => ask(command),
+            Self::AddIncidentEntry(command) => ask(command),
+            Self::SignReview(command) => ask(command),
+            Self::SetTransferBasis(command) => ask(command),
+            Self::DeclareCountry(command) => ask(command),
         }
     }
 

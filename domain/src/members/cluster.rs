@@ -3,6 +3,7 @@
 //! Which nodes are members *now* is Raft's to say: rows of nodes are never deleted, so that a number is never used
 //! again. Names may repeat: a damaged node comes back under its name with a fresh number.
 
+use super::abroad::{check_basis, is_country};
 use super::rows::{self, Replacement, Standing, StandingRow};
 use crate::bounds::{contents, hold, ids, is_name, times};
 use crate::id::{ClusterId, NodeId};
@@ -170,6 +171,7 @@ impl Rule for RedeemJoinToken<'_> {
         if level.unwrap_or(LEVEL_FIRST) < needs {
             return Err(Rejection::ProgramTooOld { needs }.into());
         }
+        check_basis(case.view, &node.country)?;
         let id = cluster.next_node;
         let description =
             NodeDescription { keyed: node.keyed && row.keyed, voter: node.voter && row.voter, ..node.clone() };
@@ -220,9 +222,8 @@ impl Rule for NoteRootHanded<'_> {
 }
 
 fn check_description(node: &NodeDescription) -> Result<(), Rejection> {
-    let country = node.country.len() == 2 && node.country.bytes().all(|b| b.is_ascii_uppercase());
     let names = is_name(&node.name) && is_name(&node.site) && is_name(&node.medium);
-    hold(names && country && is_address(&node.peer_address), Field::Node)
+    hold(names && is_country(&node.country) && is_address(&node.peer_address), Field::Node)
 }
 
 /// `host:port`; whether the host can be reached is not ours to say.

@@ -7,6 +7,7 @@
 //! NoteRecovery: a lost majority was given up                                    `recovery`
 //! ```
 
+pub(crate) mod abroad;
 pub mod cluster;
 pub mod layout;
 pub mod recovery;

@@ -15,6 +15,7 @@ mod sensitive;
 pub use commands::{NoteSent, NoteServed, QueueNotice};
 pub use incident::{Incident, Turn};
 pub use outages::{Stoppage, stoppages};
+pub(crate) use outbox::send;
 pub use rows::{Mail, Notice, Outage, Password, Security};
 pub use sensitive::{Sensitive, SensitiveChange};
 pub(crate) use sensitive::{announce, announce_in};

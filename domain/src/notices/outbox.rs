@@ -15,3 +15,12 @@ pub(super) fn enqueue(view: &dyn View, changes: &mut Changes, notices: &[Notice]
     }
     Ok(())
 }
+
+/// The rows that queue one notice; none while the clinic has no mail server.
+pub(crate) fn send(view: &dyn View, notice: Notice) -> Result<Changes, ViewFault> {
+    let mut changes = Changes::new();
+    if !rows::mail(view)?.server.is_empty() {
+        enqueue(view, &mut changes, &[notice])?;
+    }
+    Ok(changes)
+}

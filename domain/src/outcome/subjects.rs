@@ -41,6 +41,9 @@ pub enum What {
     Copy,
     #[n(16)]
     Computer,
+    /// A copy request, an alert, an incident or an access review.
+    #[n(17)]
+    Matter,
 }
 
 impl std::fmt::Display for What {
@@ -63,6 +66,7 @@ impl std::fmt::Display for What {
             Self::Erasure => "the erasure",
             Self::Copy => "the copy",
             Self::Computer => "the computer",
+            Self::Matter => "this number",
         })
     }
 }
@@ -116,6 +120,8 @@ pub enum Field {
     Quota,
     #[n(45)]
     Period,
+    #[n(46)]
+    Country,
 }
 
 impl std::fmt::Display for Field {
@@ -143,6 +149,7 @@ impl std::fmt::Display for Field {
             Self::Years => "the number of years",
             Self::Quota => "the quota",
             Self::Period => "the period",
+            Self::Country => "the country",
         })
     }
 }

@@ -25,4 +25,4 @@ pub use chart::{BreakGlass, ReviewEmergency, may_open_chart};
 pub use duties::{Duties, Proposal};
 pub use manage::{Change, Invite, Manage, NoteName, oversees};
 pub use rights::is_staff;
-pub use sign_in::{Authenticate, Factor, Step};
+pub use sign_in::{Authenticate, Factor, LOCKOUT_MS, Step};

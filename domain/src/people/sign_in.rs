@@ -16,7 +16,8 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
 const FAILURES_MAX: u32 = 10;
-const LOCKOUT_MS: i64 = 15 * 60_000;
+/// For how long ten failures in a row lock a login.
+pub const LOCKOUT_MS: i64 = 15 * 60_000;
 /// A day, so that a unit that is cut off in the morning still knows yesterday's sessions. Idle pages lock much earlier.
 const SESSION_MS: i64 = 24 * 3_600_000;
 const SESSIONS_MAX: usize = 16;

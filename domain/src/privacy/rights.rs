@@ -1,15 +1,20 @@
 //! Who may keep and erase patients. Operators see erasures and may stop one, but begin none.
+//!
+//! `Move` records countries, and `Commit` the export of a patient's copy.
 
 use crate::rule::Scope;
 use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{Amend, Block, Confirm, Create, Discard, Erase, NoteCopies, Read, Restore, Review, Revoke};
+    use Action::{
+        Amend, Block, Commit, Confirm, Create, Discard, Erase, Move, NoteCopies, Read, Restore, Review, Revoke,
+    };
     match (role, action) {
-        (Role::Dpo, Read | Review | Create | Confirm | Discard | Block | Revoke | Amend | Restore)
+        (Role::Dpo, Read | Review | Create | Confirm | Discard | Block | Revoke | Amend | Restore | Move)
         | (Role::Manager, Read | Review | Confirm | Discard | Revoke)
-        | (Role::Operator, Read | Discard | NoteCopies)
+        | (Role::Operator, Read | Discard | NoteCopies | Move)
+        | (Role::Clinician, Commit)
         | (Role::Auditor, Read)
         | (Role::Node, Erase) => Scope::Network,
         _ => Scope::Nowhere,

@@ -138,6 +138,12 @@ where
 /// Holds the value of a row to its kind's own decoder.
 pub(crate) fn check_row(first: u8, value: &[u8]) {
     match first {
+        prefix::MATTER | prefix::DESK => crate::oversight::check_shared_row(value),
+        prefix::INCIDENT_ENTRY => check::<oversight::EntryRow>(value),
+        prefix::REVIEWED => check::<oversight::Grantee>(value),
+        prefix::PROGRAM_PEAK => check::<u32>(value),
+        prefix::RESIDENCE => check::<oversight::Residence>(value),
+        prefix::TRANSFER_BASIS => check::<String>(value),
         prefix::CLUSTER => check::<cluster::ClusterRow>(value),
         prefix::RECOVERY_SLOT | prefix::EPOCH_KEY => check::<Sealed>(value),
         prefix::DATA_KEY => check::<command::WrappedKey>(value),

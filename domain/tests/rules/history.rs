@@ -122,7 +122,12 @@ fn flipped(chance: &mut Chance, envelope: &Envelope) -> Option<Envelope> {
     let bit = 72 + chance.below(bytes.len() as u64 * 8 - 72) as usize;
     bytes[bit / 8] ^= 1 << (bit % 8);
     decode_envelope(&bytes).ok().filter(|envelope| match &envelope.command {
-        Command::NoteReads { reads, .. } => !reads.iter().any(|read| matches!(read.object, audit::Object::Computer(_))),
+        Command::NoteReads { reads, .. } => {
+            use audit::Object::{AccessReview, Alert, Computer, CopyRequest, Incident};
+            let is_new =
+                |object| matches!(object, Computer(_) | CopyRequest(_) | Alert(_) | Incident(_) | AccessReview(_));
+            !reads.iter().any(|read| is_new(read.object))
+        }
         _ => true,
     })
 }

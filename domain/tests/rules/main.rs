@@ -23,6 +23,7 @@ mod layout;
 mod lead;
 mod notices;
 mod old_photographs;
+mod oversight;
 mod people;
 mod provisional;
 mod recovery;

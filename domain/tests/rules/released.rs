@@ -108,6 +108,7 @@ fn items() -> BTreeSet<String> {
         (crate::erasure::clinic(), crate::rotation::samples()),
         (crate::erasure::clinic(), crate::computers::samples()),
         (World::begun_at(5), crate::batches::samples()),
+        (crate::erasure::clinic(), crate::oversight::samples()),
     ];
     for (mut world, commands) in stories {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
@@ -168,6 +169,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::upkeep::refusals());
     refusals.extend(crate::computers::refusals());
     refusals.push(Rejection::BatchBroken);
+    refusals.extend(crate::oversight::REFUSALS);
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));

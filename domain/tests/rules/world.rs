@@ -217,6 +217,9 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         ExpireBackupFiles(_) | NoteBackupCopied(_) | NoteBackupLost(_) | NoteBackupServer(_) => Role::Node,
         DecideHandover(_) => return signed_in(1, Role::Manager),
         StoreBackupFile(_) | DeleteBackupFile(_) | ReportBackupFailure(_) => return computer_actor(),
+        SetDeskSettings(_) | SetStatement(_) | OpenCopy(_) | EndCopy(_) | ReviewAlert(_) | SignReview(_) => Role::Dpo,
+        OpenIncident(_) | AddIncidentEntry(_) | SetTransferBasis(_) | DeclareCountry(_) => Role::Dpo,
+        NoteUse(_) => Role::Node,
         _ => Role::Clinician,
     };
     who(role, None)

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! admin ─► health, join ─► api ─► outages, protection ─► backups, plugged_disk, about ─► pages, tasks ◄─ telemetry
-//!       └► notices, keys, privacy, lead, leases, members, survivor, upgrade
+//!       └► notices, keys, privacy, oversight, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
 #![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
@@ -22,6 +22,7 @@ mod links;
 pub mod members;
 pub mod notices;
 pub mod outages;
+pub mod oversight;
 pub mod pages;
 pub mod plugged_disk;
 pub mod privacy;

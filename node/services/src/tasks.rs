@@ -115,6 +115,7 @@ tasks! {
     Unseal = "unseal", Report, "fetches the root key";
     Keys = "keys", Restart, "takes the steps of a key rotation";
     Erasures = "erasures", Restart, "counts waits, and carries out erasures";
+    Oversight = "oversight", Restart, "raises alerts on unusual use, and reminds of deadlines";
     Purge = "purge", Restart, "removes destroyed keys from the files of this node";
     DiskSpace = "disk_space", Restart, "watches the space on the disk";
     Events = "events", Restart, "records events";

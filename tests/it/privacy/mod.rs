@@ -1,6 +1,9 @@
 //! Erasure and key rotation on real nodes. This file has the two people who decide both, and the waits for each stage.
 
 mod charts;
+mod copy;
+mod desk;
+mod desk_commands;
 mod erasure;
 mod released;
 pub(crate) mod rotation;

@@ -23,6 +23,7 @@ mod members;
 mod notices;
 mod once;
 mod outbox;
+mod oversight;
 mod pages;
 mod people;
 mod privacy;

@@ -14,6 +14,7 @@ use plantao_node_services::compact::Compactor;
 use plantao_node_services::join::{RootKeyPeers, Unseal, fetch_root_key, seeds};
 use plantao_node_services::keys::KeyKeeper;
 use plantao_node_services::lead::{LeadPolicyDriver, note_tenures};
+use plantao_node_services::oversight::Overseer;
 use plantao_node_services::privacy::{Purger, Steward};
 use plantao_node_services::tasks::{Supervisor, Task};
 use plantao_node_services::telemetry::metrics;
@@ -58,6 +59,8 @@ impl App {
         self.deliver_outbox(&identity);
         self.watch_itself(config, started);
         self.keep_keys(&identity, config);
+        let overseer = Overseer { requests: self.requests.clone(), identity, zone: config.links.zone.clone() };
+        self.tasks.supervise(Task::Oversight, move || overseer.clone().run());
         let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
         if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
             let keep = Unseal {

@@ -18,7 +18,7 @@ use plantao_node_services::admin::{
 };
 use plantao_node_services::api::ConditionServices;
 use plantao_node_services::api::{
-    self, ComputerServices, ImageServices, PublicServices, RepositoryServices, add_reflection,
+    self, ComputerServices, ImageServices, OversightServices, PublicServices, RepositoryServices, add_reflection,
 };
 use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use plantao_node_services::join::Invitations;
@@ -65,6 +65,7 @@ use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
 use plantao_proto::public::v1::import_service_server::ImportServiceServer;
 use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as PublicOutboxServer;
+use plantao_proto::public::v1::oversight_service_server::OversightServiceServer;
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
@@ -149,6 +150,7 @@ impl App {
             .add_service(ImportServiceServer::new(services.clone()))
             .add_service(BatchServiceServer::new(services.clone()))
             .add_service(PrivacyServiceServer::new(services.clone()))
+            .add_service(OversightServiceServer::new(OversightServices::new(services.clone(), notices.zone.clone())))
             .add_service(ComputerServiceServer::new(computers))
             .add_service(RepositoryServiceServer::new(RepositoryServices(repositories)))
             .add_service(

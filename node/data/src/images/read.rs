@@ -124,7 +124,33 @@ impl Images {
         offset: u64,
         length: u64,
     ) -> Result<Reader, Error> {
-        let opened = self.readable(actor, id).await?;
+        self.begin_read(actor, id, self.readable(actor, id).await?, variant, (offset, length)).await
+    }
+
+    /// As [`Self::read`], of an original that the copy request with this number opens.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn read_for_copy(
+        &self,
+        actor: &Actor,
+        id: ImageId,
+        number: u32,
+        range: (u64, u64),
+    ) -> Result<Reader, Error> {
+        let row = self.requests().file_of_copy(actor, number, id).await?;
+        let key = self.requests().key_of_owner(row.owner()).await?;
+        self.begin_read(actor, id, Opened { row, key }, Variant::Original, range).await
+    }
+
+    async fn begin_read(
+        &self,
+        actor: &Actor,
+        id: ImageId,
+        opened: Opened,
+        variant: Variant,
+        (offset, length): (u64, u64),
+    ) -> Result<Reader, Error> {
         let waiting = Arc::clone(&self.0.readers).acquire_owned();
         let Ok(Ok(permit)) = timeout(TURN_TIME_MAX, waiting).await else { return Err(Error::Busy) };
         let row = &opened.row;

@@ -35,7 +35,7 @@ impl Requests {
             .map_err(|_| Error::Damaged)?
     }
 
-    fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
+    pub(super) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
         let (view, mut page) = (&**self.state(), BTreeMap::new());
         let registrations = rows::same_person(view, question.patient)?;
         // An entry carries the reader's unit, and a unit answers for its own patients wherever they are read.
@@ -68,7 +68,7 @@ impl Requests {
         Ok(page.into_values().collect())
     }
 
-    fn named(&self, entries: Vec<AuditEntry>) -> Result<Vec<Access>, Error> {
+    pub(super) fn named(&self, entries: Vec<AuditEntry>) -> Result<Vec<Access>, Error> {
         let view = &**self.state();
         let certificates = certificates(view)?;
         let name = |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| self.name_of(id), Ok);

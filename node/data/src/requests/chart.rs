@@ -111,7 +111,7 @@ impl Requests {
         self.open_record(id, row, version)
     }
 
-    fn with_authors(&self, records: Vec<OpenRecord>) -> Result<Vec<ChartRecord>, Error> {
+    pub(super) fn with_authors(&self, records: Vec<OpenRecord>) -> Result<Vec<ChartRecord>, Error> {
         let mut first_authors = Vec::new();
         for open in &records {
             first_authors.push(if open.version == 1 { open.author } else { self.record_step(open.id, 1)?.by });

@@ -59,7 +59,7 @@ impl DemographicsContent {
     }
 
     /// Takes from another registration of this person what this one lacks.
-    pub(super) fn complete(&mut self, other: Self) {
+    pub fn complete(&mut self, other: Self) {
         for (ours, theirs) in
             [(&mut self.cpf, other.cpf), (&mut self.email, other.email), (&mut self.birth_date, other.birth_date)]
         {

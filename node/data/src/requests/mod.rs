@@ -27,6 +27,8 @@ pub(crate) mod keys;
 mod late;
 mod merges;
 pub mod outbox;
+pub mod oversight;
+pub mod patient_copy;
 mod patient_labels;
 pub mod people;
 mod phones;

@@ -13,7 +13,7 @@ use minicbor::Decode;
 use plantao_domain::command::{KeyOwner, Sealed};
 use plantao_domain::computers::ComputerRow;
 use plantao_domain::rows::{self, ImageRow, PendingRow, PersonRow};
-use plantao_domain::{AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
+use plantao_domain::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
 use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
 use std::sync::Arc;
 use zeroize::Zeroizing;
@@ -48,9 +48,14 @@ impl<'a> Plaintext<'a> {
 
     /// The login and the name of a person of the page.
     pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.profile_in(row.id, &row.profile)
+    }
+
+    /// The same from its frame, which a person whom a program named has too.
+    pub fn profile_in(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
         let key = people::people_key(self.keyring).map_err(|_| Error::Damaged)?;
-        let context = people::binding(&row.id, PROFILE).context(self.keyring.cluster());
-        decoded(&self.keyring.open(&key, &context, &row.profile).map_err(|_| Error::Damaged)?)
+        let context = people::binding(&person, PROFILE).context(self.keyring.cluster());
+        decoded(&self.keyring.open(&key, &context, frame).map_err(|_| Error::Damaged)?)
     }
 
     /// Why a booking may overlap others.

@@ -178,6 +178,14 @@ impl Requests {
         Ok(())
     }
 
+    /// A list without content still tells a program that this patient was treated, and when. An incident must find that.
+    async fn note_list_of_program(&self, actor: &Actor, object: Object, patient: PatientId) -> Result<(), Error> {
+        if actor.through.is_some() || self.level()? < upgrade::LEVEL_HISTORIES {
+            return Ok(());
+        }
+        self.note(actor, object, Some(patient), Some(0)).await
+    }
+
     /// Refuses a patient who is erased, or whom a doubted erasure hides.
     pub(super) fn check_not_erased(&self, patient: PatientId) -> Result<(), Error> {
         if is_erased_or_hidden(self.view(), patient)? { Err(Error::Erased) } else { Ok(()) }
@@ -330,6 +338,9 @@ impl Requests {
             AgendaOf::Patient(_) => actor.unit,
         };
         self.may_read(actor, Module::Agenda, unit, Object::Many, None).await?;
+        if let (AgendaOf::Patient(patient), None) = (of, after) {
+            self.note_list_of_program(actor, Object::Patient(patient), patient).await?;
+        }
         // At one index: a page is many reads, and a booking that is moved or cancelled between them would show twice, or as
         // it never was beside the others.
         let mut page = Ok(Vec::new());
@@ -465,6 +476,9 @@ impl Requests {
         self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
         self.check_not_erased(patient)?;
+        if after.is_none() {
+            self.note_list_of_program(actor, Object::Many, patient).await?;
+        }
         let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
         Ok(of_person(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
     }

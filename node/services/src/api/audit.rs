@@ -2,7 +2,7 @@
 
 use super::{PublicServices, convert, refuse};
 use plantao_node_data::requests::TrailFilter;
-use plantao_node_data::requests::accesses::{Access, PAGE_MAX, Question};
+use plantao_node_data::requests::accesses::{PAGE_MAX, Question};
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
@@ -55,17 +55,10 @@ impl v1::audit_service_server::AuditService for PublicServices {
         let question =
             Question { patient, since: convert::time("since_ms", since_ms).map_err(refuse)?, after_sequence };
         let found = self.0.accesses(&actor, question).await.map_err(refuse)?;
-        let wire = |Access { entry, name, name_then, program, unit }| v1::Access {
-            entry: Some(convert::audit_entry(&entry)),
-            name,
-            name_then,
-            program,
-            unit,
-        };
         Ok(Response::new(v1::ListAccessesResponse {
             as_of: convert::as_of(&reading, self.0.node()),
             more: found.len() == PAGE_MAX,
-            accesses: found.into_iter().map(wire).collect(),
+            accesses: found.into_iter().map(convert::access).collect(),
         }))
     }
 }

@@ -85,7 +85,7 @@ ids!(
     unit_id -> UnitId, patient_id -> PatientId, practitioner_id -> PractitionerId, room_id -> RoomId,
     appointment_id -> AppointmentId, record_id -> RecordId, consent_id -> ConsentId, actor_id -> ActorId,
     request_id -> RequestId, image_id -> ImageId, upload_id -> UploadId, import_id -> ImportId,
-    key_id -> KeyId, copy_id -> CopyId,
+    key_id -> KeyId, copy_id -> CopyId, matter_id -> MatterId,
 );
 
 /// `None` when the field is empty.

@@ -16,6 +16,7 @@ mod history;
 mod images;
 mod imports;
 mod outbox;
+mod oversight;
 mod patients;
 mod people;
 mod privacy;
@@ -28,6 +29,7 @@ pub use condition::ConditionServices;
 pub use images::ImageServices;
 pub(crate) use images::convert::status as image_status;
 pub use outbox::OutboxServices;
+pub use oversight::OversightServices;
 pub use repositories::RepositoryServices;
 
 use plantao_node_data::requests::Caller;

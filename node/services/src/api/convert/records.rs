@@ -48,13 +48,7 @@ pub(crate) fn pinned_kinds(kinds: &[String]) -> Checked<&[String]> {
 }
 
 pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
-    let record = |ChartRecord { open, author_name, first_author_name }| v1::ChartRecord {
-        head: Some(open_record_head(requests, &open)),
-        document: open.document.into(),
-        reason: open.reason,
-        author_name,
-        first_author_name,
-    };
+    let record = |record| chart_record(requests, record);
     v1::OpenChartResponse {
         as_of,
         records: chart.records.into_iter().map(record).collect(),
@@ -67,6 +61,12 @@ pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) 
         has_pending: chart.undecided.has_writing,
         same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
     }
+}
+
+pub(crate) fn chart_record(requests: &Requests, record: ChartRecord) -> v1::ChartRecord {
+    let ChartRecord { open, author_name, first_author_name } = record;
+    let head = Some(open_record_head(requests, &open));
+    v1::ChartRecord { head, document: open.document.into(), reason: open.reason, author_name, first_author_name }
 }
 
 /// The head of a record at its current version.

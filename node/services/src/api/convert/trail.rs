@@ -88,6 +88,10 @@ pub(crate) fn object(object: Object) -> (&'static str, Bytes) {
         Object::Agenda { unit, .. } => ("agenda", wire(unit.as_bytes())),
         Object::Pending(id) => ("pending", wire(id.as_bytes())),
         Object::Computer(id) => ("computer", wire(id.as_bytes())),
+        Object::CopyRequest(id) => ("copy_request", wire(id.as_bytes())),
+        Object::Alert(id) => ("alert", wire(id.as_bytes())),
+        Object::Incident(id) => ("incident", wire(id.as_bytes())),
+        Object::AccessReview(id) => ("access_review", wire(id.as_bytes())),
         Object::Many => ("many", Bytes::new()),
         Object::Document(id) => ("document", wire(id.as_bytes())),
         Object::Image(id) => ("image", wire(id.as_bytes())),
@@ -136,6 +140,11 @@ pub(crate) fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
         previous: Bytes::copy_from_slice(&entry.previous),
         made_ms: entry.made_at.map_or(0, ClusterTime::millis),
     }
+}
+
+pub(crate) fn access(access: plantao_node_data::requests::accesses::Access) -> v1::Access {
+    let plantao_node_data::requests::accesses::Access { entry, name, name_then, program, unit } = access;
+    v1::Access { entry: Some(audit_entry(&entry)), name, name_then, program, unit }
 }
 
 pub(crate) fn change(entry: &AuditEntry) -> v1::Change {

@@ -216,12 +216,11 @@ impl v1::image_service_server::ImageService for ImageServices {
         let message = request.get_ref();
         let id = convert::image(&message.image_id).map_err(refuse_request)?;
         let variant = convert::variant(message.variant).map_err(refuse_request)?;
-        let reader = self
-            .images
-            .seeing(requests.clone())
-            .read(&actor, id, variant, message.offset, message.length)
-            .await
-            .map_err(refuse)?;
+        let reader = match message.copy_request {
+            0 => self.images.seeing(requests.clone()).read(&actor, id, variant, message.offset, message.length).await,
+            number => self.images.read_for_copy(&actor, id, number, (message.offset, message.length)).await,
+        };
+        let reader = reader.map_err(refuse)?;
         let state = requests.view();
         let header = convert::header(id, &reader, &reading, state, self.node()).map_err(refuse_request)?;
         let answer = |part| v1::ReadImageResponse { part: Some(part) };

@@ -1,0 +1,48 @@
+//! The countries in which a node or a copy may be. Every node has all rows, so joining is where this counts.
+//!
+//! ```text
+//! af country[2]      the legal basis, in clear
+//! ```
+
+use crate::level::{LEVEL_HISTORIES, level};
+use crate::outcome::Rejection;
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, read};
+use crate::rule::Stop;
+use crate::view::{Order, View, ViewFault};
+
+/// It needs no basis.
+pub const HOME_COUNTRY: &str = "BR";
+
+#[expect(missing_docs, reason = "the table above says it")]
+pub(crate) mod prefix {
+    pub const TRANSFER_BASIS: u8 = 0xaf;
+}
+
+pub(crate) fn basis_key(country: &str) -> Vec<u8> {
+    key(prefix::TRANSFER_BASIS, &[country.as_bytes()])
+}
+
+/// Why data may go to a country.
+pub fn basis(view: &dyn View, country: &str) -> Result<Option<String>, ViewFault> {
+    read(view, &basis_key(country))
+}
+
+/// Each country that has a basis, with that basis.
+pub fn bases(view: &dyn View) -> Result<Vec<(String, String)>, ViewFault> {
+    let range = KeyRange::with_start(basis_key(""));
+    let found = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    let country = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
+    found.iter().map(|(key, value)| Ok((country(key), decode(key, value)?))).collect()
+}
+
+pub(crate) fn is_country(text: &str) -> bool {
+    text.len() == 2 && text.bytes().all(|letter| letter.is_ascii_uppercase())
+}
+
+/// Below level 5 nobody can record a basis, so every country passes.
+pub(crate) fn check_basis(view: &dyn View, country: &str) -> Result<(), Stop> {
+    if country == HOME_COUNTRY || level(view)? < LEVEL_HISTORIES || basis(view, country)?.is_some() {
+        return Ok(());
+    }
+    Err(Rejection::NoBasis.into())
+}

@@ -1,0 +1,173 @@
+//! The patients whom an incident concerns. A node and `plantaod extract` find them in the same way.
+
+use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
+use crate::audit::rows::audit_newest;
+use crate::bounds::{hold, operators_reason, times};
+use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
+use crate::imports::is_erased_or_hidden;
+use crate::outcome::{Field, Rejection};
+use crate::patients::rows as patients;
+use crate::row::PAGE_ROWS_MAX;
+use crate::time::{ClusterTime, Interval};
+use crate::trail::{Action, AuditEntry, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::collections::{BTreeMap, BTreeSet};
+
+const ACTORS_MAX: usize = 20;
+/// A read has the time of its node, whose clock may be ahead of the log's.
+const CLOCK_SLACK_MS: i64 = 86_400_000;
+
+/// The agendas that were opened in each unit: their days, and the time whose bookings they showed.
+type Shown = BTreeMap<UnitId, BTreeSet<(Interval, ClusterTime)>>;
+
+/// Whose data an incident concerns.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Scope {
+    /// All that these actors, or anybody through these programs, read or changed.
+    #[n(0)]
+    Actors {
+        /// People or certificates.
+        #[n(0)]
+        ids: Vec<ActorId>,
+        /// By the time of each use itself.
+        #[n(1)]
+        period: Interval,
+    },
+    /// A computer or a copy, each of which holds all patients.
+    #[n(1)]
+    Lost {
+        /// Its name, in clear.
+        #[n(0)]
+        place: String,
+        /// It has no patient who was registered later.
+        #[n(1)]
+        until: ClusterTime,
+        /// Its keys or the paper went too.
+        #[n(2)]
+        keys_lost: bool,
+    },
+}
+
+impl Scope {
+    /// The first instant after it.
+    #[must_use]
+    pub const fn end(&self) -> ClusterTime {
+        match self {
+            Self::Actors { period, .. } => period.end,
+            Self::Lost { until, .. } => *until,
+        }
+    }
+
+    pub(super) fn check_limits(&self) -> Result<(), Rejection> {
+        times(&[self.end()])?;
+        match self {
+            Self::Actors { ids, period } => {
+                hold((1..=ACTORS_MAX).contains(&ids.len()), Field::Id)?;
+                hold(period.start < period.end, Field::Period)
+            }
+            Self::Lost { place, .. } => operators_reason(place),
+        }
+    }
+}
+
+/// The main registration of each person, without erased ones. It reads the trail back to the scope's start, or all patients.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn affected(view: &dyn View, scope: &Scope) -> Result<BTreeSet<PatientId>, ViewFault> {
+    let registrations = match scope {
+        Scope::Actors { ids, period } => touched(view, ids, *period)?,
+        Scope::Lost { until, .. } => registered_before(view, *until)?,
+    };
+    let mut people = BTreeSet::new();
+    for id in registrations {
+        let main = patients::same_person(view, id)?.first().copied().unwrap_or(id);
+        if patients::patient(view, main)?.is_some() && !is_erased_or_hidden(view, main)? {
+            people.insert(main);
+        }
+    }
+    Ok(people)
+}
+
+fn registered_before(view: &dyn View, until: ClusterTime) -> Result<BTreeSet<PatientId>, ViewFault> {
+    let (mut found, mut after) = (BTreeSet::new(), None);
+    loop {
+        let page = patients::patients(view, after, PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { return Ok(found) };
+        after = Some(*last);
+        found.extend(page.iter().filter(|(_, row)| row.registered_at < until).map(|(id, _)| *id));
+    }
+}
+
+fn touched(view: &dyn View, ids: &[ActorId], period: Interval) -> Result<BTreeSet<PatientId>, ViewFault> {
+    let is_theirs = |entry: &AuditEntry| {
+        let is_named = ids.contains(&entry.actor.id) || entry.actor.through.is_some_and(|by| ids.contains(&by.program));
+        is_named && entry.refusal == 0 && (period.start..period.end).contains(&entry.made_at.unwrap_or(entry.at))
+    };
+    let (mut found, mut shown, mut bookings, mut before) = (BTreeSet::new(), Shown::new(), BTreeSet::new(), None);
+    'trail: loop {
+        let page = audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { break };
+        before = Some(*last);
+        for (_, entry) in &page {
+            // Reads arrive late, so only the time of a change says that all earlier entries are older.
+            if entry.action != Action::Read && entry.at.millis() < period.start.millis().saturating_sub(CLOCK_SLACK_MS)
+            {
+                break 'trail;
+            }
+            match entry.object {
+                // An agenda may have shown it before it was moved.
+                Object::Appointment(id) if !matches!(entry.action, Action::Read | Action::Create) => {
+                    bookings.insert(id);
+                }
+                Object::Agenda { unit, days, as_of } if is_theirs(entry) => {
+                    shown.entry(unit).or_default().insert((days, as_of));
+                }
+                _ => {}
+            }
+            found.extend(entry.patient.filter(|_| is_theirs(entry)));
+        }
+    }
+    if !shown.is_empty() {
+        add_bookings_of_days(view, &shown, &mut bookings)?;
+        for id in bookings {
+            found.extend(patient_if_shown(view, id, &shown)?);
+        }
+    }
+    Ok(found)
+}
+
+fn add_bookings_of_days(
+    view: &dyn View,
+    shown: &Shown,
+    bookings: &mut BTreeSet<AppointmentId>,
+) -> Result<(), ViewFault> {
+    let days = shown.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
+    for (unit, days) in days.collect::<BTreeSet<_>>() {
+        let mut after = None;
+        loop {
+            let page = agenda::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::All, after, PAGE_ROWS_MAX)?;
+            let Some((id, last)) = page.last() else { break };
+            after = Some(AgendaCursor { start: last.slot.interval.start, appointment: *id });
+            bookings.extend(page.iter().map(|(id, _)| *id));
+        }
+    }
+    Ok(())
+}
+
+/// The patient of a booking, if an agenda was opened while one of its versions lay in it.
+fn patient_if_shown(view: &dyn View, id: AppointmentId, shown: &Shown) -> Result<Option<PatientId>, ViewFault> {
+    let Some(row) = agenda::appointment(view, id)? else { return Ok(None) };
+    let mut end = ClusterTime::MAX;
+    for number in (1..=row.version).rev() {
+        let Some(version) = agenda::appointment_version(view, id, number)? else { break };
+        let current = version.made_at.unwrap_or(version.at)..end;
+        let mut opened = shown.get(&version.slot.unit).into_iter().flatten();
+        if opened.any(|(days, as_of)| days.overlaps(&version.slot.interval) && current.contains(as_of)) {
+            return Ok(Some(row.patient));
+        }
+        end = version.at;
+    }
+    Ok(None)
+}

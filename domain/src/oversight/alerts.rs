@@ -1,0 +1,278 @@
+//! Alerts on unusual use. The leader finds them in the trail, and these rules see to it that each is raised once, also when
+//! the next leader reads the same entries again.
+
+use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on, saved};
+use super::prefix;
+use crate::bounds::{contents, hold};
+use crate::id::{ActorId, MatterId};
+use crate::level::LEVEL_HISTORIES;
+use crate::notices::{self, Notice};
+use crate::outcome::{Field, Rejection};
+use crate::people::rows::people;
+use crate::row::{Edit, KeyRange, all, key, read};
+use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::terms::{Role, Sealed};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const HOUR_MS: i64 = 3_600_000;
+/// A program is compared with this many days before.
+const PEAK_DAYS: u32 = 30;
+const PEAKS_MAX: usize = 256;
+const MAIL_BYTES_MAX: usize = 4 << 10;
+
+/// What was unusual.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+#[cbor(index_only)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum AlertKind {
+    #[n(0)]
+    ManyCharts = 0,
+    /// The same by a program, which may read for hours.
+    #[n(1)]
+    ManyChartsByProgram = 1,
+    #[n(2)]
+    Night = 2,
+    #[n(3)]
+    FailedSignIns = 3,
+    #[n(4)]
+    Lockout = 4,
+    #[n(5)]
+    RefusedReads = 5,
+    #[n(6)]
+    TwoPlaces = 6,
+}
+
+impl AlertKind {
+    /// Uses of one kind and actor that are closer together are one event.
+    const fn quiet_ms(self) -> i64 {
+        match self {
+            Self::ManyChartsByProgram => 24 * HOUR_MS,
+            Self::Night => 8 * HOUR_MS,
+            _ => HOUR_MS,
+        }
+    }
+}
+
+/// One unusual use.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Use {
+    /// What.
+    #[n(0)]
+    pub kind: AlertKind,
+    /// `None` for the whole network.
+    #[n(1)]
+    pub actor: Option<ActorId>,
+    /// Its own time, which a unit that was cut off reports late.
+    #[n(2)]
+    pub at: ClusterTime,
+    /// Charts, failures or refusals.
+    #[n(3)]
+    pub count: u32,
+}
+
+impl Use {
+    fn mark(&self, shift_ms: i64) -> Vec<u8> {
+        let at = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(shift_ms));
+        key(prefix::ALERT_MARK, &[&[self.kind as u8], self.actor.unwrap_or_default().as_bytes(), &at.to_key()])
+    }
+}
+
+/// Whether an alert covers this use already.
+pub fn is_raised(view: &dyn View, found: &Use) -> Result<bool, ViewFault> {
+    let quiet_ms = found.kind.quiet_ms();
+    Ok(!view.range(&found.mark(-quiet_ms), &found.mark(quiet_ms), Order::Ascending, 1)?.is_empty())
+}
+
+/// One alert.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AlertRow {
+    /// See [`Matter`].
+    #[n(0)]
+    pub number: u32,
+    /// As the trail names it.
+    #[n(1)]
+    pub id: MatterId,
+    /// What it is about.
+    #[n(2)]
+    pub found: Use,
+    /// With the explanation, which is empty if an incident was opened instead.
+    #[n(3)]
+    pub reviewed: Option<(Signed, Sealed)>,
+    /// The number of the incident that began with it.
+    #[n(4)]
+    pub incident: Option<u32>,
+}
+
+impl Matter for AlertRow {
+    const KIND: u8 = 1;
+
+    fn number(&self) -> u32 {
+        self.number
+    }
+
+    fn object(&self) -> Object {
+        Object::Alert(self.id)
+    }
+}
+
+/// What all leaders share.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Watch {
+    /// The sequence of the trail at which the next leader begins to read; 0 before any has said so.
+    #[n(0)]
+    pub from: u64,
+    /// Alerts that nobody has reviewed.
+    #[n(1)]
+    pub waiting: u32,
+}
+
+fn watch_key() -> Vec<u8> {
+    key(prefix::DESK, &[&[2]])
+}
+
+/// How far the trail is watched.
+pub fn watch(view: &dyn View) -> Result<Watch, ViewFault> {
+    Ok(read(view, &watch_key())?.unwrap_or_default())
+}
+
+/// The busiest hour of one program on one day.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Peak {
+    /// Its certificate.
+    #[n(0)]
+    pub program: ActorId,
+    /// Days since 1970, in UTC.
+    #[n(1)]
+    pub day: u32,
+    /// Of different patients.
+    #[n(2)]
+    pub charts: u32,
+}
+
+fn peak_key(program: ActorId, day: u32) -> Vec<u8> {
+    key(prefix::PROGRAM_PEAK, &[program.as_bytes(), &day.to_be_bytes()])
+}
+
+/// The charts of a program's busiest hour in the thirty days before `day`.
+pub fn peak_before(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
+    let range = KeyRange { from: peak_key(program, day.saturating_sub(PEAK_DAYS)), to: peak_key(program, day) };
+    Ok(all(view, range, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
+}
+
+/// A new alert with its e-mail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Alert {
+    /// As the trail names it.
+    #[n(0)]
+    pub id: MatterId,
+    /// What it is about.
+    #[n(1)]
+    pub found: Use,
+    /// Subject and body, which name nobody.
+    #[n(2)]
+    pub mail: (String, String),
+}
+
+/// The leader reports what it has read in the trail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteUse {
+    /// See [`Watch::from`]. It never goes back.
+    #[n(0)]
+    pub from: u64,
+    /// They only grow.
+    #[n(1)]
+    pub peaks: Vec<Peak>,
+    /// Dropped if another alert covers it.
+    #[n(2)]
+    pub alert: Option<Alert>,
+}
+
+impl Rule for NoteUse {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Audit, Action::Create, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
+        self.alert.as_ref().map_or(Ok(()), |Alert { id, mail, .. }| {
+            check_id(*id).and(hold(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
+        })
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (mut edit, mut state, mut about) = (Edit::new(case.view), watch(case.view)?, Vec::new());
+        state.from = state.from.max(self.from);
+        for Peak { program, day, charts } in self.peaks.iter().copied() {
+            let known: u32 = read(&edit, &peak_key(program, day))?.unwrap_or(0);
+            edit.put(peak_key(program, day), &known.max(charts));
+            // Each new day removes up to two that no comparison needs any more.
+            let needed = peak_key(program, day.saturating_sub(2 * PEAK_DAYS));
+            for (old, _) in edit.range(&peak_key(program, 0), &needed, Order::Ascending, 2)? {
+                edit.delete(old);
+            }
+        }
+        if let Some(Alert { id, found, mail: (subject, body) }) = self.alert.clone()
+            && !is_raised(case.view, &found)?
+        {
+            let number = matters::<AlertRow>(case.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
+            edit.put(matter_key::<AlertRow>(number), &AlertRow { number, id, found, reviewed: None, incident: None });
+            edit.write(Changes::from([(found.mark(0), Some(Vec::new()))]));
+            let notice = Notice { id: format!("alert-{number}.{id}"), at: case.at, subject, body, ..Notice::default() };
+            edit.write(notices::send(case.view, notice)?);
+            state.waiting = state.waiting.saturating_add(1);
+            about.push(About { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
+        }
+        edit.put(watch_key(), &state);
+        let changes = edit.into_changes();
+        Ok(if about.is_empty() { Done::unlisted(changes) } else { Done { about, ..Done::changed(0, changes) } })
+    }
+}
+
+/// A person explains the alert with this number.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReviewAlert(#[n(0)] pub u32, #[n(1)] pub Sealed);
+
+impl Rule for ReviewAlert {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on::<AlertRow>(view, self.0, Action::Review)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { contents(&[&self.1]) }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = known::<AlertRow>(case.view, self.0)?;
+        match &row.reviewed {
+            Some((signed, _)) if signed.by == case.actor.id => Ok(Done::unchanged(self.0)),
+            Some(_) => Err(Rejection::NotThisStep.into()),
+            None => review(case, row, self.1.clone()),
+        }
+    }
+}
+
+/// Ends the wait of an alert. An owner who works alone reviews her own, because it could otherwise never end.
+pub(super) fn review(case: &Case<'_>, row: AlertRow, explanation: Sealed) -> Ruling {
+    if row.found.actor == Some(case.actor.id) {
+        let reviews = |role: &Role| matches!(role, Role::Manager | Role::Dpo);
+        let mut others = people(case.view)?.into_iter().filter(|one| one.id != case.actor.id && one.ended_at.is_none());
+        if others.any(|one| one.duties().roles().iter().any(reviews)) {
+            return Err(Rejection::NeedsSecondPerson.into());
+        }
+    }
+    let (state, mut done) =
+        (watch(case.view)?, saved(&AlertRow { reviewed: Some((Signed::of(case), explanation)), ..row }));
+    crate::row::put(&mut done.changes, watch_key(), &Watch { waiting: state.waiting.saturating_sub(1), ..state });
+    Ok(done)
+}

@@ -1,0 +1,181 @@
+//! A patient asks for a copy of their data. The officer cannot read charts, so the request names one clinician who may.
+
+use super::matter::{Matter, Signed, check_id, known, matter, next_number, right_on, saved};
+use crate::bounds::times;
+use crate::id::{ActorId, MatterId, PatientId};
+use crate::imports::is_erased_or_hidden;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Rejection, What};
+use crate::patients::rows::patient;
+use crate::people::rows::person;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::{Actor, Role};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Twice the legal deadline. A request that somebody forgot must not keep a chart open for years.
+const PERMITTED_MS: i64 = 30 * 86_400_000;
+
+/// One request.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CopyRow {
+    /// See [`Matter`].
+    #[n(0)]
+    pub number: u32,
+    /// What the officer asked for.
+    #[n(1)]
+    pub asked: OpenCopy,
+    /// The officer.
+    #[n(2)]
+    pub opened: Signed,
+    /// The last whole export.
+    #[n(3)]
+    pub exported_at: Option<ClusterTime>,
+    /// With whether the patient got the copy.
+    #[n(4)]
+    pub ended: Option<(Signed, bool)>,
+}
+
+impl Matter for CopyRow {
+    const KIND: u8 = 0;
+
+    fn number(&self) -> u32 {
+        self.number
+    }
+
+    fn object(&self) -> Object {
+        Object::CopyRequest(self.asked.id)
+    }
+}
+
+impl CopyRow {
+    /// The end of the clinician's permission, unless the request ends earlier.
+    #[must_use]
+    pub fn permitted_until(&self) -> ClusterTime {
+        ClusterTime::saturating_from_millis(self.opened.at.millis().saturating_add(PERMITTED_MS))
+    }
+
+    /// Whether this actor may read the whole copy now.
+    #[must_use]
+    pub fn permits(&self, actor: &Actor, now: ClusterTime) -> bool {
+        let is_named = actor.id == self.asked.clinician && actor.role == Role::Clinician;
+        is_named && self.ended.is_none() && now < self.permitted_until()
+    }
+}
+
+/// The officer opens a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct OpenCopy {
+    /// Random.
+    #[n(0)]
+    pub id: MatterId,
+    /// Any registration of the person.
+    #[n(1)]
+    pub patient: PatientId,
+    /// A person, or a certificate, whose role the node has checked.
+    #[n(2)]
+    pub clinician: ActorId,
+    /// When the patient asked. The row never has a later time than that of its opening.
+    #[n(3)]
+    pub received_at: ClusterTime,
+}
+
+impl Rule for OpenCopy {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let right = Right::new(Module::Privacy, Action::Create, Object::CopyRequest(self.id));
+        Ok(Right { patient: Some(self.patient), ..right })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_id(self.id).and(times(&[self.received_at]))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let number = match next_number::<CopyRow>(case.view, Object::CopyRequest(self.id))? {
+            Ok(number) => number,
+            Err(done) => return Ok(done),
+        };
+        patient(case.view, self.patient)?.ok_or(Rejection::Unknown { what: What::Patient })?;
+        if is_erased_or_hidden(case.view, self.patient)? {
+            return Err(Rejection::PatientErased.into());
+        }
+        if person(case.view, self.clinician)?
+            .is_some_and(|row| row.ended_at.is_some() || !row.duties().roles().contains(&Role::Clinician))
+        {
+            return Err(Rejection::NoClinician.into());
+        }
+        let asked = Self { received_at: self.received_at.min(case.at), ..*self };
+        Ok(saved(&CopyRow { number, asked, opened: Signed::of(case), exported_at: None, ended: None }))
+    }
+}
+
+/// The named clinician has the whole copy of the request with this number.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteExported(#[n(0)] pub u32);
+
+impl Rule for NoteExported {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right(view, self.0, Action::Commit)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = matter::<CopyRow>(case.view, self.0)?.filter(|row| row.permits(&case.actor, case.at));
+        Ok(saved(&CopyRow { exported_at: Some(case.at), ..row.ok_or(Rejection::Denied)? }))
+    }
+}
+
+/// The officer ends a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct EndCopy {
+    /// Of the request.
+    #[n(0)]
+    pub number: u32,
+    /// Otherwise it is cancelled.
+    #[n(1)]
+    pub is_delivered: bool,
+}
+
+impl Rule for EndCopy {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right(view, self.number, Action::Amend)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = known::<CopyRow>(case.view, self.number)?;
+        match row.ended {
+            Some((_, is_delivered)) if is_delivered == self.is_delivered => Ok(Done::unchanged(self.number)),
+            None if !self.is_delivered || row.exported_at.is_some() => {
+                Ok(saved(&CopyRow { ended: Some((Signed::of(case), self.is_delivered)), ..row }))
+            }
+            _ => Err(Rejection::NotThisStep.into()),
+        }
+    }
+}
+
+/// The patient's own trail shows each step.
+fn right(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+    let patient = matter::<CopyRow>(view, number)?.map(|row| row.asked.patient);
+    Ok(Right { patient, ..right_on::<CopyRow>(view, number, action)? })
+}

@@ -1,0 +1,333 @@
+//! The file of a security incident. Its entries are only ever added, and its head says what follows from them.
+
+use super::affected::Scope;
+use super::alerts::{self, AlertRow};
+use super::matter::{Matter, Signed, check_id, known, next_number, right_on, saved};
+use super::prefix;
+use crate::bounds::{hold, times};
+use crate::id::MatterId;
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Field, Rejection};
+use crate::row::{KeyRange, all, key, put};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Of one entry. A whole file with its report and drafts then fits into one answer.
+pub const TEXT_BYTES_MAX: usize = 6_000;
+const SEALED_BYTES_MAX: usize = TEXT_BYTES_MAX + 256;
+const ENTRIES_MAX: u32 = 200;
+/// The last places of a full file are kept for the steps that close it.
+const NOTES_MAX: u32 = 180;
+
+/// The head of one file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct IncidentRow {
+    /// See [`Matter`].
+    #[n(0)]
+    pub number: u32,
+    /// What the officer first said.
+    #[n(1)]
+    pub first: OpenIncident,
+    /// The officer.
+    #[n(2)]
+    pub opened: Signed,
+    /// The deadline counts from here.
+    #[n(3)]
+    pub known_at: ClusterTime,
+    /// Of the latest note.
+    #[n(4)]
+    pub phase: Phase,
+    /// The latest one.
+    #[n(5)]
+    pub scope: Option<(Scope, Affected)>,
+    /// Each at most once.
+    #[n(6)]
+    pub decisions: Vec<(Decision, ClusterTime)>,
+    /// How many there are.
+    #[n(7)]
+    pub entries: u32,
+}
+
+/// The phases of a response, in their usual order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Phase {
+    #[n(0)]
+    Identification,
+    #[n(1)]
+    Containment,
+    #[n(2)]
+    Eradication,
+    #[n(3)]
+    Recovery,
+    #[n(4)]
+    Communication,
+}
+
+/// A step that settles a duty.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Decision {
+    #[n(0)]
+    AuthorityTold,
+    #[n(1)]
+    AuthorityToldInPart,
+    #[n(2)]
+    SupplementSent,
+    #[n(3)]
+    PatientsTold,
+    /// The officer finds no relevant risk. A later notice overrules it.
+    #[n(4)]
+    NoNotice,
+    #[n(5)]
+    Closed,
+}
+
+/// The people of a scope, as the node counted them when the officer set it.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+#[expect(missing_docs, reason = "the names say it")]
+pub struct Affected {
+    #[n(0)]
+    pub patients: u32,
+    #[n(1)]
+    pub minors: u32,
+    #[n(2)]
+    pub elderly: u32,
+    #[n(3)]
+    pub without_age: u32,
+}
+
+/// What one entry does.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Step {
+    /// It only adds its text.
+    #[n(0)]
+    Note(#[n(0)] Phase),
+    /// It replaces the scope.
+    #[n(1)]
+    Scope(#[n(0)] Scope, #[n(1)] Affected),
+    /// It settles a duty.
+    #[n(2)]
+    Decide(#[n(0)] Decision),
+    /// It corrects when the clinic learnt of the incident.
+    #[n(3)]
+    Known(#[n(0)] ClusterTime),
+}
+
+/// One entry; never written again.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct EntryRow {
+    /// What it says.
+    #[n(0)]
+    pub entry: AddEntry,
+    /// The officer.
+    #[n(1)]
+    pub signed: Signed,
+}
+
+impl Matter for IncidentRow {
+    const KIND: u8 = 2;
+
+    fn number(&self) -> u32 {
+        self.number
+    }
+
+    fn object(&self) -> Object {
+        Object::Incident(self.first.id)
+    }
+}
+
+impl IncidentRow {
+    /// When the officer recorded it.
+    #[must_use]
+    pub fn decided(&self, decision: Decision) -> Option<ClusterTime> {
+        self.decisions.iter().find(|(one, _)| *one == decision).map(|(_, at)| *at)
+    }
+
+    /// The first notice to the authority, whole or in part.
+    #[must_use]
+    pub fn authority_told_at(&self) -> Option<ClusterTime> {
+        self.decided(Decision::AuthorityTold).or(self.decided(Decision::AuthorityToldInPart))
+    }
+
+    /// Whether the officer has decided against notices, and sent none since.
+    #[must_use]
+    pub fn is_without_notice(&self) -> bool {
+        let has_told = self.authority_told_at().or(self.decided(Decision::PatientsTold)).is_some();
+        self.decided(Decision::NoNotice).is_some() && !has_told
+    }
+
+    /// Whether the authority or the patients must still be told.
+    #[must_use]
+    pub fn owes_notices(&self) -> bool {
+        !self.is_without_notice() && self.authority_told_at().and(self.decided(Decision::PatientsTold)).is_none()
+    }
+
+    /// The time of a preliminary notice that still lacks its supplement.
+    #[must_use]
+    pub fn owes_supplement_since(&self) -> Option<ClusterTime> {
+        self.decided(Decision::AuthorityToldInPart).filter(|_| self.decided(Decision::SupplementSent).is_none())
+    }
+
+    /// Whether the file is open and nothing is missing in it.
+    #[must_use]
+    pub fn can_close(&self) -> bool {
+        let is_settled = !self.owes_notices() && self.owes_supplement_since().is_none();
+        is_settled && self.scope.is_some() && self.decided(Decision::Closed).is_none()
+    }
+
+    fn take(&mut self, step: &Step, at: ClusterTime) -> Result<(), Rejection> {
+        let is_note = matches!(step, Step::Note(_));
+        hold(self.entries < if matches!(step, Step::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX }, Field::Content)?;
+        if self.decided(Decision::Closed).is_some() && !is_note {
+            return Err(Rejection::IncidentIncomplete);
+        }
+        match step {
+            Step::Note(phase) => self.phase = *phase,
+            Step::Scope(scope, affected) => self.scope = Some((scope.clone(), *affected)),
+            Step::Known(known_at) => self.known_at = at.min(*known_at),
+            Step::Decide(Decision::Closed) if !self.can_close() => return Err(Rejection::IncidentIncomplete),
+            Step::Decide(decision) if !self.is_next(*decision) => return Err(Rejection::NotThisStep),
+            Step::Decide(decision) => self.decisions.push((*decision, at)),
+        }
+        self.entries += 1;
+        Ok(())
+    }
+
+    fn is_next(&self, decision: Decision) -> bool {
+        match decision {
+            Decision::AuthorityTold | Decision::AuthorityToldInPart => self.authority_told_at().is_none(),
+            Decision::SupplementSent => self.owes_supplement_since().is_some(),
+            Decision::NoNotice => self.decisions.is_empty(),
+            Decision::PatientsTold | Decision::Closed => self.decided(decision).is_none(),
+        }
+    }
+}
+
+/// All entries of one file, the oldest first.
+pub fn entries(view: &dyn View, number: u32) -> Result<Vec<EntryRow>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::INCIDENT_ENTRY, &[&number.to_be_bytes()]));
+    all(view, range, Order::Ascending, ENTRIES_MAX as usize)
+}
+
+/// The officer opens a file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct OpenIncident {
+    /// Random.
+    #[n(0)]
+    pub id: MatterId,
+    /// Sealed.
+    #[n(1)]
+    pub title: Sealed,
+    /// When the clinic learnt of it.
+    #[n(2)]
+    pub known_at: ClusterTime,
+    /// Nothing has happened, and nobody is really told.
+    #[n(3)]
+    pub is_practice: bool,
+    /// The number of the alert that it begins with.
+    #[n(4)]
+    pub alert: Option<u32>,
+}
+
+impl Rule for OpenIncident {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Create, Object::Incident(self.id)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_id(self.id).and(times(&[self.known_at]))?;
+        // A practice must not make a real alert look settled.
+        hold(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
+        hold((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let number = match next_number::<IncidentRow>(case.view, Object::Incident(self.id))? {
+            Ok(number) => number,
+            Err(done) => return Ok(done),
+        };
+        let mut done = saved(&IncidentRow {
+            number,
+            first: self.clone(),
+            opened: Signed::of(case),
+            known_at: self.known_at.min(case.at),
+            phase: Phase::Identification,
+            scope: None,
+            decisions: Vec::new(),
+            entries: 0,
+        });
+        if let Some(alert) = self.alert {
+            let row = known::<AlertRow>(case.view, alert)?;
+            if row.incident.is_some() {
+                return Err(Rejection::NotThisStep.into());
+            }
+            let row = AlertRow { incident: Some(number), ..row };
+            // An officer may report an incident about her own login. The alert then still waits for somebody else.
+            let is_waiting = row.reviewed.is_none() && row.found.actor != Some(case.actor.id);
+            let linked = if is_waiting { alerts::review(case, row, Sealed::default())? } else { saved(&row) };
+            done.changes.extend(linked.changes);
+        }
+        Ok(done)
+    }
+}
+
+/// The officer adds to a file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AddEntry {
+    /// Random.
+    #[n(0)]
+    pub id: MatterId,
+    /// Of the incident.
+    #[n(1)]
+    pub number: u32,
+    /// What it does.
+    #[n(2)]
+    pub step: Step,
+    /// Sealed, or empty.
+    #[n(3)]
+    pub text: Sealed,
+}
+
+impl Rule for AddEntry {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on::<IncidentRow>(view, self.number, Action::Amend)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_id(self.id).and(hold(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
+        match &self.step {
+            Step::Note(_) | Step::Known(_) | Step::Decide(Decision::NoNotice) if self.text.0.is_empty() => {
+                Err(Rejection::ReasonMissing)
+            }
+            Step::Scope(scope, _) => scope.check_limits(),
+            _ => Ok(()),
+        }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut row = known::<IncidentRow>(case.view, self.number)?;
+        if entries(case.view, self.number)?.iter().any(|kept| kept.entry.id == self.id) {
+            return Ok(Done::unchanged(self.number));
+        }
+        row.take(&self.step, case.at)?;
+        let (mut done, entry) = (saved(&row), EntryRow { entry: self.clone(), signed: Signed::of(case) });
+        let place = key(prefix::INCIDENT_ENTRY, &[&self.number.to_be_bytes(), &row.entries.to_be_bytes()]);
+        put(&mut done.changes, place, &entry);
+        Ok(done)
+    }
+}

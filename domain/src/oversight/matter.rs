@@ -1,0 +1,84 @@
+//! What copy requests, alerts, incidents and reviews share: a number for people, and an id for the trail.
+
+use super::prefix;
+use crate::id::{ActorId, MatterId};
+use crate::outcome::{Rejection, What};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, read};
+use crate::rule::{Case, Done, Right, Stop};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A form that is sent twice comes again within seconds, so its id is among the newest ones.
+const REPEATS_SEARCHED: usize = 32;
+
+/// A numbered row of the desk.
+pub trait Matter: Encode<()> + for<'b> Decode<'b, ()> {
+    /// The second byte of its key.
+    const KIND: u8;
+
+    /// From 1 on, without gaps.
+    fn number(&self) -> u32;
+
+    /// As the trail names it.
+    fn object(&self) -> Object;
+}
+
+/// Who did something, and when.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Signed {
+    /// The person or the certificate.
+    #[n(0)]
+    pub by: ActorId,
+    /// The network's time.
+    #[n(1)]
+    pub at: ClusterTime,
+}
+
+impl Signed {
+    pub(super) fn of(case: &Case<'_>) -> Self {
+        Self { by: case.actor.id, at: case.at }
+    }
+}
+
+pub(super) fn matter_key<T: Matter>(number: u32) -> Vec<u8> {
+    key(prefix::MATTER, &[&[T::KIND], &number.to_be_bytes()])
+}
+
+/// One by its number.
+pub fn matter<T: Matter>(view: &dyn View, number: u32) -> Result<Option<T>, ViewFault> {
+    read(view, &matter_key::<T>(number))
+}
+
+/// The newest first, below the number `before`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn matters<T: Matter>(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<T>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::MATTER, &[&[T::KIND]]));
+    all(view, range.before(matter_key::<T>(before.unwrap_or(u32::MAX))), Order::Descending, limit.min(PAGE_ROWS_MAX))
+}
+
+pub(super) fn known<T: Matter>(view: &dyn View, number: u32) -> Result<T, Stop> {
+    Ok(matter(view, number)?.ok_or(Rejection::Unknown { what: What::Matter })?)
+}
+
+/// The number for a new one; `Err` with the answer if that object was opened already.
+pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<Result<u32, Done>, ViewFault> {
+    let newest = matters::<T>(view, None, REPEATS_SEARCHED)?;
+    Ok(match newest.iter().find(|row| row.object() == object) {
+        Some(row) => Err(Done::unchanged(row.number())),
+        None => Ok(newest.first().map_or(1, |row| row.number().saturating_add(1))),
+    })
+}
+
+/// The version of the outcome is the number.
+pub(super) fn saved<T: Matter>(row: &T) -> Done {
+    Done { version: row.number(), ..Done::row(matter_key::<T>(row.number()), row) }
+}
+
+pub(super) fn right_on<T: Matter>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+    Ok(Right::new(Module::Privacy, action, matter::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
+}
+
+pub(super) fn check_id(id: MatterId) -> Result<(), Rejection> {
+    crate::bounds::ids(&[id.is_nil()])
+}

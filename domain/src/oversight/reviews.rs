@@ -1,0 +1,135 @@
+//! The quarterly review of access. The rule itself records who has access, so a record cannot leave anybody out.
+
+use super::matter::{Matter, Signed, check_id, next_number, saved};
+use super::prefix;
+use crate::bounds::contents;
+use crate::certificates::rows::{Lease, Validity, certificates, lease_clock};
+use crate::id::{ActorId, MatterId};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::Rejection;
+use crate::people::Duties;
+use crate::people::rows::people;
+use crate::row::{KeyRange, all, key, put};
+use crate::rule::{Case, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// As many as there can be people and certificates.
+const GRANTEES_MAX: usize = 30_000;
+
+/// One signed review.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReviewRow {
+    /// See [`Matter`].
+    #[n(0)]
+    pub number: u32,
+    /// What the reviewer said.
+    #[n(1)]
+    pub review: SignReview,
+    /// The reviewer.
+    #[n(2)]
+    pub signed: Signed,
+}
+
+impl Matter for ReviewRow {
+    const KIND: u8 = 3;
+
+    fn number(&self) -> u32 {
+        self.number
+    }
+
+    fn object(&self) -> Object {
+        Object::AccessReview(self.review.id)
+    }
+}
+
+/// Somebody who has access, or had it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Grantee {
+    #[n(0)]
+    Person {
+        #[n(0)]
+        id: ActorId,
+        #[n(1)]
+        duties: Duties,
+        #[n(2)]
+        is_unreviewed: bool,
+    },
+    /// All certificates with one identity.
+    #[n(1)]
+    Program {
+        #[n(0)]
+        identity: String,
+        /// `None` if the network does not record its use.
+        #[n(1)]
+        idle_days: Option<u32>,
+    },
+}
+
+/// Every person and program, each with whether they have access now. Nodes are no programs.
+pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)>, ViewFault> {
+    let (clock, mut programs) = (lease_clock(view)?.advanced(now), BTreeMap::<_, (bool, Option<u32>)>::new());
+    for row in certificates(view)?.into_iter().filter(|row| row.certificate.identity.split('/').nth(3) == Some("unit"))
+    {
+        let works = row.validity(&clock) == Validity::Valid && now < row.certificate.not_after;
+        let used_day = (row.certificate.lease == Lease::Program).then_some(row.used_day);
+        let known = programs.entry(row.certificate.identity).or_default();
+        *known = (known.0 || works, known.1.max(used_day));
+    }
+    let people = people(view)?.into_iter().map(|row| {
+        let person = Grantee::Person { id: row.id, duties: row.duties(), is_unreviewed: row.is_review_due(now) };
+        (person, row.ended_at.is_none())
+    });
+    let programs = programs.into_iter().map(|(identity, (works, used_day))| {
+        (Grantee::Program { identity, idle_days: used_day.map(|day| clock.day.saturating_sub(day)) }, works)
+    });
+    Ok(people.chain(programs).collect())
+}
+
+/// Those who had access when a review was signed.
+pub fn reviewed(view: &dyn View, number: u32) -> Result<Vec<Grantee>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::REVIEWED, &[&number.to_be_bytes()])), Order::Ascending, GRANTEES_MAX)
+}
+
+/// The officer or a manager signs a review.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SignReview {
+    /// Random.
+    #[n(0)]
+    pub id: MatterId,
+    /// Sealed, or empty.
+    #[n(1)]
+    pub remarks: Sealed,
+}
+
+impl Rule for SignReview {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Review, Object::AccessReview(self.id)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_id(self.id).and(contents(&[&self.remarks]))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let number = match next_number::<ReviewRow>(case.view, Object::AccessReview(self.id))? {
+            Ok(number) => number,
+            Err(done) => return Ok(done),
+        };
+        let mut done = saved(&ReviewRow { number, review: self.clone(), signed: Signed::of(case) });
+        let current = grantees(case.view, case.at)?.into_iter().filter(|(_, has_access)| *has_access);
+        for (place, (grantee, _)) in (0_u32..).zip(current) {
+            put(&mut done.changes, key(prefix::REVIEWED, &[&number.to_be_bytes(), &place.to_be_bytes()]), &grantee);
+        }
+        Ok(done)
+    }
+}

@@ -1,0 +1,138 @@
+//! What the officer sets: the limits of alerts, the calendar of deadlines, and the statement of the inventory.
+
+use super::prefix;
+use crate::bounds::{contents, hold};
+use crate::level::LEVEL_HISTORIES;
+use crate::outcome::{Field, Rejection};
+use crate::row::{key, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::ops::RangeInclusive;
+
+const LIMITS: RangeInclusive<u32> = 5..=10_000;
+const HOLIDAYS_MAX: usize = 50;
+
+/// The limits of alerts and the calendar.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Settings {
+    /// More than this raises an alert.
+    #[n(0)]
+    pub charts_per_hour: u32,
+    /// The first hour of the night, and the first after it. Equal hours are no night.
+    #[n(1)]
+    pub night: (u8, u8),
+    /// This many in ten minutes raise an alert.
+    #[n(2)]
+    pub failed_sign_ins: u32,
+    /// The same, for one actor.
+    #[n(3)]
+    pub refused_reads: u32,
+    /// Doubles the days for an incident's notices.
+    #[n(4)]
+    pub is_small_business: bool,
+    /// Beside the national ones.
+    #[n(5)]
+    pub holidays: Vec<Holiday>,
+}
+
+/// A local holiday.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Holiday {
+    /// `None`: every year.
+    #[n(0)]
+    pub year: Option<i16>,
+    /// From 1.
+    #[n(1)]
+    pub month: i8,
+    /// From 1.
+    #[n(2)]
+    pub day: i8,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            charts_per_hour: 50,
+            night: (22, 6),
+            failed_sign_ins: 30,
+            refused_reads: 20,
+            is_small_business: false,
+            holidays: Vec::new(),
+        }
+    }
+}
+
+impl Settings {
+    /// Whether this hour of the day belongs to the night.
+    #[must_use]
+    pub const fn is_night(&self, hour: u8) -> bool {
+        let (from, until) = self.night;
+        if from <= until { from <= hour && hour < until } else { from <= hour || hour < until }
+    }
+}
+
+/// The defaults, until the officer sets others.
+pub fn settings(view: &dyn View) -> Result<Settings, ViewFault> {
+    Ok(read(view, &key(prefix::DESK, &[&[0]]))?.unwrap_or_default())
+}
+
+/// The last statement.
+pub fn statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
+    read(view, &key(prefix::DESK, &[&[1]]))
+}
+
+/// Replaces the settings.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SetSettings(#[n(0)] pub Settings);
+
+impl Rule for SetSettings {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let Settings { charts_per_hour, night, failed_sign_ins, refused_reads, holidays, .. } = &self.0;
+        let are_limits = [charts_per_hour, failed_sign_ins, refused_reads].iter().all(|limit| LIMITS.contains(limit));
+        hold(are_limits && night.0 < 24 && night.1 < 24 && holidays.len() <= HOLIDAYS_MAX, Field::Content)
+    }
+
+    fn decide(&self, _: &Case<'_>) -> Ruling {
+        Ok(Done::row(key(prefix::DESK, &[&[0]]), &self.0))
+    }
+}
+
+/// Replaces what the officer states in the inventory.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SetStatement {
+    /// It names people.
+    #[n(0)]
+    pub content: Sealed,
+    /// Its empty fields, so that a node without the root key knows what is due.
+    #[n(1)]
+    pub missing: u32,
+}
+
+impl Rule for SetStatement {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        contents(&[&self.content])
+    }
+
+    fn decide(&self, _: &Case<'_>) -> Ruling {
+        Ok(Done::row(key(prefix::DESK, &[&[1]]), self))
+    }
+}

@@ -1,0 +1,222 @@
+//! The officer's desk: copies, alerts, incidents, reviews and countries.
+
+use crate::erasure::{clinic, done, manager, officer};
+use crate::released::cbor;
+use crate::world::*;
+use plantao_domain::audit::{Object, ReadNote};
+use plantao_domain::command::Overlap;
+use plantao_domain::oversight::*;
+use plantao_domain::privacy::Holder;
+use plantao_domain::{
+    Actor, ActorId, ClusterTime, Command, Interval, MatterId, NodeId, Rejection, Role, cluster, rows,
+};
+use std::collections::BTreeSet;
+
+const DAY: i64 = 86_400_000;
+
+pub(crate) const REFUSALS: [Rejection; 3] = [Rejection::IncidentIncomplete, Rejection::NoBasis, Rejection::NoClinician];
+
+fn matter_id(n: u8) -> MatterId {
+    MatterId::from_bytes(id(0xa8, n))
+}
+
+fn open_copy(n: u8, clinician: ActorId) -> Command {
+    Command::OpenCopy(OpenCopy { id: matter_id(n), patient: patient(1), clinician, received_at: ClusterTime::MAX })
+}
+
+fn raise(n: u8, who: u8, at: i64) -> Command {
+    let found = Use { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
+    let alert = Some(Alert { id: matter_id(n), found, mail: ("assunto".into(), "texto".into()) });
+    Command::NoteUse(NoteUse { from: 7, peaks: vec![Peak { program: actor(1), day: 100, charts: 9 }], alert })
+}
+
+fn open_incident(n: u8, alert: Option<u32>) -> Command {
+    let (title, known_at) = (sealed("furto"), time(START));
+    Command::OpenIncident(OpenIncident { id: matter_id(n), title, known_at, is_practice: false, alert })
+}
+
+fn entry(n: u8, step: Step) -> Command {
+    Command::AddIncidentEntry(AddEntry { id: matter_id(n), number: 1, step, text: sealed("texto") })
+}
+
+fn lost() -> Step {
+    Step::Scope(Scope::Lost { place: "cofre".into(), until: time(START), keys_lost: true }, Affected::default())
+}
+
+fn declare(country: &str) -> Command {
+    Command::DeclareCountry(DeclareCountry(Holder::Node(NodeId(1)), country.into()))
+}
+
+fn allow(country: &str, basis: &str) -> Command {
+    Command::SetTransferBasis(SetBasis { country: country.into(), basis: basis.into() })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let holidays = vec![Holiday { year: None, month: 1, day: 25 }];
+    let period = Interval { start: time(START), end: time(START + DAY) };
+    vec![
+        Command::SetDeskSettings(SetSettings(Settings { holidays, ..Settings::default() })),
+        Command::SetStatement(SetStatement { content: sealed("clínica"), missing: 3 }),
+        open_copy(1, actor(1)),
+        Command::NoteExported(NoteExported(1)),
+        Command::EndCopy(EndCopy { number: 1, is_delivered: true }),
+        raise(2, 9, START),
+        Command::ReviewAlert(ReviewAlert(1, sealed("mutirão"))),
+        open_incident(3, Some(1)),
+        entry(4, Step::Note(Phase::Containment)),
+        entry(5, Step::Scope(Scope::Actors { ids: vec![person(9)], period }, Affected::default())),
+        entry(6, lost()),
+        entry(7, Step::Known(time(START))),
+        entry(8, Step::Decide(Decision::NoNotice)),
+        Command::SignReview(SignReview { id: matter_id(9), remarks: sealed("ok") }),
+        allow("PT", "Resolução 32/2026"),
+        declare("PT"),
+    ]
+}
+
+/// Rows of several types share a first byte. One of them must give these very bytes again.
+pub(crate) fn check_shared_row(value: &[u8]) {
+    fn is<T: minicbor::Encode<()> + for<'b> minicbor::Decode<'b, ()>>(value: &[u8]) -> bool {
+        minicbor::decode::<T>(value).is_ok_and(|row| cbor(&row) == value)
+    }
+    let types = [
+        is::<CopyRow>,
+        is::<AlertRow>,
+        is::<IncidentRow>,
+        is::<ReviewRow>,
+        is::<Settings>,
+        is::<SetStatement>,
+        is::<Watch>,
+    ];
+    assert!(types.iter().any(|is| is(value)), "{value:?}");
+}
+
+/// Reaches each new refusal.
+pub(crate) fn refused() -> [Rejection; 3] {
+    let mut world = clinic();
+    done(&mut world, [open_incident(1, None)]);
+    let commands = [entry(2, Step::Decide(Decision::Closed)), declare("US"), open_copy(3, manager().id)];
+    assert_eq!(commands.map(|command| world.send(command)), REFUSALS.map(rejected));
+    REFUSALS
+}
+
+#[test]
+fn only_the_named_clinician_exports_and_only_for_thirty_days() {
+    let (mut world, exported) = (clinic(), Command::NoteExported(NoteExported(1)));
+    let (named, other) = (signed_in(8, Role::Clinician), signed_in(9, Role::Clinician));
+    assert_eq!(world.send_as(manager(), open_copy(1, named.id)), rejected(Rejection::Denied));
+    assert_eq!([(); 2].map(|()| world.send(open_copy(1, named.id))), [confirmed(1, true), confirmed(1, false)]);
+    let deliver = Command::EndCopy(EndCopy { number: 1, is_delivered: true });
+    assert_eq!(world.send(deliver.clone()), rejected(Rejection::NotThisStep));
+    for actor in [other, officer(), Actor { role: Role::Reception, ..named }] {
+        assert_eq!(world.send_as(actor, exported.clone()), rejected(Rejection::Denied));
+    }
+    let mut later = World { now: world.now + 30 * DAY, ..world.clone() };
+    assert_eq!(later.send_as(named, exported.clone()), rejected(Rejection::Denied));
+    assert_eq!([world.send_as(named, exported.clone()), world.send(deliver)], [confirmed(1, true), confirmed(1, true)]);
+    assert_eq!(world.send_as(named, exported), rejected(Rejection::Denied));
+}
+
+#[test]
+fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
+    let mut world = clinic();
+    // The next leader finds the first again. A unit that was cut off reports the third late.
+    done(&mut world, [raise(1, 2, START), raise(2, 2, START + 60_000), raise(3, 2, START - DAY), raise(4, 9, START)]);
+    assert_eq!(watch(&world.rows).unwrap(), Watch { from: 7, waiting: 3 });
+    let review = Command::ReviewAlert(ReviewAlert(1, sealed("fui eu")));
+    assert_eq!(world.send_as(officer(), review.clone()), rejected(Rejection::NeedsSecondPerson));
+    assert_eq!(world.send_as(officer(), open_incident(5, Some(1))), confirmed(1, true));
+    assert_eq!(watch(&world.rows).unwrap().waiting, 3, "an incident about herself settles nothing");
+    assert_eq!(world.send_as(manager(), review), confirmed(1, true));
+    assert_eq!(world.send_as(officer(), open_incident(6, Some(3))), confirmed(2, true));
+    assert_eq!(watch(&world.rows).unwrap().waiting, 1);
+    let peaks = [100, 101, 130, 131].map(|day| peak_before(&world.rows, actor(1), day).unwrap());
+    assert_eq!(peaks, [0, 9, 9, 0]);
+}
+
+#[test]
+fn a_file_closes_only_when_nothing_is_owed_and_then_takes_only_notes() {
+    use Decision::*;
+    let (mut world, mut n) = (clinic(), 10);
+    done(&mut world, [open_incident(1, None)]);
+    let (incomplete, not_next) = (Some(Rejection::IncidentIncomplete), Some(Rejection::NotThisStep));
+    for (step, refusal) in [
+        (Step::Decide(SupplementSent), not_next.clone()),
+        (Step::Decide(NoNotice), None),
+        (Step::Decide(Closed), incomplete.clone()),
+        (lost(), None),
+        (Step::Decide(AuthorityToldInPart), None),
+        (Step::Decide(AuthorityTold), not_next),
+        (Step::Decide(Closed), incomplete.clone()),
+        (Step::Decide(PatientsTold), None),
+        (Step::Decide(Closed), incomplete.clone()),
+        (Step::Decide(SupplementSent), None),
+        (Step::Decide(Closed), None),
+        (lost(), incomplete),
+        (Step::Note(Phase::Recovery), None),
+    ] {
+        n += 1;
+        assert_eq!(world.send(entry(n, step.clone())), refusal.map_or(confirmed(1, true), rejected), "{step:?}");
+    }
+    assert_eq!(world.send(entry(n, Step::Note(Phase::Recovery))), confirmed(1, false));
+    assert_eq!(entries(&world.rows, 1).unwrap().len(), 7);
+}
+
+#[test]
+fn an_opened_agenda_affects_the_patients_that_it_showed_then() {
+    let (mut world, reader) = (clinic(), signed_in(9, Role::Reception));
+    let booked = |n, hour| book(n, n, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
+    done(&mut world, [booked(1, 9), booked(2, 30)]);
+    let object = Object::Agenda { unit: unit(1), days: hours(0, 24), as_of: time(world.now) };
+    let read = ReadNote { actor: reader, at: time(world.now), object, patient: None, allowed: true, ..note(1) };
+    let refused = ReadNote { sequence: 2, object: Object::Many, patient: Some(patient(2)), allowed: false, ..read };
+    let journal = plantao_domain::JournalId::from_bytes(id(0x73, 1));
+    let moved = |n, hour| Command::MoveAppointment {
+        appointment: appointment(n),
+        seen_version: 1,
+        slot: slot(1, 1, 1, hours(hour, hour + 1)),
+        overlap: Overlap::Refuse,
+    };
+    // The unit reports the read two days late, when the two patients have swapped days.
+    world.now += 2 * DAY;
+    done(
+        &mut world,
+        [moved(1, 40), moved(2, 10), Command::NoteReads { node: NodeId(1), journal, reads: vec![read, refused] }],
+    );
+    let found = |id, start, end| {
+        affected(&world.rows, &Scope::Actors { ids: vec![id], period: Interval { start: time(start), end: time(end) } })
+            .unwrap()
+    };
+    assert_eq!(found(reader.id, START, START + DAY), BTreeSet::from([patient(1)]));
+    assert_eq!(found(person(0), START, START + DAY), BTreeSet::from([patient(1)]), "through that page");
+    assert!(found(reader.id, START + DAY, START + 9 * DAY).is_empty());
+}
+
+#[test]
+fn a_review_after_92_days_records_everybody() {
+    let mut world = clinic();
+    world.now += 92 * DAY;
+    done(&mut world, [Command::SignReview(SignReview { id: matter_id(1), remarks: sealed("") })]);
+    let recorded = reviewed(&world.rows, 1).unwrap();
+    assert_eq!(recorded.len(), rows::people(&world.rows).unwrap().len());
+    assert!(recorded.iter().all(|one| matches!(one, Grantee::Person { is_unreviewed: true, .. })), "{recorded:?}");
+}
+
+#[test]
+fn a_node_abroad_joins_only_with_a_basis() {
+    let join = |world: &mut World, n: u8| {
+        let token =
+            Command::CreateJoinToken { token: tag(n), not_after: time(world.now + DAY), keyed: false, voter: true };
+        done(world, [token]);
+        let node = cluster::NodeDescription { country: "US".into(), ..node_description("longe") };
+        world.send(Command::RedeemJoinToken { token: tag(n), node, level: Some(5) })
+    };
+    let (mut world, no_basis) = (World::begun_at(5), rejected(Rejection::NoBasis));
+    done(&mut world, [allow("PT", "adequação")]);
+    assert_eq!(join(&mut world, 1), no_basis);
+    done(&mut world, [allow("US", "cláusulas-padrão")]);
+    assert!(matches!(join(&mut world, 2), plantao_domain::Outcome::Confirmed { .. }));
+    done(&mut world, [allow("US", "")]);
+    assert_eq!([join(&mut world, 3), world.send(declare("US"))], [no_basis.clone(), no_basis.clone()]);
+    assert_ne!(join(&mut World::newest(), 1), no_basis, "a released network decides as before");
+}

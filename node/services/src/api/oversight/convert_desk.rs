@@ -1,0 +1,210 @@
+//! Converts duties, settings, alerts and countries, and has what the other subjects share.
+
+use super::OversightServices as Desk;
+use crate::api::check::{REASON_CHARS_MAX, line};
+use crate::api::convert::{self, Checked, copy_id, invalid, optional, wire};
+use crate::oversight::duties::{Duty, DutyKind, duties};
+use crate::oversight::{calendar, places};
+use bytes::Bytes;
+use plantao_domain::audit::Action;
+use plantao_domain::oversight::{self as rules, AlertKind, AlertRow, Holiday, Matter, Settings};
+use plantao_domain::privacy::Holder;
+use plantao_domain::{Actor, ActorId, ClusterTime, Command, NodeId, Sealed, View, rows};
+use plantao_node_data::requests::{Draft, Requests};
+use plantao_proto::public::v1;
+
+pub(super) fn network_name(requests: &Requests) -> Checked<String> {
+    Ok(rows::cluster(requests.view())?.map(|row| row.name).unwrap_or_default())
+}
+
+/// Empty if the network has no name for the actor.
+pub(super) fn name(desk: &Desk, id: ActorId) -> Checked<String> {
+    Ok(desk.requests().author_names([id].into_iter())?.remove(&id).unwrap_or_default())
+}
+
+pub(super) fn text(desk: &Desk, object: &[u8; 16], sealed: &Sealed) -> Checked<String> {
+    Ok(String::from_utf8_lossy(&desk.requests().open_for_desk(object, sealed)?).into_owned())
+}
+
+/// The rules turn a time that is still to come into their own.
+pub(super) fn time_or_now(field: &'static str, ms: i64) -> Checked<ClusterTime> {
+    if ms == 0 { Ok(ClusterTime::MAX) } else { convert::modern_time(field, ms) }
+}
+
+/// The rows of one page that `keeps` accepts, the newest first, and the token of the next page.
+pub(super) fn page_of<T: Matter>(
+    view: &dyn View,
+    asked: Option<&v1::Page>,
+    keeps: impl Fn(&T) -> bool,
+) -> Checked<(Vec<T>, Bytes)> {
+    let (size, token) = convert::page(asked)?;
+    let number =
+        |token: &[u8]| token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is no token of this list"));
+    let (mut before, mut found) = (optional(&token, number)?, Vec::new());
+    while found.len() < size {
+        let page = rules::matters::<T>(view, before, rows::PAGE_ROWS_MAX)?;
+        let Some(last) = page.last() else { break };
+        before = Some(last.number());
+        found.extend(page.into_iter().filter(&keeps));
+    }
+    found.truncate(size);
+    let next = convert::next(&found, size, |row| row.number().to_be_bytes().to_vec().into());
+    Ok((found, next))
+}
+
+pub(super) async fn desk(desk: &Desk, actor: &Actor, _: &v1::GetDeskRequest) -> Checked<v1::GetDeskResponse> {
+    desk.requests().may_in_privacy(actor, Action::Read).await?;
+    let view = desk.requests().view();
+    let set = rules::settings(view)?;
+    let holiday = |Holiday { year, month, day }: &Holiday| {
+        format!("{}{month:02}-{day:02}", year.map(|year| format!("{year:04}-")).unwrap_or_default())
+    };
+    Ok(v1::GetDeskResponse {
+        as_of: None,
+        duties: duties(view, &desk.zone, desk.requests().consensus().time())?.iter().map(duty).collect(),
+        settings: Some(v1::DeskSettings {
+            charts_per_hour: set.charts_per_hour,
+            night_from: set.night.0.into(),
+            night_until: set.night.1.into(),
+            failed_sign_ins: set.failed_sign_ins,
+            refused_reads: set.refused_reads,
+            small_business: set.is_small_business,
+            holidays: set.holidays.iter().map(holiday).collect(),
+        }),
+        sends_mail: !rows::mail(view)?.server.is_empty(),
+    })
+}
+
+fn duty(duty: &Duty) -> v1::Duty {
+    let kind = match duty.kind {
+        DutyKind::IncidentNotices => v1::DutyKind::IncidentNotices,
+        DutyKind::IncidentSupplement => v1::DutyKind::IncidentSupplement,
+        DutyKind::IncidentClosing => v1::DutyKind::IncidentClosing,
+        DutyKind::PatientCopy => v1::DutyKind::PatientCopy,
+        DutyKind::Alerts => v1::DutyKind::Alerts,
+        DutyKind::AccessReview => v1::DutyKind::AccessReview,
+        DutyKind::Practice => v1::DutyKind::Practice,
+        DutyKind::Residency => v1::DutyKind::Residency,
+        DutyKind::Statement => v1::DutyKind::Statement,
+    };
+    let (due_day, days_left) = duty.deadline.map(|(day, left)| (day.to_string(), left)).unwrap_or_default();
+    let Duty { number, count, is_due: due, is_practice: practice, .. } = *duty;
+    v1::Duty { kind: kind.into(), number, count, due_day, days_left, due, practice }
+}
+
+pub(super) async fn settings_draft(_: &Desk, _: &Actor, request: &v1::SetDeskSettingsRequest) -> Checked<Draft> {
+    let Some(set) = &request.settings else { return invalid("settings", "is missing") };
+    let hour = |field, hour| {
+        u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, "is no hour from 0 to 23"), Ok)
+    };
+    let limit = |field, limit| {
+        if (5..=10_000).contains(&limit) { Ok(limit) } else { invalid(field, "must be from 5 to 10,000") }
+    };
+    let holiday = |text: &String| {
+        calendar::holiday(text).map_or(invalid("holidays", "has a day that is neither MM-DD nor YYYY-MM-DD"), Ok)
+    };
+    if set.holidays.len() > 50 {
+        return invalid("holidays", "are more than 50");
+    }
+    Ok(Draft::Plain(Command::SetDeskSettings(rules::SetSettings(Settings {
+        charts_per_hour: limit("charts_per_hour", set.charts_per_hour)?,
+        night: (hour("night_from", set.night_from)?, hour("night_until", set.night_until)?),
+        failed_sign_ins: limit("failed_sign_ins", set.failed_sign_ins)?,
+        refused_reads: limit("refused_reads", set.refused_reads)?,
+        is_small_business: set.small_business,
+        holidays: set.holidays.iter().map(holiday).collect::<Checked<_>>()?,
+    }))))
+}
+
+/// What the explanation of an alert is sealed for.
+fn alert_object(number: u32) -> [u8; 16] {
+    u128::from(number).to_be_bytes()
+}
+
+pub(super) async fn alerts(
+    desk: &Desk,
+    actor: &Actor,
+    request: &v1::ListAlertsRequest,
+) -> Checked<v1::ListAlertsResponse> {
+    desk.requests().may_in_privacy(actor, Action::Review).await?;
+    let keeps = |row: &AlertRow| !request.only_waiting || row.reviewed.is_none();
+    let (found, next_page_token) = page_of(desk.requests().view(), request.page.as_ref(), keeps)?;
+    let alerts = found.iter().map(|row| alert(desk, row)).collect::<Checked<_>>()?;
+    Ok(v1::ListAlertsResponse { as_of: None, alerts, next_page_token })
+}
+
+fn alert(desk: &Desk, row: &AlertRow) -> Checked<v1::Alert> {
+    let kind = match row.found.kind {
+        AlertKind::ManyCharts | AlertKind::ManyChartsByProgram => v1::AlertKind::ManyCharts,
+        AlertKind::Night => v1::AlertKind::Night,
+        AlertKind::FailedSignIns => v1::AlertKind::FailedSignIns,
+        AlertKind::Lockout => v1::AlertKind::Lockout,
+        AlertKind::RefusedReads => v1::AlertKind::RefusedReads,
+        AlertKind::TwoPlaces => v1::AlertKind::TwoPlaces,
+    };
+    let (at_ms, count, incident) = (row.found.at.millis(), row.found.count, row.incident.unwrap_or(0));
+    let mut alert = v1::Alert { number: row.number, kind: kind.into(), at_ms, count, incident, ..Default::default() };
+    if let Some(id) = row.found.actor {
+        (alert.actor_id, alert.actor) = (wire(id.as_bytes()), name(desk, id)?);
+    }
+    if let Some((signed, explanation)) = &row.reviewed {
+        (alert.reviewed_ms, alert.reviewed_by) = (signed.at.millis(), name(desk, signed.by)?);
+        alert.explanation = text(desk, &alert_object(row.number), explanation)?;
+    }
+    Ok(alert)
+}
+
+pub(super) async fn review_draft(desk: &Desk, _: &Actor, request: &v1::ReviewAlertRequest) -> Checked<Draft> {
+    let explanation = line("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
+    let sealed = desk.requests().seal_for_desk(&alert_object(request.number), explanation.as_bytes())?;
+    Ok(Draft::Plain(Command::ReviewAlert(rules::ReviewAlert(request.number, sealed))))
+}
+
+pub(super) async fn residency(
+    desk: &Desk,
+    actor: &Actor,
+    _: &v1::GetResidencyRequest,
+) -> Checked<v1::GetResidencyResponse> {
+    desk.requests().may_in_privacy(actor, Action::Read).await?;
+    let view = desk.requests().view();
+    let bases = rules::bases(view)?.into_iter().map(|(country, basis)| v1::TransferBasis { country, basis }).collect();
+    Ok(v1::GetResidencyResponse { as_of: None, places: residences(view)?, bases })
+}
+
+pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
+    let residence = |place: places::Place| {
+        let (kind, node_id, copy_id) = match place.holder {
+            Holder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
+            Holder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
+            Holder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
+        };
+        let (confirmed_ms, basis) =
+            (place.confirmed_at.map_or(0, ClusterTime::millis), place.basis.unwrap_or_default());
+        v1::Residence {
+            kind: kind.into(),
+            node_id,
+            copy_id,
+            name: place.name,
+            country: place.country,
+            confirmed_ms,
+            basis,
+        }
+    };
+    Ok(places::places(view)?.into_iter().map(residence).collect())
+}
+
+pub(super) async fn basis_draft(_: &Desk, _: &Actor, request: &v1::SetTransferBasisRequest) -> Checked<Draft> {
+    let Some(v1::TransferBasis { country, basis }) = &request.basis else { return invalid("basis", "is missing") };
+    let basis = line("basis", basis, 0, plantao_domain::bounds::REASON_BYTES_MAX)?;
+    Ok(Draft::Plain(Command::SetTransferBasis(rules::SetBasis { country: line("country", country, 0, 2)?, basis })))
+}
+
+pub(super) async fn country_draft(_: &Desk, _: &Actor, request: &v1::DeclareCountryRequest) -> Checked<Draft> {
+    use v1::declare_country_request::Place;
+    let holder = match &request.place {
+        Some(Place::NodeId(node)) => Holder::Node(NodeId(*node)),
+        Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
+        None => return invalid("place", "name a node or a copy"),
+    };
+    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, line("country", &request.country, 0, 2)?))))
+}

@@ -1,0 +1,226 @@
+//! Converts the file of an incident, and counts its patients.
+
+use super::convert_desk::{name, page_of, text, time_or_now};
+use super::{OversightServices as Desk, convert_letters};
+use crate::api::check::line;
+use crate::api::convert::{self, Checked, actor_id, invalid, matter_id, optional, patient_id, wire};
+use crate::oversight::calendar::age;
+use crate::oversight::duties::Deadlines;
+use plantao_domain::audit::Action;
+use plantao_domain::outcome::What;
+use plantao_domain::oversight::{self as rules, Affected, Decision, EntryRow, IncidentRow, Phase, Scope, Step};
+use plantao_domain::{Actor, ClusterTime, Command};
+use plantao_node_data::requests::{Draft, Error};
+use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry};
+
+const TITLE_CHARS_MAX: usize = 200;
+const TEXT_CHARS_MAX: usize = 4_000;
+/// Lei 8.069/1990 and Lei 10.741/2003.
+const ADULT_AGE: i16 = 18;
+const ELDERLY_AGE: i16 = 60;
+
+const PHASES: [(Phase, IncidentPhase); 5] = [
+    (Phase::Identification, IncidentPhase::Identification),
+    (Phase::Containment, IncidentPhase::Containment),
+    (Phase::Eradication, IncidentPhase::Eradication),
+    (Phase::Recovery, IncidentPhase::Recovery),
+    (Phase::Communication, IncidentPhase::Communication),
+];
+
+const DECISIONS: [(Decision, IncidentDecision); 6] = [
+    (Decision::AuthorityTold, IncidentDecision::AuthorityTold),
+    (Decision::AuthorityToldInPart, IncidentDecision::AuthorityToldInPart),
+    (Decision::SupplementSent, IncidentDecision::SupplementSent),
+    (Decision::PatientsTold, IncidentDecision::PatientsTold),
+    (Decision::NoNotice, IncidentDecision::NoNotice),
+    (Decision::Closed, IncidentDecision::Closed),
+];
+
+fn to_wire<T: PartialEq, W: Copy + Into<i32>>(pairs: &[(T, W)], value: &T) -> i32 {
+    pairs.iter().find(|(one, _)| one == value).map_or(0, |(_, wire)| (*wire).into())
+}
+
+fn from_wire<T: Copy, W: Copy + Into<i32>>(pairs: &[(T, W)], value: i32) -> Checked<T> {
+    pairs
+        .iter()
+        .find(|(_, wire)| (*wire).into() == value)
+        .map_or(invalid("entry.step", "is missing"), |(one, _)| Ok(*one))
+}
+
+pub(super) async fn open_draft(desk: &Desk, _: &Actor, request: &v1::OpenIncidentRequest) -> Checked<Draft> {
+    let (id, title) = (matter_id("id", &request.id)?, line("title", &request.title, 1, TITLE_CHARS_MAX)?);
+    Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
+        id,
+        title: desk.requests().seal_for_desk(id.as_bytes(), title.as_bytes())?,
+        known_at: time_or_now("known_ms", request.known_ms)?,
+        is_practice: request.practice,
+        alert: Some(request.alert).filter(|alert| *alert != 0),
+    })))
+}
+
+pub(super) async fn entry_draft(desk: &Desk, actor: &Actor, request: &v1::AddIncidentEntryRequest) -> Checked<Draft> {
+    desk.requests().may_in_privacy(actor, Action::Amend).await?;
+    let (id, Some(v1::IncidentEntry { step: Some(step), text, .. })) = (matter_id("id", &request.id)?, &request.entry)
+    else {
+        return invalid("entry.step", "is missing");
+    };
+    let text = text.trim().replace("\r\n", "\n");
+    line("text", &text.replace(['\n', '\t'], " "), 0, TEXT_CHARS_MAX)?;
+    if text.len() > rules::TEXT_BYTES_MAX {
+        return invalid("text", "is too long");
+    }
+    let step = match step {
+        incident_entry::Step::Phase(phase) => Step::Note(from_wire(&PHASES, *phase)?),
+        incident_entry::Step::Decision(decision) => Step::Decide(from_wire(&DECISIONS, *decision)?),
+        incident_entry::Step::KnownMs(ms) => Step::Known(time_or_now("known_ms", *ms)?),
+        incident_entry::Step::Scope(asked) => {
+            let scope = scope(asked)?;
+            desk.requests().up_to_date().await?;
+            desk.scan(move |desk| count(desk, &scope).map(|counted| Step::Scope(scope, counted))).await?
+        }
+    };
+    let text = desk.requests().seal_for_desk(id.as_bytes(), text.as_bytes())?;
+    Ok(Draft::Plain(Command::AddIncidentEntry(rules::AddEntry { id, number: request.number, step, text })))
+}
+
+fn scope(asked: &v1::IncidentScope) -> Checked<Scope> {
+    let scope = match (asked.actor_ids.len(), asked.lost_place.is_empty()) {
+        (1..=20, true) => Scope::Actors {
+            ids: asked.actor_ids.iter().map(|id| actor_id("actor_ids", id)).collect::<Checked<_>>()?,
+            period: convert::interval(asked.from_ms, asked.to_ms)?,
+        },
+        (0, false) => Scope::Lost {
+            place: line("lost_place", &asked.lost_place, 1, TITLE_CHARS_MAX)?,
+            until: convert::modern_time("to_ms", asked.to_ms)?,
+            keys_lost: asked.keys_lost,
+        },
+        _ => return invalid("scope", "must name 1 to 20 people or programs, or else one lost place"),
+    };
+    Ok(scope)
+}
+
+/// Blocks.
+fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
+    let (requests, mut counted) = (desk.requests(), Affected::default());
+    let day = desk.zone.local(scope.end().min(requests.consensus().time())).date();
+    for patient in rules::affected(requests.view(), scope)? {
+        counted.patients += 1;
+        match age(&requests.demographics_of(patient)?.birth_date, day) {
+            None => counted.without_age += 1,
+            Some(..ADULT_AGE) => counted.minors += 1,
+            Some(ELDERLY_AGE..) => counted.elderly += 1,
+            Some(_) => {}
+        }
+    }
+    Ok(counted)
+}
+
+pub(super) async fn incidents(
+    desk: &Desk,
+    actor: &Actor,
+    request: &v1::ListIncidentsRequest,
+) -> Checked<v1::ListIncidentsResponse> {
+    desk.requests().may_in_privacy(actor, Action::Review).await?;
+    let (found, next_page_token) = page_of(desk.requests().view(), request.page.as_ref(), |_| true)?;
+    let incidents = found.iter().map(|row| incident(desk, row)).collect::<Checked<_>>()?;
+    Ok(v1::ListIncidentsResponse { as_of: None, incidents, next_page_token })
+}
+
+fn row_of(desk: &Desk, number: u32) -> Checked<IncidentRow> {
+    rules::matter(desk.requests().view(), number)?.ok_or(Error::NotFound(What::Matter))
+}
+
+pub(super) async fn file(
+    desk: &Desk,
+    actor: &Actor,
+    request: &v1::GetIncidentRequest,
+) -> Checked<v1::GetIncidentResponse> {
+    desk.requests().may_in_privacy(actor, Action::Review).await?;
+    let row = row_of(desk, request.number)?;
+    let entries = rules::entries(desk.requests().view(), row.number)?;
+    let entries = entries.iter().map(|row| entry(desk, row)).collect::<Checked<Vec<_>>>()?;
+    let incident = incident(desk, &row)?;
+    let facts = convert_letters::facts(desk, &incident, &entries)?;
+    Ok(v1::GetIncidentResponse {
+        as_of: None,
+        report: desk.sign("signed_incident", convert_letters::report(desk, &row, &incident, &entries)?)?,
+        authority_draft: facts.authority_draft(),
+        patients_draft: facts.patients_draft(),
+        incident: Some(incident),
+        entries,
+    })
+}
+
+fn incident(desk: &Desk, row: &IncidentRow) -> Checked<v1::Incident> {
+    let (deadlines, ms) = (Deadlines::new(desk.requests().view(), &desk.zone)?, |at: Option<ClusterTime>| {
+        at.map_or(0, ClusterTime::millis)
+    });
+    let (scope, affected) = row.scope.as_ref().map(|(scope, counted)| wire_scope(scope, *counted)).unzip();
+    Ok(v1::Incident {
+        number: row.number,
+        title: text(desk, row.first.id.as_bytes(), &row.first.title)?,
+        practice: row.first.is_practice,
+        known_ms: row.known_at.millis(),
+        due_day: deadlines.of_notices(row).to_string(),
+        phase: to_wire(&PHASES, &row.phase),
+        authority_told_ms: ms(row.authority_told_at()),
+        patients_told_ms: ms(row.decided(Decision::PatientsTold)),
+        closed_ms: ms(row.decided(Decision::Closed)),
+        supplement_due_day: deadlines.of_supplement(row).map(|day| day.to_string()).unwrap_or_default(),
+        no_notice: row.is_without_notice(),
+        scope,
+        affected,
+        can_close: row.can_close(),
+        alert: row.first.alert.unwrap_or(0),
+    })
+}
+
+fn entry(desk: &Desk, EntryRow { entry, signed }: &EntryRow) -> Checked<v1::IncidentEntry> {
+    let (step, affected) = match &entry.step {
+        Step::Note(phase) => (incident_entry::Step::Phase(to_wire(&PHASES, phase)), None),
+        Step::Decide(decision) => (incident_entry::Step::Decision(to_wire(&DECISIONS, decision)), None),
+        Step::Known(at) => (incident_entry::Step::KnownMs(signed.at.min(*at).millis()), None),
+        Step::Scope(scope, counted) => {
+            let (scope, affected) = wire_scope(scope, *counted);
+            (incident_entry::Step::Scope(scope), Some(affected))
+        }
+    };
+    let (text, by) = (text(desk, entry.id.as_bytes(), &entry.text)?, name(desk, signed.by)?);
+    Ok(v1::IncidentEntry { step: Some(step), text, at_ms: signed.at.millis(), by, affected })
+}
+
+fn wire_scope(scope: &Scope, counted: Affected) -> (v1::IncidentScope, v1::AffectedCount) {
+    let mut shown = v1::IncidentScope { to_ms: scope.end().millis(), ..Default::default() };
+    match scope {
+        Scope::Actors { ids, period } => {
+            (shown.actor_ids, shown.from_ms) =
+                (ids.iter().map(|id| wire(id.as_bytes())).collect(), period.start.millis());
+        }
+        Scope::Lost { place, keys_lost, .. } => (shown.lost_place, shown.keys_lost) = (place.clone(), *keys_lost),
+    }
+    let Affected { patients, minors, elderly, without_age } = counted;
+    (shown, v1::AffectedCount { patients, minors, elderly, without_age })
+}
+
+pub(super) async fn affected(
+    desk: &Desk,
+    actor: &Actor,
+    request: &v1::ListAffectedRequest,
+) -> Checked<v1::ListAffectedResponse> {
+    let actor = desk.requests().may_in_privacy(actor, Action::Amend).await?;
+    let Some((scope, _)) = row_of(desk, request.number)?.scope else {
+        return invalid("number", "this incident has no scope yet");
+    };
+    let after = optional(&request.page_token, |token| patient_id("page_token", token))?;
+    let _one = desk.scans.acquire().await;
+    let (page, has_more) = desk.requests().affected_page(&actor, scope, after).await?;
+    let next_page_token = page.last().filter(|_| has_more).map(|(id, _)| wire(id.as_bytes())).unwrap_or_default();
+    let patients = page.into_iter().map(|(id, who)| v1::AffectedPatient {
+        id: wire(id.as_bytes()),
+        name: who.called().to_owned(),
+        birth_date: who.birth_date,
+        phones: who.phones,
+        email: who.email,
+    });
+    Ok(v1::ListAffectedResponse { as_of: None, patients: patients.collect(), next_page_token })
+}

@@ -1,0 +1,152 @@
+//! Converts the inventory and the statistics, both of which count the whole clinic.
+
+use super::convert_access::{actors_json, with_access};
+use super::convert_desk::residences;
+use super::{OversightServices as Desk, moment, word};
+use crate::api::check::{REASON_CHARS_MAX, line};
+use crate::api::convert::{Checked, appointment_state, invalid, role};
+use crate::oversight::statistics::of_year;
+use plantao_client_core::identity::Kind;
+use plantao_domain::access::{Scope, scope};
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::oversight::{self as rules, SetStatement};
+use plantao_domain::{Actor, Command, computers, rows};
+use plantao_node_data::requests::oversight::Counted;
+use plantao_node_data::requests::{Draft, Error, role_of};
+use plantao_node_store::storage::scan::Counts;
+use plantao_proto::public::v1::{self, DataClass, statistics_cell};
+use plantao_text::oversight as say;
+use prost::Message as _;
+use serde_json::{Value, json};
+
+/// What the statement is sealed for.
+const STATEMENT: &[u8; 16] = b"desk's statement";
+/// Each with the area whose right to read counts.
+const CLASSES: [(DataClass, Module); 8] = [
+    (DataClass::Patients, Module::Patients),
+    (DataClass::Bookings, Module::Agenda),
+    (DataClass::Records, Module::Records),
+    (DataClass::Files, Module::Images),
+    (DataClass::Consents, Module::Consents),
+    (DataClass::Staff, Module::People),
+    (DataClass::Trail, Module::Audit),
+    (DataClass::Backups, Module::Backups),
+];
+
+/// With one entry for each class.
+fn whole(statement: v1::Statement) -> v1::Statement {
+    let class = |(class, _): (DataClass, _)| {
+        let given = statement.classes.iter().find(|one| one.class() == class).cloned();
+        given.unwrap_or(v1::ClassStatement { class: class.into(), ..Default::default() })
+    };
+    v1::Statement { classes: CLASSES.map(class).into(), ..statement }
+}
+
+fn fields(statement: &v1::Statement) -> impl Iterator<Item = &String> {
+    let of_classes = statement.classes.iter().flat_map(|one| [&one.purpose, &one.legal_basis, &one.owner]);
+    [&statement.controller, &statement.officer, &statement.processors].into_iter().chain(of_classes)
+}
+
+fn missing(statement: &v1::Statement) -> u32 {
+    fields(statement).map(|text| u32::from(text.trim().is_empty())).sum()
+}
+
+pub(super) fn statement(desk: &Desk) -> Checked<v1::Statement> {
+    let sealed = rules::statement(desk.requests().view())?.map(|row| row.content).unwrap_or_default();
+    let bytes = desk.requests().open_for_desk(STATEMENT, &sealed)?;
+    v1::Statement::decode(bytes.as_slice()).map(whole).map_err(|_| Error::Damaged)
+}
+
+pub(super) async fn statement_draft(desk: &Desk, _: &Actor, request: &v1::SetStatementRequest) -> Checked<Draft> {
+    let Some(statement) = request.statement.clone().map(whole) else { return invalid("statement", "is missing") };
+    fields(&statement).try_for_each(|text| line("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
+    let content = desk.requests().seal_for_desk(STATEMENT, &statement.encode_to_vec())?;
+    Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: missing(&statement) })))
+}
+
+pub(super) async fn inventory(
+    desk: &Desk,
+    actor: &Actor,
+    request: &v1::GetInventoryRequest,
+) -> Checked<v1::GetInventoryResponse> {
+    desk.requests().may_in_privacy(actor, Action::Review).await?;
+    let statement = statement(desk)?;
+    let missing = missing(&statement);
+    if request.only_statement {
+        return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
+    }
+    let (actors, places) = (with_access(desk)?, residences(desk.requests().view())?);
+    let classes = classes(desk, &actors, desk.scan(|desk| Ok(Counts::of(desk.requests().view())?)).await?)?;
+    let given = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
+    let class = |(facts, stated): (&v1::ClassFacts, &v1::ClassStatement)| {
+        json!({
+            "class": word(facts.class().as_str_name(), "DATA_CLASS_"), "count": facts.count, "retention": facts.retention,
+            "roles": facts.roles, "programs": facts.programs, "purpose": given(&stated.purpose),
+            "legal_basis": given(&stated.legal_basis), "owner": given(&stated.owner),
+        })
+    };
+    let place = |one: &v1::Residence| {
+        json!({
+            "kind": word(one.kind().as_str_name(), "PLACE_KIND_"), "name": one.name, "country": given(&one.country),
+            "confirmed_at": moment(one.confirmed_ms), "basis": given(&one.basis),
+        })
+    };
+    let report = json!({
+        "controller": given(&statement.controller), "officer": given(&statement.officer),
+        "processors": given(&statement.processors), "missing": missing,
+        "classes": classes.iter().zip(&statement.classes).map(class).collect::<Value>(),
+        "actors": actors_json(&actors), "places": places.iter().map(place).collect::<Value>(),
+    });
+    let report = desk.sign("signed_inventory", report)?;
+    Ok(v1::GetInventoryResponse { as_of: None, statement: Some(statement), classes, actors, places, missing, report })
+}
+
+fn classes(desk: &Desk, actors: &[v1::KnownActor], counts: Counts) -> Checked<Vec<v1::ClassFacts>> {
+    let view = desk.requests().view();
+    let of_patients = say::patient_retention(rows::privacy_head(view)?.chart_years());
+    let facts = |(class, module): (DataClass, Module)| {
+        let (count, retention) = match class {
+            DataClass::Bookings => (counts.bookings, of_patients.as_str()),
+            DataClass::Records => (counts.records, of_patients.as_str()),
+            DataClass::Files => (counts.images, of_patients.as_str()),
+            DataClass::Consents => (counts.consents, of_patients.as_str()),
+            DataClass::Staff => (rows::people(view)?.len() as u64, say::STAFF_RETENTION),
+            DataClass::Trail => (rows::trail_head(view)?.sequence, say::TRAIL_RETENTION),
+            DataClass::Backups => (computers::rows::computers(view)?.len() as u64, say::BACKUPS_RETENTION),
+            DataClass::Patients | DataClass::Unspecified => {
+                // An erased patient leaves a stub, which is no personal data any more.
+                (counts.patients.saturating_sub(rows::privacy_head(view)?.listed), of_patients.as_str())
+            }
+        };
+        // Others see that a computer's backups exist. Only who gets their passwords can read them.
+        let action = if module == Module::Backups { Action::HandKey } else { Action::Read };
+        let readers =
+            Kind::ALL.into_iter().filter_map(role_of).filter(|one| scope(*one, module, action) != Scope::Nowhere);
+        let roles = Vec::from_iter(readers.map(|one| role(one).to_owned()));
+        let programs = actors.iter().filter(|one| one.program && one.roles.iter().any(|own| roles.contains(own)));
+        let programs = programs.map(|one| one.name.clone()).collect();
+        Ok(v1::ClassFacts { class: class.into(), count, retention: retention.to_owned(), roles, programs })
+    };
+    CLASSES.into_iter().map(facts).collect()
+}
+
+pub(super) async fn statistics(
+    desk: &Desk,
+    actor: &Actor,
+    request: &v1::GetStatisticsRequest,
+) -> Checked<v1::GetStatisticsResponse> {
+    desk.requests().may_in_privacy(actor, Action::Review).await?;
+    let Some(year) = i16::try_from(request.year).ok().filter(|year| (1971..=2200).contains(year)) else {
+        return invalid("year", "must be from 1971 to 2200");
+    };
+    let found = desk.scan(move |desk| of_year(desk.requests(), &desk.zone, year)).await?;
+    let cells = found.into_iter().map(|(cell, (count, patients))| {
+        let what = match cell.what {
+            Counted::Booking(state) => statistics_cell::What::BookingState(appointment_state(state).into()),
+            Counted::Record(kind) => statistics_cell::What::RecordKind(kind),
+        };
+        let (month, age_band) = (cell.month.unsigned_abs().into(), cell.band.to_owned());
+        v1::StatisticsCell { month, unit: cell.unit, age_band, what: Some(what), count, patients }
+    });
+    Ok(v1::GetStatisticsResponse { as_of: None, cells: cells.collect() })
+}

@@ -1,0 +1,125 @@
+//! The data protection officer's desk. Each `convert` file has one subject: the drafts of its writes, and its answers.
+
+mod convert_access;
+mod convert_copies;
+mod convert_desk;
+mod convert_incidents;
+mod convert_inventory;
+mod convert_letters;
+
+use super::convert::{self, Checked};
+use super::{PublicServices, caller, refuse};
+use plantao_node_base::work::blocking;
+use plantao_node_data::requests::{Error, Requests};
+use plantao_node_store::chunks::zone::Zone;
+use plantao_proto::public::v1;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::{Request, Response, Status};
+
+#[derive(Clone)]
+pub struct OversightServices {
+    common: PublicServices,
+    /// Deadlines are days of this zone.
+    zone: Zone,
+    /// One call at a time reads all patients, so that reports leave a core for the clinic.
+    scans: Arc<Semaphore>,
+}
+
+impl OversightServices {
+    pub fn new(common: PublicServices, zone: Zone) -> Self {
+        Self { common, zone, scans: Arc::new(Semaphore::new(1)) }
+    }
+
+    fn requests(&self) -> &Requests {
+        &self.common.0
+    }
+
+    /// The permit goes with the work, which continues if the caller hangs up.
+    async fn scan<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> Checked<T> + Send + 'static) -> Checked<T> {
+        let (permit, desk) = (Arc::clone(&self.scans).acquire_owned().await, self.clone());
+        blocking(move || (work(&desk), permit).0).await.map_err(|_| Error::Busy)?
+    }
+
+    /// Adds what every report has, and signs it with the network's key.
+    fn sign(&self, kind: &str, mut report: Value) -> Checked<Option<v1::SignedReport>> {
+        let keys = self.requests().signing_keys()?;
+        let signer = keys.signer();
+        report["schema_version"] = json!(1);
+        report["kind"] = json!(kind);
+        report["cluster"] = json!(convert_desk::network_name(self.requests())?);
+        report["network_key"] = json!(signer.public().to_string());
+        report["signed_at"] = moment(self.requests().consensus().time().millis());
+        let json = format!("{report:#}\n");
+        let signature = signer.sign(json.as_bytes()).into();
+        Ok(Some(v1::SignedReport { json, signature, public_key_pem: signer.public().pem() }))
+    }
+}
+
+/// In a report, 0 is `null`.
+fn moment(ms: i64) -> Value {
+    json!(plantao_client_core::time::format_rfc3339(ms).filter(|_| ms != 0))
+}
+
+/// `DATA_CLASS_FILES` is `files` in a report.
+fn word(name: &str, prefix: &str) -> String {
+    name.trim_start_matches(prefix).to_lowercase()
+}
+
+/// A draft may seal or count, so unlike [`super::writes`] this hands it the services and the actor.
+macro_rules! methods {
+    (
+        writes { $($write:ident: $draft_request:ident -> $outcome:ident, $draft:path;)* }
+        reads { $($read:ident: $request:ident -> $response:ident, $answer:path;)* }
+    ) => {
+        #[tonic::async_trait]
+        impl v1::oversight_service_server::OversightService for OversightServices {
+            $(async fn $write(&self, request: Request<v1::$draft_request>) -> Result<Response<v1::$outcome>, Status> {
+                let (who, requests, message) = (caller(&request)?, self.requests(), request.get_ref());
+                let writing = async {
+                    let header = convert::header(message.header.as_ref(), requests.clock().now())?;
+                    let draft = $draft(self, &requests.caller(&who).await?, message).await?;
+                    requests.write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
+                };
+                Ok(Response::new(v1::$outcome { outcome: convert::outcome(writing.await.map_err(refuse)?) }))
+            })*
+
+            $(async fn $read(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
+                let (actor, reading) = self.common.begin(&request, request.get_ref().read.as_ref()).await?;
+                let answer = $answer(self, &actor, request.get_ref()).await.map_err(refuse)?;
+                Ok(Response::new(v1::$response { as_of: convert::as_of(&reading, self.requests().node()), ..answer }))
+            })*
+        }
+    };
+}
+
+methods! {
+    writes {
+        set_desk_settings: SetDeskSettingsRequest -> SetDeskSettingsResponse, convert_desk::settings_draft;
+        set_statement: SetStatementRequest -> SetStatementResponse, convert_inventory::statement_draft;
+        open_copy_request: OpenCopyRequestRequest -> OpenCopyRequestResponse, convert_copies::open_draft;
+        end_copy_request: EndCopyRequestRequest -> EndCopyRequestResponse, convert_copies::end_draft;
+        note_copy_exported: NoteCopyExportedRequest -> NoteCopyExportedResponse, convert_copies::exported_draft;
+        review_alert: ReviewAlertRequest -> ReviewAlertResponse, convert_desk::review_draft;
+        open_incident: OpenIncidentRequest -> OpenIncidentResponse, convert_incidents::open_draft;
+        add_incident_entry: AddIncidentEntryRequest -> AddIncidentEntryResponse, convert_incidents::entry_draft;
+        sign_access_review: SignAccessReviewRequest -> SignAccessReviewResponse, convert_access::sign_draft;
+        set_transfer_basis: SetTransferBasisRequest -> SetTransferBasisResponse, convert_desk::basis_draft;
+        declare_country: DeclareCountryRequest -> DeclareCountryResponse, convert_desk::country_draft;
+    }
+    reads {
+        get_desk: GetDeskRequest -> GetDeskResponse, convert_desk::desk;
+        get_residency: GetResidencyRequest -> GetResidencyResponse, convert_desk::residency;
+        list_alerts: ListAlertsRequest -> ListAlertsResponse, convert_desk::alerts;
+        list_actors: ListActorsRequest -> ListActorsResponse, convert_access::actors;
+        get_access_review: GetAccessReviewRequest -> GetAccessReviewResponse, convert_access::review;
+        list_incidents: ListIncidentsRequest -> ListIncidentsResponse, convert_incidents::incidents;
+        get_incident: GetIncidentRequest -> GetIncidentResponse, convert_incidents::file;
+        list_affected: ListAffectedRequest -> ListAffectedResponse, convert_incidents::affected;
+        get_inventory: GetInventoryRequest -> GetInventoryResponse, convert_inventory::inventory;
+        get_statistics: GetStatisticsRequest -> GetStatisticsResponse, convert_inventory::statistics;
+        list_copy_requests: ListCopyRequestsRequest -> ListCopyRequestsResponse, convert_copies::requests;
+        read_copy: ReadCopyRequest -> ReadCopyResponse, convert_copies::page_of_copy;
+    }
+}

@@ -1,0 +1,130 @@
+//! What the officer owes, and by when. It needs no key, so every node can tell.
+
+use super::calendar::business_days_after;
+use super::places::places;
+use jiff::ToSpan as _;
+use jiff::civil::Date;
+use plantao_domain::oversight::{self, CopyRow, Decision, IncidentRow, Matter, ReviewRow, Settings, matters};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{ClusterTime, View, ViewFault, rows};
+use plantao_node_store::chunks::zone::Zone;
+
+/// Resolution CD/ANPD 15/2024, art. 6 and 9.
+const NOTICE_BUSINESS_DAYS: usize = 3;
+const SUPPLEMENT_BUSINESS_DAYS: usize = 20;
+/// LGPD art. 19.
+const COPY_DAYS: i32 = 15;
+const REVIEW_DAYS: i32 = 91;
+const PRACTICE_DAYS: i32 = 183;
+
+/// In the order of urgency, where deadlines are equal.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum DutyKind {
+    IncidentNotices,
+    IncidentSupplement,
+    PatientCopy,
+    Alerts,
+    IncidentClosing,
+    AccessReview,
+    Practice,
+    Residency,
+    Statement,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Duty {
+    pub(crate) kind: DutyKind,
+    pub(crate) number: u32,
+    pub(crate) count: u32,
+    /// The last day that is in time, and the days until then.
+    pub(crate) deadline: Option<(Date, i32)>,
+    /// Otherwise it is only the next date of a recurring duty.
+    pub(crate) is_due: bool,
+    pub(crate) is_practice: bool,
+}
+
+/// Turns the times of the rows into deadlines.
+pub(crate) struct Deadlines<'a> {
+    zone: &'a Zone,
+    pub(crate) settings: Settings,
+}
+
+impl<'a> Deadlines<'a> {
+    pub(crate) fn new(view: &dyn View, zone: &'a Zone) -> Result<Self, ViewFault> {
+        Ok(Self { zone, settings: oversight::settings(view)? })
+    }
+
+    pub(crate) fn day(&self, time: ClusterTime) -> Date {
+        self.zone.local(time).date()
+    }
+
+    pub(crate) fn of_notices(&self, row: &IncidentRow) -> Date {
+        let days = NOTICE_BUSINESS_DAYS * if self.settings.is_small_business { 2 } else { 1 };
+        business_days_after(self.day(row.known_at), days, &self.settings.holidays)
+    }
+
+    pub(crate) fn of_supplement(&self, row: &IncidentRow) -> Option<Date> {
+        let told = self.day(row.owes_supplement_since()?);
+        Some(business_days_after(told, SUPPLEMENT_BUSINESS_DAYS, &self.settings.holidays))
+    }
+
+    pub(crate) fn of_copy(&self, row: &CopyRow) -> Date {
+        self.day(row.asked.received_at).saturating_add(COPY_DAYS.days())
+    }
+}
+
+/// The most urgent first.
+pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<Vec<Duty>, ViewFault> {
+    let Some(level) = rows::level(view)?.filter(|row| row.level >= LEVEL_HISTORIES) else { return Ok(Vec::new()) };
+    let (deadlines, mut found) = (Deadlines::new(view, zone)?, Vec::new());
+    let duty = |kind, number, day: Option<Date>| {
+        let deadline = day.map(|day| (day, (day - deadlines.day(now)).get_days()));
+        Duty { kind, number, count: 0, deadline, is_due: true, is_practice: false }
+    };
+    let incidents = every::<IncidentRow>(view)?;
+    for row in incidents.iter().filter(|row| row.decided(Decision::Closed).is_none()) {
+        let (kind, day) = match deadlines.of_supplement(row) {
+            _ if row.owes_notices() => (DutyKind::IncidentNotices, Some(deadlines.of_notices(row))),
+            Some(day) => (DutyKind::IncidentSupplement, Some(day)),
+            None => (DutyKind::IncidentClosing, None),
+        };
+        found.push(Duty { is_practice: row.first.is_practice, ..duty(kind, row.number, day) });
+    }
+    for row in every::<CopyRow>(view)?.iter().filter(|row| row.ended.is_none()) {
+        found.push(duty(DutyKind::PatientCopy, row.number, Some(deadlines.of_copy(row))));
+    }
+    let reviewed = matters::<ReviewRow>(view, None, 1)?.first().map(|row| row.signed.at);
+    let practised =
+        incidents.iter().filter(|row| row.first.is_practice).filter_map(|row| row.decided(Decision::Closed)).max();
+    for (kind, last, days) in
+        [(DutyKind::AccessReview, reviewed, REVIEW_DAYS), (DutyKind::Practice, practised, PRACTICE_DAYS)]
+    {
+        let day = deadlines.day(last.unwrap_or(level.raised_at)).saturating_add(days.days());
+        found.push(Duty { is_due: day <= deadlines.day(now), ..duty(kind, 0, Some(day)) });
+    }
+    let unsettled = places(view)?.iter().map(|place| u32::from(!place.is_in_order())).sum();
+    for (kind, count) in [
+        (DutyKind::Alerts, oversight::watch(view)?.waiting),
+        (DutyKind::Residency, unsettled),
+        (DutyKind::Statement, oversight::statement(view)?.map_or(STATEMENT_FIELDS, |row| row.missing)),
+    ] {
+        found.extend((count > 0).then(|| Duty { count, ..duty(kind, 0, None) }));
+    }
+    found.sort_by_key(|duty| (!duty.is_due, duty.deadline.map_or(i32::MAX, |(_, left)| left), duty.kind));
+    Ok(found)
+}
+
+/// Three of the clinic, and three for each of the eight classes of data.
+pub(crate) const STATEMENT_FIELDS: u32 = 27;
+
+/// The newest first.
+pub(crate) fn every<T: Matter>(view: &dyn View) -> Result<Vec<T>, ViewFault> {
+    let mut all: Vec<T> = Vec::new();
+    loop {
+        let page = matters(view, all.last().map(Matter::number), rows::PAGE_ROWS_MAX)?;
+        if page.is_empty() {
+            return Ok(all);
+        }
+        all.extend(page);
+    }
+}

@@ -1,0 +1,197 @@
+//! The leader's task: it follows the trail, raises alerts, and reminds of deadlines.
+//!
+//! Its counts live in memory. The rows hold the place of the oldest entry that still counts, so the next leader reads from
+//! there and arrives at the same counts.
+
+use super::duties::{Duty, DutyKind, duties};
+use super::tally::{HOUR_MS, Limits, Tally};
+use plantao_client_core::identity::Identity;
+use plantao_domain::notices::{Incident, Notice, QueueNotice};
+use plantao_domain::oversight::{self, Alert, AlertKind, NoteUse, Peak, Use};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{ClusterTime, Command, MatterId, digest};
+use plantao_node_base::work::blocking;
+use plantao_node_data::requests::{Error, Requests, propose_as_node};
+use plantao_node_store::chunks::zone::Zone;
+use plantao_text::oversight as say;
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::debug;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Of one look: several times what the fastest import writes meanwhile.
+const PAGES_MAX: usize = 40;
+/// The place in the rows lags by at most this many entries, so an idle network writes nothing.
+const LAG_MAX: u64 = 10_000;
+const PEAKS_EVERY: Duration = Duration::from_secs(600);
+const PEAKS_MAX: usize = 256;
+const REMIND_LOOK_EVERY: Duration = Duration::from_secs(10);
+/// Its row holds the time of the last reminder.
+const REMINDER: &str = "desk";
+/// A copy's reminders begin this many days before its deadline.
+const COPY_WARNING_DAYS: i32 = 5;
+
+#[derive(Clone)]
+pub struct Overseer {
+    pub requests: Requests,
+    pub identity: Identity,
+    /// For people and deadlines that belong to no unit.
+    pub zone: Zone,
+}
+
+/// What one leader has read.
+struct Reading {
+    tally: Tally,
+    /// The sequence of the next entry.
+    next: u64,
+    /// The first entry that counts of each look in the last hour, with the time of that look.
+    counted: VecDeque<(ClusterTime, u64)>,
+    peaks_noted: Instant,
+}
+
+impl Overseer {
+    pub async fn run(self) {
+        let watch = async {
+            let mut reading = None;
+            loop {
+                sleep(LOOK_EVERY).await;
+                // After a failure it begins anew, so an alert that was not raised is found again.
+                reading = self
+                    .look(reading)
+                    .await
+                    .inspect_err(|error| debug!(%error, "the trail is read again"))
+                    .unwrap_or(None);
+            }
+        };
+        let remind = async {
+            loop {
+                sleep(REMIND_LOOK_EVERY).await;
+                if let Err(error) = self.remind().await {
+                    debug!(%error, "the reminder of deadlines is queued later");
+                }
+            }
+        };
+        tokio::join!(watch, remind);
+    }
+
+    async fn look(&self, reading: Option<Reading>) -> Result<Option<Reading>, Error> {
+        if !self.requests.consensus().leads() || self.requests.level()? < LEVEL_HISTORIES {
+            return Ok(None);
+        }
+        let (head, noted) =
+            (rows::trail_head(self.requests.view())?.sequence, oversight::watch(self.requests.view())?.from);
+        let mut reading = reading.unwrap_or_else(|| {
+            // An upgraded network has years of entries, and no place yet.
+            let next = if noted == 0 { head.saturating_sub(2 * LAG_MAX).max(1) } else { noted };
+            Reading { tally: Tally::default(), next, counted: VecDeque::new(), peaks_noted: Instant::now() }
+        });
+        let from = reading.counted.front().map_or(reading.next, |(_, sequence)| *sequence);
+        let mut found = Vec::new();
+        if reading.next <= head {
+            let overseer = self.clone();
+            (reading, found) = blocking(move || overseer.read(reading)).await.map_err(|_| Error::Busy)??;
+        }
+        for one in found {
+            if !oversight::is_raised(self.requests.view(), &one)? {
+                self.note(from, Vec::new(), Some(self.alert(one))).await?;
+            }
+        }
+        let mut peaks = Vec::new();
+        if reading.peaks_noted.elapsed() >= PEAKS_EVERY {
+            (peaks, reading.peaks_noted) = (reading.tally.take_peaks(PEAKS_MAX), Instant::now());
+        }
+        if !peaks.is_empty() || from > noted + LAG_MAX {
+            self.note(from, peaks, None).await?;
+        }
+        Ok(Some(reading))
+    }
+
+    /// Blocks.
+    fn read(&self, mut reading: Reading) -> Result<(Reading, Vec<Use>), Error> {
+        let (view, now) = (self.requests.view(), self.requests.consensus().time());
+        let limits = Limits { view, settings: oversight::settings(view)?, zone: &self.zone, now };
+        let (since, mut first) = (rows::level(view)?.map(|row| row.raised_at).unwrap_or_default(), None);
+        let mut page = rows::audit_from_sequence(view, reading.next, PAGE_ROWS_MAX)?;
+        for _ in 0..PAGES_MAX {
+            for (_, entry) in &page {
+                reading.next = entry.sequence + 1;
+                if entry.at >= since && reading.tally.add(entry, &limits)? {
+                    first = first.or(Some(entry.sequence));
+                }
+            }
+            let Some((last, _)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
+            page = rows::audit(view, rows::AuditFrom::After(*last), u64::MAX, PAGE_ROWS_MAX)?;
+        }
+        reading.counted.retain(|(at, _)| now.millis() - at.millis() <= HOUR_MS);
+        reading.counted.extend(first.map(|sequence| (now, sequence)));
+        let found = reading.tally.judge(&limits)?;
+        Ok((reading, found))
+    }
+
+    fn alert(&self, found: Use) -> Alert {
+        let what = match found.kind {
+            AlertKind::ManyCharts => say::MANY_CHARTS,
+            AlertKind::ManyChartsByProgram => say::MANY_CHARTS_BY_PROGRAM,
+            AlertKind::Night => say::NIGHT,
+            AlertKind::FailedSignIns => say::FAILED_SIGN_INS,
+            AlertKind::Lockout => say::LOCKOUT,
+            AlertKind::RefusedReads => say::REFUSED_READS,
+            AlertKind::TwoPlaces => say::TWO_PLACES,
+        };
+        let moment = self.zone.local(found.at).strftime("%d/%m/%Y às %H:%M").to_string();
+        let digest = digest::of_bytes(format!("{found:?}").as_bytes());
+        let id = MatterId::from_bytes(*digest.first_chunk().expect("a digest has 32 bytes"));
+        Alert { id, found, mail: say::alert(what, &moment) }
+    }
+
+    async fn note(&self, from: u64, peaks: Vec<Peak>, alert: Option<Alert>) -> Result<(), Error> {
+        self.submit(Command::NoteUse(NoteUse { from, peaks, alert })).await
+    }
+
+    /// One e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
+    async fn remind(&self) -> Result<(), Error> {
+        let (view, now) = (self.requests.view(), self.requests.consensus().time());
+        if !self.requests.consensus().leads() || rows::mail(view)?.server.is_empty() {
+            return Ok(());
+        }
+        let lines = Vec::from_iter(duties(view, &self.zone, now)?.iter().filter_map(reminder));
+        let (Some(days), seen) = (lines.iter().map(|(days, _)| *days).min(), rows::incident(view, REMINDER)?) else {
+            return Ok(());
+        };
+        if seen.as_ref().is_some_and(|last| (now.millis() - last.since.millis()).abs() < days * 24 * HOUR_MS) {
+            return Ok(());
+        }
+        let (subject, body) = say::reminder(lines.iter().map(|(_, line)| line.as_str()));
+        let notice = Notice { id: format!("{REMINDER}.{}", now.millis()), at: now, subject, body, ..Notice::default() };
+        let incident = Incident {
+            topic: REMINDER.to_owned(),
+            title: String::new(),
+            since: now,
+            ended: Some(now),
+            is_relapse: false,
+        };
+        self.submit(Command::QueueNotice(QueueNotice { seen, incident, notice: Some(notice) })).await
+    }
+
+    /// Returns once this node has applied it.
+    async fn submit(&self, command: Command) -> Result<(), Error> {
+        let written = propose_as_node(&self.requests, &self.identity, command).await?;
+        self.requests.applied(written).await?.confirmed().map(drop)
+    }
+}
+
+/// The days between two reminders of this duty, and its line.
+fn reminder(duty: &Duty) -> Option<(i64, String)> {
+    let (day, left) = duty.deadline.filter(|_| duty.is_due)?;
+    let (days, what) = match duty.kind {
+        DutyKind::IncidentNotices => (1, say::notices_owed(duty.number, duty.is_practice)),
+        DutyKind::IncidentSupplement => (1, say::supplement_owed(duty.number, duty.is_practice)),
+        DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::copy_owed(duty.number)),
+        DutyKind::AccessReview => (7, say::REVIEW_OWED.to_owned()),
+        DutyKind::Practice => (7, say::PRACTICE_OWED.to_owned()),
+        _ => return None,
+    };
+    Some((days, say::deadline(&what, &day.strftime("%d/%m/%Y").to_string(), left)))
+}

@@ -1,0 +1,58 @@
+//! Counts of one year that identify nobody: a cell with fewer than ten patients is left out, and nothing is added up.
+
+use super::calendar::age;
+use super::zone_of;
+use jiff::civil::Date;
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::{ClusterTime, Interval};
+use plantao_node_data::requests::oversight::Counted;
+use plantao_node_data::requests::{Error, Requests};
+use plantao_node_store::chunks::zone::Zone;
+use std::collections::BTreeMap;
+
+const PATIENTS_MIN: u32 = 10;
+/// Each with its first age.
+const BANDS: [(i16, &str); 5] = [(60, "60+"), (45, "45-59"), (30, "30-44"), (18, "18-29"), (0, "0-17")];
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Cell {
+    pub(crate) month: i8,
+    pub(crate) unit: String,
+    pub(crate) band: &'static str,
+    pub(crate) what: Counted,
+}
+
+/// The items and the patients of each cell. Blocks.
+pub(crate) fn of_year(requests: &Requests, own: &Zone, year: i16) -> Result<BTreeMap<Cell, (u32, u32)>, Error> {
+    let (view, mut units) = (requests.view(), BTreeMap::new());
+    for (id, row) in rows::units(view, None, PAGE_ROWS_MAX)? {
+        units.insert(id, (row.slug, zone_of(view, Some(id), own)?));
+    }
+    // Wide enough for every zone.
+    let edge = |year, month, day| {
+        let midnight = Date::new(year, month, day).and_then(|day| day.to_zoned(jiff::tz::TimeZone::UTC));
+        ClusterTime::saturating_from_millis(midnight.map_or(0, |time| time.timestamp().as_millisecond()))
+    };
+    let mut cells = BTreeMap::<Cell, (u32, u32)>::new();
+    requests.each_person_in(
+        Interval { start: edge(year - 1, 12, 31), end: edge(year + 1, 1, 2) },
+        &mut |born, events| {
+            let mut own = BTreeMap::<Cell, u32>::new();
+            for (unit, at, what) in events {
+                let Some((slug, zone)) = units.get(&unit) else { continue };
+                let day = zone.local(at).date();
+                if day.year() == year {
+                    let band = age(born, day).and_then(|age| BANDS.iter().find(|(first, _)| age >= *first));
+                    let band = band.map_or("", |(_, name)| name);
+                    *own.entry(Cell { month: day.month(), unit: slug.clone(), band, what }).or_default() += 1;
+                }
+            }
+            for (cell, count) in own {
+                let (items, patients) = cells.entry(cell).or_default();
+                (*items, *patients) = (*items + count, *patients + 1);
+            }
+        },
+    )?;
+    cells.retain(|_, (_, patients)| *patients >= PATIENTS_MIN);
+    Ok(cells)
+}

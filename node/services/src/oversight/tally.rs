@@ -1,0 +1,248 @@
+//! Finds unusual use in the entries of the trail. It counts by the time of each use itself, because a unit that was cut off
+//! reports late. It may find one use many times; the rules raise it once.
+
+use super::zone_of;
+use plantao_domain::audit::{Action, AuditEntry, Module, Object};
+use plantao_domain::oversight::{AlertKind, Peak, Settings, Use, peak_before};
+use plantao_domain::people::LOCKOUT_MS;
+use plantao_domain::{ActorId, ClusterTime, PatientId, View, ViewFault, rows};
+use plantao_node_store::chunks::zone::Zone;
+use std::collections::{BTreeMap, BTreeSet};
+
+const MINUTE_MS: i64 = 60_000;
+pub(super) const HOUR_MS: i64 = 60 * MINUTE_MS;
+/// For failures, refusals and two places.
+const SHORT_MINUTES: i64 = 10;
+/// Patients of one actor and minute that are remembered. An hour of them is far above every limit.
+const PATIENTS_MAX: usize = 5_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Series(AlertKind, Option<ActorId>);
+
+#[derive(Default)]
+struct Minute {
+    patients: BTreeSet<PatientId>,
+    events: u32,
+    last: ClusterTime,
+    /// When its last entry was read here.
+    seen: ClusterTime,
+}
+
+/// A program through which a person worked, and when last.
+type Visit = (ActorId, ClusterTime);
+
+#[derive(Default)]
+pub(super) struct Tally {
+    minutes: BTreeMap<(Series, i64), Minute>,
+    /// The minutes that have grown since the last judgement.
+    grown: BTreeSet<(Series, i64)>,
+    /// For each person: the current visit, and the one before.
+    visits: BTreeMap<ActorId, (Visit, Option<Visit>)>,
+    found: Vec<Use>,
+    /// By program and day, since they were last taken.
+    peaks: BTreeMap<(ActorId, u32), u32>,
+}
+
+/// What entries are judged by.
+pub(super) struct Limits<'a> {
+    pub(super) view: &'a dyn View,
+    pub(super) settings: Settings,
+    pub(super) zone: &'a Zone,
+    pub(super) now: ClusterTime,
+}
+
+impl Tally {
+    /// Gives whether the entry can be part of an unusual use.
+    pub(super) fn add(&mut self, entry: &AuditEntry, limits: &Limits<'_>) -> Result<bool, ViewFault> {
+        let (actor, at) = (entry.actor, entry.made_at.unwrap_or(entry.at));
+        if let Some(through) = actor.through {
+            self.visit(actor.id, (through.program, at));
+        }
+        let is_chart = matches!(entry.module, Module::Records | Module::Images | Module::Documents);
+        let series = match (entry.action, entry.object, entry.refusal) {
+            (Action::Read, _, 0) if is_chart && entry.patient.is_some() && actor.through.is_none() => {
+                Series(AlertKind::ManyChartsByProgram, Some(actor.id))
+            }
+            (Action::Read, _, 0) if is_chart && entry.patient.is_some() => {
+                let hour = zone_of(limits.view, actor.unit, limits.zone)?.local(at).hour();
+                if limits.settings.is_night(hour.unsigned_abs()) {
+                    self.find(AlertKind::Night, actor.id, at);
+                }
+                Series(AlertKind::ManyCharts, Some(actor.id))
+            }
+            (Action::Read, _, 1..) => Series(AlertKind::RefusedReads, Some(actor.id)),
+            (Action::SignIn, Object::Person(login), 1..) => {
+                let until = rows::person(limits.view, login)?.and_then(|row| row.access.locked_until);
+                // Further attempts at a locked login belong to its alert.
+                if until.is_some_and(|until| (1..=LOCKOUT_MS).contains(&(until.millis() - at.millis()))) {
+                    self.find(AlertKind::Lockout, login, at);
+                    return Ok(true);
+                }
+                Series(AlertKind::FailedSignIns, None)
+            }
+            _ => return Ok(actor.through.is_some()),
+        };
+        let place = (series, at.millis().div_euclid(MINUTE_MS));
+        let minute = self.minutes.entry(place).or_default();
+        (minute.events, minute.last, minute.seen) = (minute.events.saturating_add(1), minute.last.max(at), limits.now);
+        if minute.patients.len() < PATIENTS_MAX {
+            minute.patients.extend(entry.patient);
+        }
+        self.grown.insert(place);
+        Ok(true)
+    }
+
+    /// The unusual uses since the last call.
+    pub(super) fn judge(&mut self, limits: &Limits<'_>) -> Result<Vec<Use>, ViewFault> {
+        for (series @ Series(kind, actor), minute) in std::mem::take(&mut self.grown) {
+            let last = |minutes: i64| {
+                self.minutes.range((series, minute + 1 - minutes)..=(series, minute)).map(|(_, one)| one)
+            };
+            let events = || last(SHORT_MINUTES).map(|one| one.events).fold(0, u32::saturating_add);
+            let charts = || {
+                let patients: BTreeSet<_> = last(HOUR_MS / MINUTE_MS).flat_map(|one| &one.patients).collect();
+                u32::try_from(patients.len()).unwrap_or(u32::MAX)
+            };
+            let (settings, at) = (&limits.settings, last(1).map(|one| one.last).max().unwrap_or_default());
+            let (count, usual) = match (kind, actor) {
+                (AlertKind::FailedSignIns, _) => (events(), settings.failed_sign_ins - 1),
+                (AlertKind::RefusedReads, _) => (events(), settings.refused_reads - 1),
+                (AlertKind::ManyChartsByProgram, Some(program)) => {
+                    let (count, day) = (charts(), u32::try_from(minute / (24 * 60)).unwrap_or(0));
+                    let peak = self.peaks.entry((program, day)).or_default();
+                    *peak = count.max(*peak);
+                    (count, settings.charts_per_hour.max(peak_before(limits.view, program, day)?.saturating_mul(3)))
+                }
+                _ => (charts(), settings.charts_per_hour),
+            };
+            self.found.extend((count > usual).then_some(Use { kind, actor, at, count }));
+        }
+        let is_recent = |time: ClusterTime| limits.now.millis() - time.millis() <= HOUR_MS;
+        self.minutes.retain(|_, minute| is_recent(minute.seen));
+        self.visits.retain(|_, ((_, at), _)| is_recent(*at));
+        Ok(std::mem::take(&mut self.found))
+    }
+
+    /// At most `limit` of the peaks that have grown.
+    pub(super) fn take_peaks(&mut self, limit: usize) -> Vec<Peak> {
+        let taken = std::iter::from_fn(|| self.peaks.pop_first()).take(limit);
+        taken.map(|((program, day), charts)| Peak { program, day, charts }).collect()
+    }
+
+    /// Going to another page is usual after a failure. Coming back to the first within minutes is not.
+    fn visit(&mut self, person: ActorId, (program, at): Visit) {
+        let (current, before) = self.visits.entry(person).or_insert(((program, at), None));
+        if at < current.1 {
+            return;
+        }
+        let is_back =
+            |(first, left): Visit| first == program && at.millis() - left.millis() <= SHORT_MINUTES * MINUTE_MS;
+        let is_unusual = current.0 != program && before.replace(*current).is_some_and(is_back);
+        *current = (program, at);
+        if is_unusual {
+            self.find(AlertKind::TwoPlaces, person, at);
+        }
+    }
+
+    /// A chart has many records, which are one use.
+    fn find(&mut self, kind: AlertKind, actor: ActorId, at: ClusterTime) {
+        let is_same = |last: &Use| {
+            (last.kind, last.actor) == (kind, Some(actor)) && (at.millis() - last.at.millis()).abs() < HOUR_MS
+        };
+        if !self.found.iter().any(is_same) {
+            self.found.push(Use { kind, actor: Some(actor), at, count: 1 });
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_domain::command::Through;
+    use plantao_domain::{Actor, MemView, NodeId, RecordId, Role};
+
+    /// 19 April 2027, midnight in São Paulo.
+    const MIDNIGHT_MS: i64 = 1_808_103_600_000;
+
+    /// Through the page with this number; 0 is a program by itself.
+    fn read(page: u8, patient: u8, minute: i64) -> AuditEntry {
+        let through = (page > 0).then_some(Through { program: ActorId::from_bytes([page; 16]), is_asserted: false });
+        AuditEntry {
+            sequence: 0,
+            index: 0,
+            at: ClusterTime::saturating_from_millis(MIDNIGHT_MS + minute * MINUTE_MS),
+            actor: Actor { id: ActorId::from_bytes([99; 16]), role: Role::Clinician, unit: None, through },
+            via: NodeId(1),
+            module: Module::Records,
+            action: Action::Read,
+            object: Object::Record(RecordId::default()),
+            version: 1,
+            patient: Some(PatientId::from_bytes([patient; 16])),
+            unit: None,
+            request_id: None,
+            refusal: 0,
+            previous: [0; 32],
+            made_at: None,
+        }
+    }
+
+    /// All entries arrive at once, two days late.
+    fn found(entries: impl IntoIterator<Item = AuditEntry>) -> Vec<AlertKind> {
+        let (view, zone, mut tally) = (MemView::default(), Zone::parse("America/Sao_Paulo").unwrap(), Tally::default());
+        let now = ClusterTime::saturating_from_millis(MIDNIGHT_MS + 48 * HOUR_MS);
+        let limits = Limits { view: &view, settings: Settings::default(), zone: &zone, now };
+        for entry in entries {
+            tally.add(&entry, &limits).unwrap();
+        }
+        Vec::from_iter(tally.judge(&limits).unwrap().iter().map(|one| one.kind).collect::<BTreeSet<_>>())
+    }
+
+    #[test]
+    fn fifty_one_different_charts_in_an_hour_are_unusual() {
+        let charts = |page, count: u8, minutes_apart: i64| {
+            (0..count).map(move |n| read(page, n, 600 + i64::from(n) * minutes_apart))
+        };
+        assert_eq!(found(charts(1, 51, 1)), [AlertKind::ManyCharts]);
+        assert_eq!(found(charts(0, 51, 0)), [AlertKind::ManyChartsByProgram]);
+        assert_eq!(found(charts(1, 50, 0).chain(charts(1, 50, 0))), []);
+        assert_eq!(found(charts(1, 200, 2)), []);
+        assert_eq!(
+            found(charts(1, 200, 0).map(|entry| AuditEntry { module: Module::Patients, ..entry })),
+            [],
+            "searches"
+        );
+    }
+
+    #[test]
+    fn the_night_is_that_of_the_read_and_only_for_people() {
+        let at = |page, minute| found([read(page, 1, minute)]).contains(&AlertKind::Night);
+        assert_eq!([180, 359, 360, 1_319, 1_320].map(|minute| at(1, minute)), [true, true, false, false, true]);
+        assert!(!at(0, 180));
+    }
+
+    #[test]
+    fn refusals_and_failed_sign_ins_count_within_ten_minutes() {
+        let refused =
+            |count, apart: i64| (0..count).map(move |n| AuditEntry { refusal: 1001, ..read(1, 1, 600 + n * apart) });
+        assert_eq!(
+            [found(refused(19, 0)), found(refused(40, 1)), found(refused(20, 0))],
+            [vec![], vec![], vec![AlertKind::RefusedReads]]
+        );
+        let failed = |count| {
+            refused(count, 0).map(|entry| AuditEntry {
+                action: Action::SignIn,
+                object: Object::Person(ActorId::default()),
+                ..entry
+            })
+        };
+        assert_eq!([found(failed(29)), found(failed(30))], [vec![], vec![AlertKind::FailedSignIns]]);
+    }
+
+    #[test]
+    fn a_login_is_in_two_places_when_it_comes_back_within_minutes() {
+        let visits = |pages: &[(u8, i64)]| found(pages.iter().map(|(page, minute)| read(*page, 1, 600 + minute)));
+        assert_eq!(visits(&[(1, 0), (2, 1), (1, 2)]), [AlertKind::TwoPlaces]);
+        assert_eq!(visits(&[(1, 0), (2, 1), (2, 2), (1, 30)]), []);
+    }
+}

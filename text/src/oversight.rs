@@ -1,0 +1,214 @@
+//! What nodes write for the data protection officer: e-mails, terms of the inventory, and the drafts of an incident's notices.
+//! All of it is in Portuguese, and no e-mail names a person.
+
+/// The subject of an alert, and what happened.
+pub type Unusual = (&'static str, &'static str);
+
+/// By a person.
+pub const MANY_CHARTS: Unusual =
+    ("muitos prontuários abertos", "Uma pessoa abriu mais prontuários em uma hora do que o limite.");
+/// By a certificate.
+pub const MANY_CHARTS_BY_PROGRAM: Unusual =
+    ("um programa leu muitos prontuários", "Um programa leu muito mais prontuários em uma hora do que costuma ler.");
+/// A chart at night.
+pub const NIGHT: Unusual =
+    ("prontuário aberto à noite", "Uma pessoa abriu um prontuário no horário noturno da unidade.");
+/// In the whole network.
+pub const FAILED_SIGN_INS: Unusual =
+    ("muitas tentativas de entrar", "Houve muitas tentativas de entrar com senha ou usuário errados em dez minutos.");
+/// Of one login.
+pub const LOCKOUT: Unusual =
+    ("usuário bloqueado", "Dez tentativas erradas seguidas bloquearam um usuário por 15 minutos.");
+/// Of one actor.
+pub const REFUSED_READS: Unusual = (
+    "muitas consultas recusadas",
+    "Uma pessoa ou um programa tentou muitas vezes ver dados que o seu perfil não permite.",
+);
+/// Of one login.
+pub const TWO_PLACES: Unusual =
+    ("um usuário em dois lugares", "Um mesmo usuário trabalhou ao mesmo tempo pelas páginas de duas unidades.");
+
+/// Subject and body.
+pub fn alert((title, what): Unusual, at: &str) -> (String, String) {
+    let body = format!(
+        "{what} Foi em {at}.\n\nIsso pode ter uma explicação simples. O alerta não impede ninguém de trabalhar.\n\n\
+         O que fazer: o encarregado de dados abre a página Privacidade, vê quem foi e registra a explicação, ou abre um incidente.\n"
+    );
+    (format!("Uso incomum: {title}"), body)
+}
+
+/// The review of access.
+pub const REVIEW_OWED: &str = "Assinar a revisão trimestral de acessos";
+/// The practice incident.
+pub const PRACTICE_OWED: &str = "Fazer o simulado semestral de incidente";
+
+/// Both notices of an incident.
+pub fn notices_owed(number: u32, is_practice: bool) -> String {
+    format!("{} nº {number}: comunicar a ANPD e os pacientes, ou registrar por que não", incident(is_practice))
+}
+
+/// After a preliminary notice.
+pub fn supplement_owed(number: u32, is_practice: bool) -> String {
+    format!("{} nº {number}: complementar a comunicação à ANPD", incident(is_practice))
+}
+
+const fn incident(is_practice: bool) -> &'static str {
+    if is_practice { "Simulado" } else { "Incidente" }
+}
+
+/// A patient's copy.
+pub fn copy_owed(number: u32) -> String {
+    format!("Pedido nº {number}: entregar a cópia ao paciente")
+}
+
+/// One line of a reminder.
+pub fn deadline(what: &str, day: &str, days_left: i32) -> String {
+    match days_left {
+        ..0 => format!("{what}. O prazo venceu em {day}."),
+        0 => format!("{what}. O prazo vence hoje, {day}."),
+        _ => format!("{what}. O prazo vence em {day}."),
+    }
+}
+
+/// Subject and body. A longer list than twenty lines is cut.
+pub fn reminder<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
+    let list: String = lines.take(20).flat_map(|line| ["- ", line, "\n"]).collect();
+    let body = format!(
+        "{list}\nO que fazer: o encarregado de dados abre a página Privacidade, que mostra tudo o que está pendente.\n"
+    );
+    ("Prazos do encarregado de dados".to_owned(), body)
+}
+
+/// How long a patient's data is kept.
+pub fn patient_retention(chart_years: u16) -> String {
+    format!(
+        "{chart_years} anos depois do último registro no prontuário; sem prontuário, 5 anos depois do último agendamento. \
+         Nada é eliminado sem a decisão de duas pessoas."
+    )
+}
+
+/// How long people are kept.
+pub const STAFF_RETENTION: &str = "Sem prazo: o nome continua na auditoria depois que a pessoa sai.";
+/// How long the trail is kept.
+pub const TRAIL_RETENTION: &str = "Sem prazo. Guarda códigos, e nenhum nome ou conteúdo de paciente.";
+/// How long other computers' backups are kept.
+pub const BACKUPS_RETENTION: &str = "Até a TI permitir a limpeza ou remover o computador, e mais 30 dias.";
+
+/// What an incident's file knows. An empty text is missing.
+#[derive(Default)]
+#[expect(missing_docs, reason = "the names say it")]
+pub struct IncidentFacts {
+    pub is_practice: bool,
+    pub title: String,
+    pub controller: String,
+    pub officer: String,
+    pub processors: String,
+    pub is_small_business: bool,
+    pub known_day: String,
+    /// When it happened.
+    pub period: String,
+    pub is_late: bool,
+    /// All, minors, elderly, and those without a date of birth.
+    pub affected: Option<[u32; 4]>,
+    /// For a lost computer or copy: whether its keys went too.
+    pub keys_lost: Option<bool>,
+    /// The notes of the identification.
+    pub description: String,
+    /// The notes of containment, eradication and recovery.
+    pub measures: String,
+}
+
+const PROTECTION: &str =
+    "Nomes, contatos, prontuários e imagens são guardados cifrados, e toda consulta a eles fica registrada.";
+const PRACTICE: &str = "SIMULADO: NÃO ENVIAR\n\n";
+
+fn given(text: &str, what: &str) -> String {
+    if text.is_empty() { format!("[PREENCHER: {what}]") } else { text.to_owned() }
+}
+
+impl IncidentFacts {
+    /// The twelve items of Resolution CD/ANPD 15/2024, art. 6, § 2.
+    pub fn authority_draft(&self) -> String {
+        let affected = self.affected.map(|[all, minors, elderly, unknown]| {
+            format!("{all}, dos quais {minors} crianças ou adolescentes, {elderly} idosos e {unknown} sem data de nascimento.")
+        });
+        let size = if self.is_small_business { " Declara-se agente de tratamento de pequeno porte." } else { "" };
+        let delay = if self.is_late {
+            given("", "por que a comunicação não foi feita no prazo")
+        } else {
+            "Não se aplica.".to_owned()
+        };
+        let items = [
+            ("Natureza e categoria dos dados", self.nature()),
+            ("Titulares afetados", given(&affected.unwrap_or_default(), "defina quem foi afetado")),
+            (
+                "Medidas de segurança antes e depois do incidente",
+                format!("{PROTECTION} {}", given("", "outras medidas da clínica")),
+            ),
+            ("Riscos e possíveis impactos aos titulares", self.risks()),
+            ("Motivo da demora", delay),
+            ("Medidas para reverter ou mitigar os efeitos", given(&self.measures, "o que foi feito")),
+            (
+                "Datas",
+                format!("Ocorrência: {}. Conhecimento: {}.", given(&self.period, "quando ocorreu"), self.known_day),
+            ),
+            ("Encarregado", given(&self.officer, "nome e contato do encarregado")),
+            ("Controlador", given(&self.controller, "nome e CNPJ da clínica") + size),
+            ("Operadores", given(&self.processors, "empresas envolvidas, se houver")),
+            (
+                "Descrição do incidente e causa principal",
+                format!("{}\n{}", self.title, given(&self.description, "o que aconteceu, e a causa")),
+            ),
+            ("Total de titulares na atividade afetada", given("", "total de pacientes, que está no inventário")),
+        ];
+        self.letter("Comunicação de incidente de segurança à ANPD (Resolução CD/ANPD nº 15/2024, art. 6º)\n", &items)
+    }
+
+    /// The seven items of art. 9. The officer's notes may name staff, so the patients get none of them.
+    pub fn patients_draft(&self) -> String {
+        let opening = format!(
+            "Aviso sobre os seus dados pessoais\n\n{} informa que houve um incidente de segurança que pode ter envolvido dados seus.\n",
+            given(&self.controller, "nome da clínica")
+        );
+        let mut items = vec![
+            ("O que aconteceu", given("", "o ocorrido, em palavras simples")),
+            ("Quais dados", self.nature()),
+            ("Como os dados são protegidos", PROTECTION.to_owned()),
+            ("Quais são os riscos", self.risks()),
+            ("O que fizemos", given("", "as medidas tomadas, em palavras simples")),
+            ("Quando soubemos", format!("Em {}.", self.known_day)),
+            ("Com quem falar", given(&self.officer, "nome e contato do encarregado")),
+        ];
+        if self.is_late {
+            items.push(("Por que avisamos só agora", given("", "o motivo da demora")));
+        }
+        self.letter(&opening, &items)
+    }
+
+    fn nature(&self) -> String {
+        match self.keys_lost {
+            Some(true) => "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. \
+                 As chaves que os abrem também foram perdidas."
+                .to_owned(),
+            Some(false) => "Uma cópia cifrada de cadastro, agenda, prontuário, fotos e documentos, sem as chaves que a abrem.".to_owned(),
+            None => format!(
+                "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. {}",
+                given("", "retire o que não foi acessado")
+            ),
+        }
+    }
+
+    fn risks(&self) -> String {
+        let usual = "Exposição de informações de saúde, e golpes em nome da clínica.";
+        if self.keys_lost == Some(false) {
+            given("", "os riscos que restam com os dados cifrados")
+        } else {
+            format!("{usual} {}", given("", "confira e complete"))
+        }
+    }
+
+    fn letter(&self, opening: &str, items: &[(&str, String)]) -> String {
+        let items = (1..).zip(items).map(|(number, (title, text))| format!("\n{number}. {title}\n{text}\n"));
+        [if self.is_practice { PRACTICE } else { "" }, opening].concat() + &items.collect::<String>()
+    }
+}
