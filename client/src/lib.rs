@@ -1,15 +1,18 @@
 //! The library for programs that talk to the cluster. It re-exports `plantao-client-core` (connections, retries, typed calls),
-//! and adds the tools on top of it: import of FHIR files, read-back, load, and invented clinics.
+//! and adds the tools on top of it: import and export of FHIR, the patient's copy, read-back, load, and invented clinics.
 //!
 //! Nothing here decides a rule of the clinic, opens a data directory, or prints: callers get values and errors.
 
 pub mod bench;
+pub mod desk;
+pub mod fhir;
 pub mod import;
 pub mod patients;
+pub mod readable;
 pub mod synthetic;
 
 pub use plantao_client_core::{AdminNode, Cluster, ConnectOptions, Error, Id, Written, id_for_label};
 pub use plantao_client_core::{
-    archive, config, connect, error, id, identity, images, pki, retry, services, text_file, time, topology, transport,
-    volume, words, work,
+    archive, config, connect, country, error, id, identity, images, pki, retry, services, text_file, time, topology,
+    transport, volume, words, work,
 };

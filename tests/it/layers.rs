@@ -30,7 +30,7 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("text/help", vec!["text"]),
         ("client/core", vec!["proto"]),
         ("client/intake", vec![]),
-        ("client", vec!["client/core", "client/intake", "proto"]),
+        ("client", vec!["client/core", "client/intake", "proto", "text"]),
         ("node/local", vec!["client/core", "proto"]),
         ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
         ("cli", vec!["client", "proto", "text", "text/help"]),

@@ -3,12 +3,15 @@
 //!
 //! ```text
 //! archive ─► replay ────────┐
-//! directory ─► rows + log ──┴► walk: every item, opened ─► output: documents as stored, FHIR (fhir), tables
+//! directory ─► rows + log ──┼► walk: every item, opened ─► output: documents as stored, FHIR, tables
+//!                           └► affected: only the list of an incident's patients
 //! ```
 
+mod affected;
 mod computer;
+mod convert;
 mod directory;
-mod fhir;
+mod identities;
 mod output;
 mod walk;
 
@@ -26,7 +29,7 @@ use anyhow::{Context, ensure};
 use directory::NodeDirectory;
 use output::Output;
 use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
-use plantao_domain::{ChunkId, ClusterId, Overlay, View, privacy, rows};
+use plantao_domain::{ChunkId, ClusterId, ClusterTime, Overlay, View, privacy, rows};
 use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -49,6 +52,17 @@ pub struct Extract {
     /// Write only the backups of this computer, as a restic repository with its password.
     #[arg(long, value_name = "NAME", conflicts_with = "versions")]
     computer: Option<String>,
+    #[command(flatten)]
+    affected: affected::AffectedArguments,
+}
+
+/// What comes with the rows of an archive or a directory.
+struct Source<'a> {
+    cluster: ClusterId,
+    root: RootKey,
+    /// The rows hold every change up to this time.
+    until: ClusterTime,
+    chunks: Chunks<'a>,
 }
 
 /// Runs it.
@@ -73,7 +87,14 @@ impl Extract {
         state.write(changes);
         let mut lost = sources.check_loss()?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
-        lost.extend(self.write(&state, sources.cluster(), RootKey::from_bytes(&sources.root().to_bytes()), &chunks)?);
+        let until_ms = sources.newest().until_ms.min(self.archive.at.unwrap_or(i64::MAX));
+        let source = Source {
+            cluster: sources.cluster(),
+            root: RootKey::from_bytes(&sources.root().to_bytes()),
+            until: ClusterTime::saturating_from_millis(until_ms),
+            chunks: &chunks,
+        };
+        lost.extend(self.write(&state, source)?);
         histories::describe(&sources);
         erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
         super::archived::warn_of_buckets(&sources);
@@ -106,7 +127,7 @@ impl Extract {
         view.write(changes);
         let (changes, hidden) = privacy::hide(&view, &lists.doubted, at)?;
         view.write(changes);
-        let absent = self.write(&view, node.cluster, root, &chunks)?;
+        let absent = self.write(&view, Source { cluster: node.cluster, root, until: at, chunks: &chunks })?;
         erasures::describe(&lists, erased, hidden)?;
         let mut out = Translated::default();
         if tail.uncertain > 0 {
@@ -136,16 +157,14 @@ impl Extract {
     }
 
     /// Gives the images that lack a chunk.
-    fn write(
-        &self,
-        view: &dyn View,
-        cluster: ClusterId,
-        root: RootKey,
-        chunks: Chunks<'_>,
-    ) -> anyhow::Result<Vec<String>> {
+    fn write(&self, view: &dyn View, source: Source<'_>) -> anyhow::Result<Vec<String>> {
+        let Source { cluster, root, until, chunks } = source;
         let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
         keyring.unseal(root)?;
         let plain = Plaintext::new(&keyring, view)?;
+        if self.affected.is_wanted {
+            return affected::write(&plain, &self.affected, until, &self.out).map(|()| Vec::new());
+        }
         if let Some(name) = &self.computer {
             return computer::write(&plain, name, chunks, &self.out);
         }

@@ -3,7 +3,7 @@
 use crate::storage::fs::create_dir_durably;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use plantao_client::import::guard_cell;
+use plantao_client::desk::sheets::quoted;
 use plantao_client::time::find_zone;
 use plantao_domain::ClusterTime;
 use std::collections::BTreeMap;
@@ -86,9 +86,4 @@ impl Output {
 pub(super) fn local_time(at: ClusterTime, zone: &TimeZone) -> String {
     let at = Timestamp::from_millisecond(at.millis()).unwrap_or(Timestamp::MAX);
     zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string()
-}
-
-/// No spreadsheet takes it for a formula.
-fn quoted(cell: &str) -> String {
-    format!("\"{}\"", guard_cell(cell).replace('"', "\"\"").replace(['\n', '\r'], " "))
 }

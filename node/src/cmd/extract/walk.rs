@@ -3,7 +3,7 @@
 mod files;
 mod pending;
 
-use super::fhir;
+use super::convert;
 use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE, local_time};
 use crate::cmd::archived::Progress;
 use crate::crypto::Kind;
@@ -12,6 +12,7 @@ use crate::storage::scan::{Counts, scan};
 use anyhow::{Context as _, Result};
 use data_encoding::HEXLOWER;
 use minicbor::Decode;
+use plantao_client::fhir;
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::is_fhir_id;
 use plantao_domain::command::{AppointmentState, Sealed, Slot};
@@ -154,8 +155,8 @@ impl<'a> Walk<'a> {
 
     fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
         let content = self.plain.directory(UnitId::from_bytes(id), &id, &row.content)?;
-        self.out
-            .line("organizations.ndjson", fhir::retired(fhir::organization(&row.slug, &content), row.retired_at))?;
+        let organization = fhir::organization(&row.slug, &content.name, &content.document);
+        self.out.line("organizations.ndjson", fhir::retired(organization, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::UNIT, id), Named { fhir_id: row.slug.clone(), name: content.name });
         Ok(())
     }
@@ -166,7 +167,8 @@ impl<'a> Walk<'a> {
         let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id + "-";
         let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).filter(|label| label.starts_with(&unit));
         let fhir_id = fhir_id.unwrap_or_else(|| unit + &HEXLOWER.encode(&digest::of_bytes(&id)[..12]));
-        self.out.line("practitioners.ndjson", fhir::retired(fhir::practitioner(&fhir_id, &content), row.retired_at))?;
+        let practitioner = fhir::practitioner(&fhir_id, &content.name, &content.document);
+        self.out.line("practitioners.ndjson", fhir::retired(practitioner, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::PRACTITIONER, id), Named { fhir_id, name: content.name });
         Ok(())
     }
@@ -175,8 +177,8 @@ impl<'a> Walk<'a> {
         let (content, unit) =
             (self.plain.directory(row.unit, &id, &row.content)?, self.named(prefix::UNIT, row.unit.as_bytes())?);
         let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
-        let location = fhir::location(&fhir_id, &unit.fhir_id, &content);
-        self.out.line("locations.ndjson", fhir::retired(location, row.retired_at))?;
+        let location = fhir::location(&fhir_id, &unit.fhir_id, &content.name, &content.document);
+        self.out.line("locations.ndjson", fhir::retired(location, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::ROOM, id), Named { fhir_id, name: content.name });
         Ok(())
     }
@@ -191,11 +193,11 @@ impl<'a> Walk<'a> {
         let document = Document { folder: "patients", id, patient, kind: "Patient", version: row.version };
         let (person, _) = self.person(patient, row.version)?;
         let group = rows::same_person(self.plain.view(), patient)?;
-        let resource = fhir::patient(patient, &unit.fhir_id, &person, &group).to_string();
+        let resource = convert::patient(patient, &unit.fhir_id, &person, &group).to_string();
         self.current(&document, if person.document.is_empty() { resource.as_bytes() } else { &person.document })?;
         self.out.line("patients.ndjson", resource)?;
         if rows::has_objection(self.plain.view(), patient)? {
-            self.out.line("records.ndjson", fhir::objection(patient))?;
+            self.out.line("records.ndjson", fhir::objection(convert::id(patient)))?;
         }
         let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
         let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
@@ -209,7 +211,7 @@ impl<'a> Walk<'a> {
             self.version(
                 &Document { version, ..document },
                 &change,
-                fhir::patient(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
+                convert::patient(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
             )?;
         }
         Ok(())
@@ -229,11 +231,12 @@ impl<'a> Walk<'a> {
             let practitioner = &walk.named(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
             let room = &walk.named(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
             let booking = fhir::Booking {
-                patient,
+                patient: convert::id(patient),
                 practitioner,
                 room,
-                interval: slot.interval,
-                state,
+                start_ms: slot.interval.start.millis(),
+                end_ms: slot.interval.end.millis(),
+                state: convert::state(state),
                 document: &stored,
                 service: service.as_deref().map(Vec::as_slice),
             };
@@ -284,7 +287,7 @@ impl<'a> Walk<'a> {
             &Document { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
             &bytes,
         )?;
-        Ok(self.out.line("records.ndjson", fhir::consent(&uuid(id), row))?)
+        Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row))?)
     }
 
     fn record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {
@@ -304,7 +307,7 @@ impl<'a> Walk<'a> {
             self.out.line("index.ndjson", line)?;
         } else {
             self.current(&document, &bytes)?;
-            self.out.line("records.ndjson", fhir::record(&uuid(id), row, &bytes))?;
+            self.out.line("records.ndjson", convert::record(&uuid(id), row, &bytes))?;
         }
         for version in self.history(row.version) {
             let (bytes, stored) = open(&self.plain, version)?;
@@ -327,7 +330,7 @@ impl<'a> Walk<'a> {
     fn version(&mut self, document: &Document<'_>, change: &Change<'_>, bytes: &[u8]) -> Result<()> {
         let mut line =
             self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
-        (line["at"], line["by"]) = (fhir::time(change.at).into(), change.by.to_string().into());
+        (line["at"], line["by"]) = (convert::time(change.at).into(), change.by.to_string().into());
         if let Some((version, frame)) = change.reason {
             let reason = self.plain.of_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
             line["reason"] = String::from_utf8_lossy(&reason).into();

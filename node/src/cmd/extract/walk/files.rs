@@ -1,7 +1,7 @@
 //! Writes out images and documents. Withdrawn ones get a folder and a table of their own, so that an import of the output
 //! does not put them back into a chart.
 
-use super::super::fhir;
+use super::super::convert;
 use super::super::output::{DOCUMENTS_TABLE, IMAGES_TABLE, WITHDRAWN_TABLE};
 use super::Walk;
 use crate::archive::chunks_of_image;
@@ -34,12 +34,12 @@ impl Walk<'_> {
         let consent = row.consent.map(|consent| consent.to_string()).unwrap_or_default();
         let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         let (id, bytes) = (super::uuid(id), row.bytes.to_string());
-        let (sha256, date) = (HEXLOWER.encode(&about.sha256), fhir::time(row.taken_at));
+        let (sha256, date) = (HEXLOWER.encode(&about.sha256), convert::time(row.taken_at));
         let (kind, name, remarks) = (&row.kind, &about.name, &about.remarks);
         match (&row.withdrawal, row.shelf()) {
             (Some(withdrawal), _) => {
                 let reason = self.plain.withdrawal_reason(file, row)?;
-                let (at, reason) = (fhir::time(withdrawal.at), String::from_utf8_lossy(&reason));
+                let (at, reason) = (convert::time(withdrawal.at), String::from_utf8_lossy(&reason));
                 let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
                 self.out.file_row(WITHDRAWN_TABLE, &cells)?;
             }

@@ -1,12 +1,13 @@
 //! Writes out the open pending items. The network refused their requests, so a note among them is in no chart.
 
-use super::super::fhir;
+use super::super::convert;
 use super::{Walk, state_in_portuguese};
 use crate::requests::outbox::{Action, Entry};
 use crate::requests::{DemographicsContent, Draft, Error};
 use crate::storage::fs::create_dir_durably;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
+use plantao_client::fhir::purpose_code;
 use plantao_domain::Command;
 use plantao_domain::agenda::Amendment;
 use plantao_domain::command::Slot;
@@ -29,8 +30,8 @@ impl Walk<'_> {
             "topic": row.topic.name(),
             "code": row.code,
             "patient": row.patient.map(|patient| patient.to_string()),
-            "made_at": fhir::time(row.made_at),
-            "last_made_at": fhir::time(row.last_made_at),
+            "made_at": convert::time(row.made_at),
+            "last_made_at": convert::time(row.last_made_at),
             "node": row.node.0,
             "requests": requests.iter().map(|entry| self.request(entry)).collect::<Result<Vec<_>>>()?,
         });
@@ -40,7 +41,7 @@ impl Walk<'_> {
     fn request(&self, entry: &Entry) -> Result<Value> {
         let mut line = entry.draft().map_or_else(|| json!({}), |draft| self.fields(draft));
         line["action"] = entry.action().map(Action::name).into();
-        line["made_at"] = fhir::time(entry.origin.made_at).into();
+        line["made_at"] = convert::time(entry.origin.made_at).into();
         line["by"] = entry.actor.id.to_string().into();
         if let Some(file) = entry.file() {
             line["file"] = json!({
@@ -81,7 +82,8 @@ impl Walk<'_> {
                 json!({ "record": id.to_string(), "reason": reason, "undo": undo })
             }
             Draft::Consent { id, purposes, .. } => {
-                let purposes: Vec<_> = purposes.iter().map(fhir::purpose_code).collect();
+                let purposes: Vec<_> =
+                    purposes.iter().map(|purpose| purpose_code(&convert::purpose(purpose))).collect();
                 json!({ "consent": id.to_string(), "purposes": purposes })
             }
             Draft::RevokeConsent { id, reason, .. } => json!({ "consent": id.to_string(), "reason": reason }),
@@ -95,8 +97,8 @@ impl Walk<'_> {
     fn slot(&self, slot: &Slot) -> Value {
         let name = |kind, id| self.named(kind, id).ok().map(|named| named.name);
         json!({
-            "start": fhir::time(slot.interval.start),
-            "end": fhir::time(slot.interval.end),
+            "start": convert::time(slot.interval.start),
+            "end": convert::time(slot.interval.end),
             "practitioner": name(prefix::PRACTITIONER, slot.practitioner.as_bytes()),
             "room": name(prefix::ROOM, slot.room.as_bytes()),
         })

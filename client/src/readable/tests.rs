@@ -1,14 +1,14 @@
 //! Summaries of usual resources, and of drawn ones.
 
 use super::Summary;
-use crate::when::Zone;
+use crate::time::find_zone;
 use serde_json::{Value, json};
 
 /// 2026-12-04, 10:00 in São Paulo.
 const AUTHORED_MS: i64 = 1_796_389_200_000;
 
 fn summary(document: &[u8]) -> Summary {
-    Summary::of("nota", document, AUTHORED_MS, &Zone::named("America/Sao_Paulo"))
+    Summary::of("nota", document, AUTHORED_MS, &find_zone("America/Sao_Paulo").expect("the zone is bundled"))
 }
 
 fn told(resource: &Value) -> String {

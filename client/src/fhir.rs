@@ -1,15 +1,13 @@
-//! Items as FHIR R4 resources that `plantao import` reads. Pure.
+//! Items as FHIR R4 resources that `plantao import` reads, for `plantaod extract` and the patient's copy. Pure.
 //!
 //! A stored document is what its sender wrote on the first day. So where it is a resource, the rows overrule its ids, names,
 //! times and states, and its other fields stay.
 
-use crate::requests::{DemographicsContent, DirectoryContent};
+use crate::Id;
+use crate::import::{PURPOSE_SYSTEM, is_cpf_system};
+use crate::time::{TIME_MS_MIN, format_rfc3339};
 use data_encoding::BASE64;
-use plantao_client::import::{PURPOSE_SYSTEM, is_cpf_system};
-use plantao_client::time::format_rfc3339;
-use plantao_domain::command::{AppointmentState, Purpose};
-use plantao_domain::rows::{ConsentRow, RecordRow};
-use plantao_domain::{ClusterTime, Interval, PatientId};
+use plantao_proto::public::v1::{AppointmentState, Demographics, Image, Purpose};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -27,8 +25,8 @@ const WITH_PATIENT: [&str; 8] = [
     "VisionPrescription",
 ];
 
-pub(super) fn time(at: ClusterTime) -> String {
-    format_rfc3339(at.millis()).unwrap_or_default()
+fn time(ms: i64) -> String {
+    format_rfc3339(ms).unwrap_or_default()
 }
 
 fn reference(kind: &str, id: impl std::fmt::Display) -> Value {
@@ -51,27 +49,30 @@ fn resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
     resource.into()
 }
 
-pub(super) fn organization(slug: &str, unit: &DirectoryContent) -> Value {
-    resource("Organization", slug, &unit.document, json!({ "name": unit.name }))
+/// A unit.
+pub fn organization(id: &str, name: &str, document: &[u8]) -> Value {
+    resource("Organization", id, document, json!({ "name": name }))
 }
 
-pub(super) fn practitioner(id: &str, person: &DirectoryContent) -> Value {
-    resource("Practitioner", id, &person.document, json!({ "name": [{ "text": person.name }] }))
+/// A professional.
+pub fn practitioner(id: &str, name: &str, document: &[u8]) -> Value {
+    resource("Practitioner", id, document, json!({ "name": [{ "text": name }] }))
 }
 
-pub(super) fn location(id: &str, unit: &str, room: &DirectoryContent) -> Value {
-    let fields = json!({ "name": room.name, "managingOrganization": reference("Organization", unit) });
-    resource("Location", id, &room.document, fields)
+/// A room of the organization `unit`.
+pub fn location(id: &str, unit: &str, name: &str, document: &[u8]) -> Value {
+    let fields = json!({ "name": name, "managingOrganization": reference("Organization", unit) });
+    resource("Location", id, document, fields)
 }
 
 /// Makes an `Organization`, a `Practitioner` or a `Location` say whether it is retired, whatever its sender wrote.
-pub(super) fn retired(mut resource: Value, retired_at: Option<ClusterTime>) -> Value {
+pub fn retired(mut resource: Value, retired_ms: Option<i64>) -> Value {
     let (field, in_use, out_of_use) = if resource["resourceType"] == "Location" {
         ("status", json!("active"), json!("inactive"))
     } else {
         ("active", json!(true), json!(false))
     };
-    if retired_at.is_some() {
+    if retired_ms.is_some() {
         resource[field] = out_of_use;
     } else if resource[field] == out_of_use {
         resource[field] = in_use;
@@ -80,7 +81,7 @@ pub(super) fn retired(mut resource: Value, retired_at: Option<ClusterTime>) -> V
 }
 
 /// `group` has all registrations of this person, the main one first.
-pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
+pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value {
     let before = Value::from(stored("Patient", &person.document).unwrap_or_default());
     // The rows know two names, the CPF, phones, one e-mail address and merges. What else these lists have stays.
     let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
@@ -104,7 +105,7 @@ pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent, g
     let telecom =
         telecom.chain(kept("telecom", "system", &|system| matches!(system, "fax" | "pager" | "url" | "other")));
 
-    let link = |kind: &str, other: &PatientId| json!({ "other": reference("Patient", other), "type": kind });
+    let link = |kind: &str, other: &Id| json!({ "other": reference("Patient", other), "type": kind });
     let main = group.first().filter(|main| **main != id);
     let mut links: Vec<Value> = match main {
         Some(main) => vec![link("replaced-by", main)],
@@ -127,15 +128,25 @@ pub(super) fn patient(id: PatientId, unit: &str, person: &DemographicsContent, g
     resource("Patient", &id.to_string(), &person.document, fields)
 }
 
+/// What the rows say about a record.
+pub struct Record<'a> {
+    /// The registration that has it.
+    pub patient: Id,
+    /// A type of FHIR, or the sender's own word.
+    pub kind: &'a str,
+    /// [`TIME_MS_MIN`] if it has no date.
+    pub authored_ms: i64,
+}
+
 /// One line. A resource keeps the text of its other fields: in FHIR, 1.50 says more than 1.5.
-pub(super) fn record(id: &str, row: &RecordRow, document: &[u8]) -> String {
+pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
     let subject = reference("Patient", row.patient);
     // A record must never come back as a consent or as another patient.
-    let is_clinical = !matches!(row.kind.as_str(), "Consent" | "Patient" | "Appointment" | "Bundle");
-    if let Some(found) = stored(&row.kind, document).filter(|_| is_clinical)
+    let is_clinical = !matches!(row.kind, "Consent" | "Patient" | "Appointment" | "Bundle");
+    if let Some(found) = stored(row.kind, document).filter(|_| is_clinical)
         && let Ok(mut fields) = serde_json::from_slice::<BTreeMap<String, Box<RawValue>>>(document)
     {
-        let has_patient = found.contains_key("patient") || WITH_PATIENT.contains(&row.kind.as_str());
+        let has_patient = found.contains_key("patient") || WITH_PATIENT.contains(&row.kind);
         let field = if has_patient && !found.contains_key("subject") { "patient" } else { "subject" };
         let is_current = found.get("id").is_some_and(|found| found == id)
             && found.get(field).is_some_and(|found| found["reference"] == subject["reference"]);
@@ -160,10 +171,27 @@ pub(super) fn record(id: &str, row: &RecordRow, document: &[u8]) -> String {
         "status": "current",
         "type": { "text": row.kind },
         "subject": subject,
-        "date": (row.authored_at > ClusterTime::MIN).then(|| time(row.authored_at)),
+        "date": (row.authored_ms > TIME_MS_MIN).then(|| time(row.authored_ms)),
         "content": [{ "attachment": attachment }],
     });
     resource("DocumentReference", id, &[], fields).to_string()
+}
+
+/// An image or a document whose bytes lie at `url`.
+pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
+    let mut attachment = json!({ "contentType": crate::images::name(file.media_type()), "url": url });
+    if !file.name.is_empty() {
+        attachment["title"] = file.name.as_str().into();
+    }
+    let fields = json!({
+        "status": "current",
+        "type": { "text": file.kind },
+        "subject": reference("Patient", patient),
+        "date": (file.taken_ms > TIME_MS_MIN).then(|| time(file.taken_ms)),
+        "description": file.remarks,
+        "content": [{ "attachment": attachment }],
+    });
+    resource("DocumentReference", id, &[], fields)
 }
 
 /// FHIR demands one for each attachment, and the rows have none.
@@ -180,8 +208,10 @@ fn concept(system: &str, code: &str) -> Value {
     json!({ "coding": [{ "system": system, "code": code }] })
 }
 
-pub(super) const fn purpose_code(purpose: &Purpose) -> &'static str {
+/// The code of a purpose in [`PURPOSE_SYSTEM`].
+pub const fn purpose_code(purpose: &Purpose) -> &'static str {
     match purpose {
+        Purpose::Unspecified => "unknown",
         Purpose::Treatment => "treatment",
         Purpose::ClinicalImages => "clinical-images",
         Purpose::Sharing => "sharing",
@@ -190,18 +220,32 @@ pub(super) const fn purpose_code(purpose: &Purpose) -> &'static str {
     }
 }
 
+/// What the rows say about a consent.
+pub struct Consent<'a> {
+    /// The registration that gave it.
+    pub patient: Id,
+    /// What it permits.
+    pub purposes: &'a [Purpose],
+    /// When it begins.
+    pub from_ms: i64,
+    /// Its own end or its revocation, whichever is known and comes first.
+    pub end_ms: Option<i64>,
+    /// The patient took it back.
+    pub is_revoked: bool,
+}
+
 /// From the row alone: the signed document knows nothing of a revocation.
-pub(super) fn consent(id: &str, row: &ConsentRow) -> Value {
-    let mut period = json!({ "start": time(row.valid_from) });
-    if let Some(end) = row.revoked_at.into_iter().chain(row.valid_until).min() {
+pub fn consent(id: &str, row: &Consent<'_>) -> Value {
+    let mut period = json!({ "start": time(row.from_ms) });
+    if let Some(end) = row.end_ms {
         // A consent may be revoked before it begins, and no period ends before its start.
-        period["end"] = time(end.max(row.valid_from)).into();
+        period["end"] = time(end.max(row.from_ms)).into();
     }
     let purposes: Vec<Value> =
         row.purposes.iter().map(|purpose| json!({ "system": PURPOSE_SYSTEM, "code": purpose_code(purpose) })).collect();
     let scope = [Purpose::Treatment, Purpose::Research].iter().find(|purpose| row.purposes.contains(purpose));
     let fields = json!({
-        "status": if row.revoked_at.is_some() { "inactive" } else { "active" },
+        "status": if row.is_revoked { "inactive" } else { "active" },
         "patient": reference("Patient", row.patient),
         "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
         "category": [concept("http://loinc.org", "59284-0")],
@@ -214,7 +258,7 @@ pub(super) fn consent(id: &str, row: &ConsentRow) -> Value {
 
 /// That an import met a consent of this patient that was not a plain yes. As a withdrawn consent, it keeps photographs without a
 /// consent out of the next network too, and takes no other consent back.
-pub(super) fn objection(patient: PatientId) -> Value {
+pub fn objection(patient: Id) -> Value {
     let fields = json!({
         "status": "inactive",
         "patient": reference("Patient", patient),
@@ -226,20 +270,29 @@ pub(super) fn objection(patient: PatientId) -> Value {
 }
 
 /// One version of a booking.
-pub(super) struct Booking<'a> {
-    pub(super) patient: PatientId,
-    pub(super) practitioner: &'a str,
-    pub(super) room: &'a str,
-    pub(super) interval: Interval,
-    pub(super) state: AppointmentState,
-    pub(super) document: &'a [u8],
+pub struct Booking<'a> {
+    /// The registration that has it.
+    pub patient: Id,
+    /// The id of a `Practitioner`.
+    pub practitioner: &'a str,
+    /// The id of a `Location`.
+    pub room: &'a str,
+    /// The first instant.
+    pub start_ms: i64,
+    /// The first instant after it.
+    pub end_ms: i64,
+    /// The state of this version.
+    pub state: AppointmentState,
+    /// The sender's own bytes.
+    pub document: &'a [u8],
     /// If it was corrected.
-    pub(super) service: Option<&'a [u8]>,
+    pub service: Option<&'a [u8]>,
 }
 
-pub(super) fn appointment(id: &str, booking: &Booking<'_>) -> Value {
+/// A booking. A document that is no `Appointment` becomes its comment.
+pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
     let status = match booking.state {
-        AppointmentState::Booked => "booked",
+        AppointmentState::Unspecified | AppointmentState::Booked => "booked",
         AppointmentState::Arrived => "arrived",
         AppointmentState::Closed => "fulfilled",
         AppointmentState::Cancelled => "cancelled",
@@ -252,9 +305,9 @@ pub(super) fn appointment(id: &str, booking: &Booking<'_>) -> Value {
     ];
     let mut fields = json!({
         "status": status,
-        "start": time(booking.interval.start),
-        "end": time(booking.interval.end),
-        "minutesDuration": Some(booking.interval.length_ms() / 60_000).filter(|minutes| *minutes > 0),
+        "start": time(booking.start_ms),
+        "end": time(booking.end_ms),
+        "minutesDuration": Some(booking.end_ms.saturating_sub(booking.start_ms) / 60_000).filter(|minutes| *minutes > 0),
         "participant": actors.map(|actor| json!({ "actor": actor, "status": "accepted" })),
     });
     if !matches!(booking.state, AppointmentState::Cancelled | AppointmentState::NoShow) {
@@ -273,19 +326,11 @@ pub(super) fn appointment(id: &str, booking: &Booking<'_>) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plantao_domain::UnitId;
 
     #[test]
     fn a_record_keeps_its_numbers_and_never_becomes_a_consent() {
-        let (patient, unit) = (PatientId::from_bytes([1; 16]), UnitId::from_bytes([2; 16]));
-        let row = |kind: &str| RecordRow {
-            patient,
-            unit,
-            kind: kind.to_owned(),
-            authored_at: ClusterTime::MIN,
-            version: 1,
-            withdrawn_in: None,
-        };
+        let patient = Id::from_bytes([1; 16]);
+        let row = |kind| Record { patient, kind, authored_ms: TIME_MS_MIN };
         let line = record(
             "r",
             &row("Observation"),
@@ -304,7 +349,7 @@ mod tests {
 
     #[test]
     fn a_patient_keeps_other_identifiers_and_has_the_merges_of_the_rows() {
-        let [main, duplicate] = [1, 2].map(|byte| PatientId::from_bytes([byte; 16]));
+        let [main, duplicate] = [1, 2].map(|byte| Id::from_bytes([byte; 16]));
         let document = json!({
             "resourceType": "Patient",
             "active": false,
@@ -312,21 +357,21 @@ mod tests {
             "identifier": [{ "system": "cpf", "value": "1" }, { "system": "urn:cns", "value": "7" }, { "value": "PR-4" }],
             "link": [{ "other": { "reference": "Patient/antigo" }, "type": "replaced-by" }],
         });
-        let person = DemographicsContent {
+        let person = Demographics {
             name: "Helena".into(),
             cpf: "52998224725".into(),
             phones: Vec::new(),
             email: String::new(),
             birth_date: String::new(),
             social_name: None,
-            document: document.to_string().into_bytes(),
+            document: document.to_string().into(),
         };
-        let link = |kind: &str, other: PatientId| json!([{ "other": reference("Patient", other), "type": kind }]);
+        let link = |kind: &str, other: Id| json!([{ "other": reference("Patient", other), "type": kind }]);
         let first = patient(main, "centro", &person, &[main, duplicate]);
         assert_eq!([0, 1, 2].map(|at| first["identifier"][at]["value"].clone()), ["52998224725", "7", "PR-4"]);
         assert_eq!([0, 1].map(|at| first["name"][at]["text"].clone()), ["Helena", "Lena"]);
         assert_eq!((&first["link"], &first["active"]), (&link("replaces", duplicate), &json!(true)));
-        let renamed = DemographicsContent { social_name: Some("Leo".into()), ..person.clone() };
+        let renamed = Demographics { social_name: Some("Leo".into()), ..person.clone() };
         let names = json!([{ "use": "official", "text": "Helena" }, { "use": "usual", "text": "Leo" }]);
         assert_eq!(patient(main, "centro", &renamed, &[])["name"], names);
         let second = patient(duplicate, "centro", &person, &[main, duplicate]);

@@ -1,15 +1,10 @@
 //! A record's document in Portuguese. The summary walks the whole resource and leaves out only what is listed here as
 //! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
-mod patient;
-#[cfg(test)]
-mod tests;
-mod words;
-
-pub(super) use patient::other_data;
-
-use crate::when::Zone;
+use super::{civil, joined, moment, words};
 use data_encoding::BASE64;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use serde_json::{Map, Value};
 
 /// Bookkeeping at any depth.
@@ -51,47 +46,68 @@ const CODED_FIELDS: [&str; 11] = [
     "durationUnit",
 ];
 
+/// What a record says.
 #[derive(Default)]
-pub(super) struct Summary {
-    pub(super) kind: String,
-    pub(super) title: String,
+pub struct Summary {
+    /// "Alergia"
+    pub kind: String,
+    /// "Lidocaína"; may be empty.
+    pub title: String,
     /// The professional who wrote it in another program. Empty unless the document names one.
-    pub(super) author: String,
-    pub(super) states: Vec<String>,
-    pub(super) facts: Vec<Fact>,
-    pub(super) files: Vec<File>,
+    pub author: String,
+    /// The states that are not the ordinary ones, such as "registrado por engano".
+    pub states: Vec<String>,
+    /// Everything else that is text.
+    pub facts: Vec<Fact>,
+    /// The attachments that are no text.
+    pub files: Vec<File>,
     /// It is an allergy or a medicine that no longer applies. In doubt, it applies.
-    pub(super) has_ended: bool,
+    pub has_ended: bool,
     /// The indented JSON; empty for other documents.
-    pub(super) source: String,
+    pub source: String,
 }
 
-pub(crate) struct Fact {
+/// One field of a document.
+pub struct Fact {
     /// Empty for running text.
-    pub(super) label: String,
-    pub(super) value: String,
+    pub label: String,
+    /// Never empty.
+    pub value: String,
 }
 
 /// What cannot be shown as text.
-pub(super) struct File {
-    pub(super) title: String,
-    pub(super) bytes: Vec<u8>,
+pub struct File {
+    /// The sender's title, or a general word.
+    pub title: String,
+    /// The decoded content.
+    pub bytes: Vec<u8>,
 }
 
 impl File {
-    pub(super) fn is_pdf(&self) -> bool {
+    /// Whether its first bytes are those of a PDF.
+    pub fn is_pdf(&self) -> bool {
         self.bytes.starts_with(b"%PDF-")
     }
 
     /// "PDF, 12 kB"
-    pub(super) fn about(&self) -> String {
+    pub fn about(&self) -> String {
         format!("{}, {} kB", if self.is_pdf() { "PDF" } else { "arquivo" }, self.bytes.len().div_ceil(1_000))
+    }
+
+    /// The media type and the ending under which it is safe to save.
+    pub fn format(&self) -> (&'static str, &'static str) {
+        match self.bytes[..] {
+            _ if self.is_pdf() => ("application/pdf", "pdf"),
+            [0xff, 0xd8, 0xff, ..] => ("image/jpeg", "jpg"),
+            [0x89, b'P', b'N', b'G', ..] => ("image/png", "png"),
+            _ => ("application/octet-stream", "bin"),
+        }
     }
 }
 
 impl Fact {
     /// "Reação: anafilaxia", or "Está grávida? não"
-    pub(super) fn lead(&self) -> String {
+    pub fn lead(&self) -> String {
         match self.label.chars().next_back() {
             None => String::new(),
             Some('?' | ':') => format!("{} ", self.label),
@@ -102,7 +118,7 @@ impl Fact {
 
 impl Summary {
     /// `authored_ms` stands above the summary, so the summary does not repeat it.
-    pub(super) fn of(kind: &str, document: &[u8], authored_ms: i64, zone: &Zone) -> Self {
+    pub fn of(kind: &str, document: &[u8], authored_ms: i64, zone: &TimeZone) -> Self {
         let summary = Self { kind: words::kind(kind).to_owned(), ..Self::default() };
         let mut reader = Reader { summary, zone };
         let text = decoded(document);
@@ -124,14 +140,14 @@ fn decoded(document: &[u8]) -> String {
 }
 
 /// The document, if a person can read it as it is.
-pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
+pub fn as_text(bytes: &[u8]) -> Option<&str> {
     let is_binary = |c: char| c.is_control() && !c.is_whitespace();
     std::str::from_utf8(bytes).ok().filter(|text| !text.starts_with("%PDF-") && !text.contains(is_binary))
 }
 
 struct Reader<'a> {
     summary: Summary,
-    zone: &'a Zone,
+    zone: &'a TimeZone,
 }
 
 impl Reader<'_> {
@@ -148,7 +164,7 @@ impl Reader<'_> {
             name.clone_into(&mut self.summary.author);
             resource.remove("assessor");
         }
-        if resource.get("date").is_some_and(|date| *date == self.zone.day(authored_ms).to_string()) {
+        if resource.get("date").is_some_and(|date| *date == civil(authored_ms, self.zone).date().to_string()) {
             resource.remove("date");
         }
         let narrative = resource.get("text").filter(|text| text["div"].is_string()).cloned();
@@ -191,7 +207,8 @@ impl Reader<'_> {
         }
         let last_day =
             resource.get("effectivePeriod").and_then(|period| period["end"].as_str()?.get(..10)?.parse().ok());
-        self.summary.has_ended |= last_day.is_some_and(|day: jiff::civil::Date| day < self.zone.today());
+        self.summary.has_ended |=
+            last_day.is_some_and(|day: jiff::civil::Date| day < self.zone.to_datetime(Timestamp::now()).date());
     }
 
     /// A question with its answers, and then the questions below it.
@@ -248,8 +265,8 @@ impl Reader<'_> {
         if let Some(told) = words::code(field, text).filter(|_| CODED_FIELDS.contains(&field)) {
             return told.to_owned();
         }
-        match (text.parse::<jiff::Timestamp>(), text.parse::<jiff::civil::Date>()) {
-            (Ok(instant), _) => self.zone.moment(instant.as_millisecond()),
+        match (text.parse::<Timestamp>(), text.parse::<jiff::civil::Date>()) {
+            (Ok(instant), _) => moment(instant.as_millisecond(), self.zone),
             (_, Ok(day)) if text.len() == "2026-01-31".len() => day.strftime("%d/%m/%Y").to_string(),
             _ => text.to_owned(),
         }
@@ -318,14 +335,10 @@ fn take_items(part: &mut Value) -> Vec<Value> {
 }
 
 fn instant_ms(value: &Value) -> Option<i64> {
-    value.as_str()?.parse().ok().map(jiff::Timestamp::as_millisecond)
+    value.as_str()?.parse().ok().map(Timestamp::as_millisecond)
 }
 
-fn joined(parts: impl Iterator<Item = String>, between: &str) -> String {
-    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(between)
-}
-
-/// The words of a narrative. The template escapes them like any other text.
+/// The words of a narrative. The caller escapes them like any other text.
 fn without_tags(xhtml: &str) -> String {
     let pieces = xhtml.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
     let text = joined(pieces.map(|piece| piece.trim().to_owned()), " ");

@@ -1,13 +1,13 @@
 //! What a patient's document says besides the fields of the registration: sex, address, and the columns that an import kept.
 
-use super::{Fact, joined, words};
-use crate::fields::visible;
+use super::{Fact, joined, visible, words};
 use serde_json::Value;
 
 /// The extension in which an import keeps a column, with the parts `title` and `value`.
 const COLUMN_URL: &str = "urn:plantao:column";
 
-pub(crate) fn other_data(document: &[u8]) -> Vec<Fact> {
+/// The facts in the document of a registration; none if it is no FHIR resource.
+pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let patient: Value = serde_json::from_slice(document).unwrap_or_default();
     let sex = patient["gender"].as_str().map(|code| ("Sexo", words::code("gender", code).unwrap_or(code).to_owned()));
     let addresses = all(&patient["address"]).filter(|one| one["use"] != "old").map(|one| ("Endereço", address(one)));

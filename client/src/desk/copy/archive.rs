@@ -1,0 +1,142 @@
+//! The ZIP file and its list of checksums. It never seeks, and it uses ZIP64 from 4 GiB or 65,535 entries on. No single entry
+//! needs ZIP64, because an image has at most 2 GiB.
+
+use data_encoding::HEXLOWER;
+use sha2::{Digest as _, Sha256};
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::SyncSender;
+use zip::write::{SimpleFileOptions, StreamWriter};
+use zip::{CompressionMethod, DateTime, ZipWriter};
+
+/// In the format of `sha256sum`.
+pub(super) const CHECKSUMS: &str = "SHA256SUMS.txt";
+const PIECE_BYTES: usize = 256 << 10;
+/// Programs look for the directory of a ZIP in its last 64 KiB.
+const PADDING_BYTES: usize = 128 << 10;
+
+pub(super) struct Archive {
+    /// It comes before `zip`, so it is dropped first. A dropped `ZipWriter` writes a directory of what it has so far.
+    guard: Guard,
+    zip: ZipWriter<StreamWriter<Pipe>>,
+    options: SimpleFileOptions,
+    checksums: String,
+}
+
+#[derive(Default)]
+struct Flow {
+    bytes: AtomicU64,
+    /// The pipe discards everything from then on.
+    is_abandoned: AtomicBool,
+}
+
+struct Guard(Arc<Flow>);
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        self.0.is_abandoned.store(true, Ordering::Relaxed);
+    }
+}
+
+impl Archive {
+    pub(super) fn new(sender: SyncSender<Vec<u8>>) -> Self {
+        let flow = Arc::new(Flow::default());
+        let pipe = Pipe { sender, flow: flow.clone(), waiting: Vec::new(), is_midway: false };
+        let options =
+            SimpleFileOptions::default().last_modified_time(now().unwrap_or_default()).unix_permissions(0o600);
+        Self { guard: Guard(flow), zip: ZipWriter::new_stream(pipe), options, checksums: String::new() }
+    }
+
+    pub(super) fn bytes(&self) -> u64 {
+        self.guard.0.bytes.load(Ordering::Relaxed)
+    }
+
+    /// Adds a compressed entry that consists of these parts.
+    pub(super) fn add<'a>(&mut self, path: &str, parts: impl IntoIterator<Item = &'a [u8]>) -> io::Result<()> {
+        self.zip.start_file(path, self.options.compression_method(CompressionMethod::Deflated))?;
+        let mut sha256 = Sha256::new();
+        for part in parts {
+            sha256.update(part);
+            self.zip.write_all(part)?;
+        }
+        self.list(path, &sha256.finalize());
+        Ok(())
+    }
+
+    /// Begins an entry that is not compressed. The caller verifies that what it appends has this SHA-256.
+    pub(super) fn begin_original(&mut self, path: &str, sha256: &[u8]) -> io::Result<()> {
+        self.list(path, sha256);
+        Ok(self.zip.start_file(path, self.options.compression_method(CompressionMethod::Stored))?)
+    }
+
+    pub(super) fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.zip.write_all(bytes)
+    }
+
+    fn list(&mut self, path: &str, sha256: &[u8]) {
+        self.checksums += &format!("{}  {path}\n", HEXLOWER.encode(sha256));
+    }
+
+    /// Gives the size of the ZIP.
+    pub(super) fn finish(mut self) -> io::Result<u64> {
+        let checksums = std::mem::take(&mut self.checksums);
+        self.add(CHECKSUMS, [checksums.as_bytes()])?;
+        let mut pipe = self.zip.finish()?.into_inner();
+        pipe.send()?;
+        pipe.is_midway = false;
+        Ok(pipe.flow.bytes.load(Ordering::Relaxed))
+    }
+}
+
+/// A ZIP has no time zones, so this is the clock of the default zone.
+fn now() -> Option<DateTime> {
+    let now = crate::time::find_zone(crate::time::ZONE_DEFAULT).ok()?.to_datetime(jiff::Timestamp::now());
+    let [month, day, hour, minute] = [now.month(), now.day(), now.hour(), now.minute()].map(i8::unsigned_abs);
+    DateTime::from_date_and_time(now.year().unsigned_abs(), month, day, hour, minute, 0).ok()
+}
+
+/// Collects the ZIP's many small writes into pieces for the channel.
+struct Pipe {
+    sender: SyncSender<Vec<u8>>,
+    flow: Arc<Flow>,
+    waiting: Vec<u8>,
+    /// The channel has got the beginning of the ZIP, and not its end.
+    is_midway: bool,
+}
+
+impl Pipe {
+    fn send(&mut self) -> io::Result<()> {
+        self.is_midway = true;
+        self.sender.send(std::mem::take(&mut self.waiting)).map_err(|_| {
+            self.flow.is_abandoned.store(true, Ordering::Relaxed);
+            io::ErrorKind::BrokenPipe.into()
+        })
+    }
+}
+
+impl Write for Pipe {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if !self.flow.is_abandoned.load(Ordering::Relaxed) {
+            self.flow.bytes.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+            self.waiting.extend_from_slice(bytes);
+            if self.waiting.len() >= PIECE_BYTES {
+                self.send()?;
+            }
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Drop for Pipe {
+    /// An output that breaks off after a document such as a DOCX, which is a ZIP itself, would open as that ZIP.
+    fn drop(&mut self) {
+        if self.is_midway {
+            let _ = self.sender.send(vec![0; PADDING_BYTES]);
+        }
+    }
+}

@@ -1,0 +1,350 @@
+//! Turns the items of `ReadCopy` into the entries of the ZIP. No entry is named after a person or after a user's text.
+//!
+//! ```text
+//! index.html  cadastro.html  agendamentos.html  prontuario.html  consentimentos.html  arquivos.html  acessos.html
+//! fhir/*.ndjson          as `plantaod extract` names them, and files.ndjson
+//! anexos/ID-vN-N.pdf     what a record or a consent holds that is no text
+//! imagens/ID.jpg         documentos/ID.pdf
+//! ```
+
+use super::archive::Archive;
+use super::html::{Html, Section};
+use super::pages::{self, Place, Version};
+use super::{ExportError, Summary};
+use crate::images::{document_ending, ending};
+use crate::readable::{self, access};
+use crate::time::{ZONE_DEFAULT, find_zone};
+use crate::{Error, Id, fhir, patients};
+use bytes::Bytes;
+use jiff::tz::TimeZone;
+use plantao_proto::public::v1::{self, copy_item::Item};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::io;
+
+/// A longer list of resources continues in another file.
+const LIST_BYTES_MAX: usize = 2 << 20;
+const OUT_OF_ORDER: Error = Error::Protocol("the items of the copy are out of order");
+
+/// An image or a document whose bytes are still to be copied.
+pub(super) struct Original {
+    pub(super) id: Id,
+    pub(super) path: String,
+    pub(super) sha256: Vec<u8>,
+}
+
+pub(super) struct Contents {
+    number: u32,
+    made_ms: i64,
+    /// The line below the title of each page.
+    about: String,
+    /// All registrations, the main one first. An item of any other patient stops the export.
+    group: Vec<Id>,
+    directory: Directory,
+    lists: Lists,
+    registrations: Section,
+    bookings: Section,
+    chart: Section,
+    consents: Section,
+    files: Section,
+    accesses: Section,
+    /// The versions of the record that is being read, and the document of the last one.
+    versions: Vec<Version>,
+    document: Bytes,
+    originals: Vec<Original>,
+    summary: Summary,
+}
+
+impl Contents {
+    pub(super) fn new(number: u32, made_ms: i64) -> Self {
+        Self {
+            number,
+            made_ms,
+            about: String::new(),
+            group: Vec::new(),
+            directory: Directory::new(),
+            lists: Lists::default(),
+            registrations: Section::new(&pages::REGISTRATIONS),
+            bookings: Section::new(&pages::BOOKINGS),
+            chart: Section::new(&pages::CHART),
+            consents: Section::new(&pages::CONSENTS),
+            files: Section::new(&pages::FILES),
+            accesses: Section::new(&pages::ACCESSES),
+            versions: Vec::new(),
+            document: Bytes::new(),
+            originals: Vec::new(),
+            summary: Summary::default(),
+        }
+    }
+
+    /// Takes one page of the node's answer.
+    pub(super) fn add(
+        &mut self,
+        names: Vec<v1::NamedEntry>,
+        items: Vec<v1::CopyItem>,
+        archive: &mut Archive,
+    ) -> Result<(), ExportError> {
+        names.into_iter().for_each(|entry| self.directory.learn(entry));
+        for item in items {
+            // A newer node may know a kind that this program would leave out of the copy.
+            match item.item.ok_or(Error::Protocol("the copy has an item that needs a newer program"))? {
+                Item::Patient(patient) => self.add_registration(&patient, archive)?,
+                Item::Access(access) => self.add_access(&access, archive)?,
+                Item::Appointment(booking) => self.add_booking(&booking, archive)?,
+                Item::Consent(consent) => self.add_consent(&consent, archive)?,
+                Item::Record(record) => self.add_version(record, archive)?,
+                Item::Image(file) | Item::Document(file) => self.add_file(&file, archive)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes everything but the originals.
+    pub(super) fn finish(mut self, archive: &mut Archive) -> Result<(Summary, Vec<Original>), ExportError> {
+        if self.group.is_empty() {
+            return Err(OUT_OF_ORDER.into());
+        }
+        self.end_record(archive)?;
+        let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
+        sections.iter_mut().try_for_each(|section| section.write(&self.about, archive))?;
+        archive.add("index.html", [pages::index(&self.about, &self.summary, sections.each_ref()).as_bytes()])?;
+        for (list, resource) in self.directory.resources() {
+            self.lists.add(list, resource, archive)?;
+        }
+        self.lists.finish(archive)?;
+        Ok((self.summary, self.originals))
+    }
+
+    fn own(&self, patient: &[u8]) -> Result<Id, Error> {
+        let patient = id(patient)?;
+        self.group
+            .contains(&patient)
+            .then_some(patient)
+            .ok_or(Error::Protocol("the copy has an item of another patient"))
+    }
+
+    fn add_registration(&mut self, patient: &v1::Patient, archive: &mut Archive) -> Result<(), ExportError> {
+        let (own, unit) = (id(&patient.id)?, self.directory.unit(&patient.unit_id)?);
+        if self.group.is_empty() {
+            self.group = std::iter::once(&patient.id)
+                .chain(&patient.duplicate_ids)
+                .map(|it| id(it))
+                .collect::<Result<_, _>>()?;
+            self.directory.home_zone = self.directory.place(unit).zone.clone();
+            let (who, made) = (patients::shown(patient), readable::moment(self.made_ms, &self.directory.home_zone));
+            self.about = format!("{} · cópia feita em {made} · pedido {}", patients::called(&who), self.number);
+        } else if !self.group.contains(&own) {
+            self.own(&patient.merged_into_id)?;
+            self.group.push(own);
+        }
+        let who = patient.demographics.clone().unwrap_or_default();
+        self.lists.add("patients", fhir::patient(own, &unit.to_string(), &who, &self.group), archive)?;
+        self.summary.registrations += 1;
+        Ok(self.registrations.add(
+            0,
+            pages::registration(patient, &self.directory.place(unit)),
+            &self.about,
+            archive,
+        )?)
+    }
+
+    fn add_access(&mut self, access: &v1::Access, archive: &mut Archive) -> io::Result<()> {
+        let mut html = Html::default();
+        html.row("td", &access::row(access, &self.directory.home_zone));
+        self.summary.accesses += 1;
+        self.accesses.add(access.entry.as_ref().map_or(0, access::done_ms), html, &self.about, archive)
+    }
+
+    fn add_booking(&mut self, booking: &v1::Appointment, archive: &mut Archive) -> Result<(), ExportError> {
+        let slot = booking.slot.clone().unwrap_or_default();
+        let (unit, practitioner, room) =
+            (self.directory.unit(&slot.unit_id)?, id(&slot.practitioner_id)?, id(&slot.room_id)?);
+        self.directory.used.extend([(practitioner, Use::Practitioner), (room, Use::Room { unit })]);
+        let version = fhir::Booking {
+            patient: self.own(&booking.patient_id)?,
+            practitioner: &practitioner.to_string(),
+            room: &room.to_string(),
+            start_ms: slot.start_ms,
+            end_ms: slot.end_ms,
+            state: booking.state(),
+            document: &booking.document,
+            service: corrected_service(booking),
+        };
+        self.lists.add("appointments", fhir::appointment(&id(&booking.id)?.to_string(), &version), archive)?;
+        let names = &self.directory;
+        let html = pages::booking(booking, &names.place(unit), names.name(practitioner), names.name(room));
+        self.summary.bookings += 1;
+        Ok(self.bookings.add(slot.start_ms, html, &self.about, archive)?)
+    }
+
+    fn add_consent(&mut self, consent: &v1::Consent, archive: &mut Archive) -> Result<(), ExportError> {
+        let (own, unit) = (id(&consent.id)?, self.directory.unit(&consent.unit_id)?);
+        let row = fhir::Consent {
+            patient: self.own(&consent.patient_id)?,
+            purposes: &Vec::from_iter(consent.purposes()),
+            from_ms: consent.valid_from_ms,
+            end_ms: Some(consent.valid_until_ms).filter(|ms| *ms != 0),
+            is_revoked: consent.revoked,
+        };
+        self.lists.add("records", fhir::consent(&own.to_string(), &row), archive)?;
+        let place = self.directory.place(unit);
+        let mut summary = readable::Summary::of("Consent", &consent.document, consent.valid_from_ms, place.zone);
+        // The document is that of the first day, and knows nothing of a revocation.
+        summary.states.clear();
+        let html = pages::consent(consent, &place, &body(&summary, &format!("{own}-consentimento"), archive)?);
+        self.summary.consents += 1;
+        Ok(self.consents.add(consent.valid_from_ms, html, &self.about, archive)?)
+    }
+
+    fn add_version(&mut self, record: v1::ChartRecord, archive: &mut Archive) -> Result<(), ExportError> {
+        let v1::ChartRecord { head, document, reason, author_name, .. } = record;
+        let head = head.unwrap_or_default();
+        self.own(&head.patient_id)?;
+        if self.versions.last().is_some_and(|last| last.head.id != head.id) {
+            self.end_record(archive)?;
+        }
+        // A gap would drop a version, or show an old one as the current one.
+        if head.version as usize != self.versions.len() + 1 {
+            return Err(OUT_OF_ORDER.into());
+        }
+        let unit = self.directory.unit(&head.unit_id)?;
+        let summary = readable::Summary::of(&head.kind, &document, head.authored_ms, self.directory.place(unit).zone);
+        let body = body(&summary, &format!("{}-v{}", id(&head.id)?, head.version), archive)?;
+        self.versions.push(Version { head, kind: summary.kind, author_name, reason, body });
+        self.document = document;
+        Ok(())
+    }
+
+    fn end_record(&mut self, archive: &mut Archive) -> Result<(), ExportError> {
+        let versions = std::mem::take(&mut self.versions);
+        let Some((current, earlier)) = versions.split_last() else { return Ok(()) };
+        let head = &current.head;
+        let row = fhir::Record { patient: id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
+        self.lists.add("records", fhir::record(&id(&head.id)?.to_string(), &row, &self.document), archive)?;
+        let html = pages::record(current, earlier, &self.directory.place(id(&head.unit_id)?));
+        self.summary.records += 1;
+        Ok(self.chart.add(head.authored_ms, html, &self.about, archive)?)
+    }
+
+    fn add_file(&mut self, file: &v1::Image, archive: &mut Archive) -> Result<(), ExportError> {
+        let (own, patient, unit) = (id(&file.id)?, self.own(&file.patient_id)?, self.directory.unit(&file.unit_id)?);
+        let (path, count) = match file.media_type() {
+            v1::MediaType::Document => {
+                (format!("documentos/{own}.{}", document_ending(&file.name)), &mut self.summary.documents)
+            }
+            image => (format!("imagens/{own}.{}", ending(image)), &mut self.summary.images),
+        };
+        *count += 1;
+        self.lists.add("files", fhir::file(&own.to_string(), patient, file, &format!("../{path}")), archive)?;
+        self.files.add(file.taken_ms, pages::file(file, &path, &self.directory.place(unit)), &self.about, archive)?;
+        self.originals.push(Original { id: own, path, sha256: file.sha256.to_vec() });
+        Ok(())
+    }
+}
+
+fn id(wire: &[u8]) -> Result<Id, Error> {
+    Id::from_wire(wire).map_err(|_| Error::Protocol("an id is malformed"))
+}
+
+/// Writes the files of a document under names that begin with `name`, and gives its text with links to them.
+fn body(summary: &readable::Summary, name: &str, archive: &mut Archive) -> io::Result<Html> {
+    let mut paths = Vec::new();
+    for (file, number) in summary.files.iter().zip(1..) {
+        let path = format!("anexos/{name}-{number}.{}", file.format().1);
+        archive.add(&path, [&file.bytes[..]])?;
+        paths.push(path);
+    }
+    Ok(pages::body(summary, &paths))
+}
+
+/// The service, unless the document names it already. The document may have codes for it, which a correction removes.
+fn corrected_service(booking: &v1::Appointment) -> Option<&[u8]> {
+    let document: Value = serde_json::from_slice(&booking.document).unwrap_or_default();
+    let service = &document["serviceType"][0];
+    let named = [&service["text"], &service["coding"][0]["display"], &document["description"]];
+    (named.into_iter().find_map(Value::as_str).unwrap_or_default() != booking.service)
+        .then_some(booking.service.as_bytes())
+}
+
+/// The units, professionals and rooms that the items name.
+struct Directory {
+    names: BTreeMap<Id, (String, TimeZone)>,
+    used: BTreeMap<Id, Use>,
+    /// Of the main registration's unit.
+    home_zone: TimeZone,
+}
+
+#[derive(Clone, Copy)]
+enum Use {
+    Unit,
+    Practitioner,
+    Room { unit: Id },
+}
+
+impl Directory {
+    fn new() -> Self {
+        Self { names: BTreeMap::new(), used: BTreeMap::new(), home_zone: zone("") }
+    }
+
+    fn learn(&mut self, entry: v1::NamedEntry) {
+        if let Ok(id) = id(&entry.id) {
+            self.names.entry(id).or_insert_with(|| (entry.name, zone(&entry.time_zone)));
+        }
+    }
+
+    fn unit(&mut self, wire: &[u8]) -> Result<Id, Error> {
+        let unit = id(wire)?;
+        self.used.insert(unit, Use::Unit);
+        Ok(unit)
+    }
+
+    fn name(&self, id: Id) -> &str {
+        self.names.get(&id).map_or("sem nome", |(name, _)| name)
+    }
+
+    fn place(&self, unit: Id) -> Place<'_> {
+        Place { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
+    }
+
+    /// Each with the name of its list.
+    fn resources(&self) -> impl Iterator<Item = (&'static str, Value)> {
+        self.used.iter().map(|(id, used)| {
+            let (name, id) = (self.name(*id), id.to_string());
+            match used {
+                Use::Unit => ("organizations", fhir::organization(&id, name, &[])),
+                Use::Practitioner => ("practitioners", fhir::practitioner(&id, name, &[])),
+                Use::Room { unit } => ("locations", fhir::location(&id, &unit.to_string(), name, &[])),
+            }
+        })
+    }
+}
+
+fn zone(name: &str) -> TimeZone {
+    find_zone(name).or_else(|_| find_zone(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC)
+}
+
+/// The files of the folder `fhir`. By name: the lines that wait, and how many parts are written.
+#[derive(Default)]
+struct Lists(BTreeMap<&'static str, (String, u32)>);
+
+impl Lists {
+    fn add(&mut self, name: &'static str, resource: impl Display, archive: &mut Archive) -> io::Result<()> {
+        let (lines, parts) = self.0.entry(name).or_default();
+        if lines.len() >= LIST_BYTES_MAX {
+            *parts += 1;
+            Self::write(name, *parts, &std::mem::take(lines), archive)?;
+        }
+        *lines += &format!("{resource}\n");
+        Ok(())
+    }
+
+    fn finish(self, archive: &mut Archive) -> io::Result<()> {
+        self.0.into_iter().try_for_each(|(name, (lines, parts))| Self::write(name, parts + 1, &lines, archive))
+    }
+
+    fn write(name: &str, part: u32, lines: &str, archive: &mut Archive) -> io::Result<()> {
+        let path = if part == 1 { format!("fhir/{name}.ndjson") } else { format!("fhir/{name}-{part}.ndjson") };
+        archive.add(&path, [lines.as_bytes()])
+    }
+}

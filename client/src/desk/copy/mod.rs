@@ -1,0 +1,204 @@
+//! The patient's copy (LGPD art. 18 and 19) as a ZIP file that is streamed, in bounded memory and without a temporary file.
+//!
+//! ```text
+//! ReadCopy ─► contents ─► pages (HTML), FHIR ─┐
+//! ReadImage ─► SHA-256 right? ────────────────┴► archive ─► a few pieces in a channel ─► out
+//! └────────────────────── one blocking thread ───────────┘                               └ another
+//! ```
+//! The sink of a download cannot wait asynchronously, so the first thread blocks when `out` is slow. `out` has its own thread,
+//! outside any asynchronous context, so that it may use `blocking_send`.
+
+mod archive;
+mod contents;
+mod html;
+mod pages;
+#[cfg(test)]
+mod tests;
+
+use super::PAGES_MAX;
+use crate::images::ReadError;
+use crate::services::LINEARIZABLE;
+use crate::{Cluster, Error, Id};
+use archive::Archive;
+use bytes::Bytes;
+use contents::{Contents, Original};
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
+use std::io::{self, Write};
+use std::sync::mpsc;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+use tokio::task::spawn_blocking;
+
+/// Pieces of about a MiB that wait for `out`.
+const PIECES_WAITING_MAX: usize = 2;
+
+/// How far an export is.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct Progress {
+    /// Registrations, accesses, bookings, consents, versions of records and descriptions of files that were read.
+    pub items: u64,
+    /// Images and documents that are written and verified.
+    pub files: u64,
+    /// 0 until all items are read.
+    pub files_total: u64,
+    /// The size of the ZIP so far.
+    pub bytes: u64,
+}
+
+/// What a whole copy holds.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct Summary {
+    /// More than one after a merge.
+    pub registrations: u64,
+    /// In any state.
+    pub bookings: u64,
+    /// A record counts once, however many versions it has.
+    pub records: u64,
+    /// Revoked ones too.
+    pub consents: u64,
+    /// Also those whose consent was revoked.
+    pub images: u64,
+    /// Without the attachments of records.
+    pub documents: u64,
+    /// Entries of the trail.
+    pub accesses: u64,
+    /// The size of the ZIP.
+    pub bytes: u64,
+}
+
+/// Why an export failed. The caller discards what was written.
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    /// A node's answer, or none.
+    #[error(transparent)]
+    Call(#[from] Error),
+    /// `out` failed.
+    #[error("the patient's copy cannot be written; check the free space or the download, and export again")]
+    Write(#[from] io::Error),
+    /// An image or a document is missing or damaged.
+    #[error("file {id} cannot be read, so the patient's copy is incomplete; export again")]
+    File {
+        /// The image or document.
+        id: Id,
+        /// The reason.
+        source: Error,
+    },
+}
+
+/// Writes the copy of request `number` to `out`, and then tells the network that it was exported. `cluster` acts for the
+/// clinician whom the request names.
+///
+/// `out` may block. It gets nothing before the node has accepted the first call, and it is dropped after the last one.
+/// If the export fails or this future is dropped, `out` never gets the end of a ZIP, so no program opens it as a whole one.
+/// Only the last call can fail after the ZIP is whole.
+pub fn export(
+    cluster: Cluster,
+    number: u32,
+    mut out: impl Write + Send + 'static,
+    on_progress: impl Fn(Progress) + Send + Sync + 'static,
+) -> BoxFuture<'static, Result<Summary, ExportError>> {
+    Box::pin(async move {
+        let (sender, pieces) = mpsc::sync_channel::<Vec<u8>>(PIECES_WAITING_MAX);
+        let (_is_wanted, dropped) = oneshot::channel();
+        let reader = cluster.clone();
+        let reading = spawn_blocking(move || read(&reader, number, Archive::new(sender), &on_progress, dropped));
+        let writing = spawn_blocking(move || {
+            pieces.into_iter().try_for_each(|piece| out.write_all(&piece))?;
+            out.flush().map(|()| out)
+        });
+        let (read, written) = (reading.await, writing.await);
+        // The reader only sees that the channel closed. The writer knows why.
+        let _out = written.map_err(io::Error::other)??;
+        let summary = read.map_err(io::Error::other)??;
+        cluster.note_copy_exported(v1::NoteCopyExportedRequest { header: None, number }).await?;
+        Ok(summary)
+    })
+}
+
+/// Blocks until the copy is in the archive, or until the sender of `dropped` is gone.
+fn read(
+    cluster: &Cluster,
+    number: u32,
+    archive: Archive,
+    on_progress: &dyn Fn(Progress),
+    dropped: oneshot::Receiver<()>,
+) -> Result<Summary, ExportError> {
+    let export = Export { cluster, number, archive, progress: Progress::default(), on_progress };
+    Handle::current().block_on(async {
+        tokio::select! {
+            biased;
+            _ = dropped => Err(io::Error::from(io::ErrorKind::Interrupted).into()),
+            done = Box::pin(export.run()) => done,
+        }
+    })
+}
+
+struct Export<'a> {
+    cluster: &'a Cluster,
+    number: u32,
+    archive: Archive,
+    progress: Progress,
+    on_progress: &'a dyn Fn(Progress),
+}
+
+impl Export<'_> {
+    async fn run(mut self) -> Result<Summary, ExportError> {
+        let (summary, originals) = self.read_items().await?.finish(&mut self.archive)?;
+        self.progress.files_total = originals.len() as u64;
+        for original in originals {
+            self.copy(&original).await?;
+            self.progress.files += 1;
+            self.report();
+        }
+        let bytes = self.archive.finish()?;
+        (self.on_progress)(Progress { bytes, ..self.progress });
+        Ok(Summary { bytes, ..summary })
+    }
+
+    async fn read_items(&mut self) -> Result<Contents, ExportError> {
+        let mut contents = Contents::new(self.number, jiff::Timestamp::now().as_millisecond());
+        let (cluster, mut page_token) = (self.cluster.patiently(), Bytes::new());
+        for _ in 0..PAGES_MAX {
+            let request = v1::ReadCopyRequest { read: Some(LINEARIZABLE), number: self.number, page_token };
+            let page = cluster.read_copy(request).await?;
+            self.progress.items += page.items.len() as u64;
+            contents.add(page.names, page.items, &mut self.archive)?;
+            self.report();
+            page_token = page.next_page_token;
+            if page_token.is_empty() {
+                return Ok(contents);
+            }
+        }
+        Err(Error::Protocol("the list has no end").into())
+    }
+
+    async fn copy(&mut self, original: &Original) -> Result<(), ExportError> {
+        let (id, cluster) = (original.id, self.cluster);
+        let request = v1::ReadImageRequest {
+            read: Some(LINEARIZABLE),
+            image_id: id.to_wire(),
+            copy_request: self.number,
+            ..Default::default()
+        };
+        self.archive.begin_original(&original.path, &original.sha256)?;
+        let read = cluster.read_image(request, |piece| {
+            self.archive.append(&piece)?;
+            self.report();
+            Ok(())
+        });
+        // The download compares the bytes with the SHA-256 of its header. The list of checksums has that of the item.
+        match read.await {
+            Ok(header) if header.image.as_ref().is_some_and(|image| image.sha256 == original.sha256[..]) => Ok(()),
+            Ok(_) | Err(ReadError::OtherDigest) => {
+                Err(ExportError::File { id, source: Error::Protocol("the bytes differ from their SHA-256") })
+            }
+            Err(ReadError::Call(source)) => Err(ExportError::File { id, source }),
+            Err(ReadError::Sink(error)) => Err(error.into()),
+        }
+    }
+
+    fn report(&self) {
+        (self.on_progress)(Progress { bytes: self.archive.bytes(), ..self.progress });
+    }
+}

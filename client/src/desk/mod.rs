@@ -1,0 +1,32 @@
+//! The files that the data protection officer hands out: a patient's copy, and tables for spreadsheets. The page and the
+//! command lines share them. The node decides who may read what goes into them.
+
+pub mod copy;
+pub mod sheets;
+
+use crate::services::LINEARIZABLE;
+use crate::{Cluster, Error};
+use bytes::Bytes;
+use plantao_proto::public::v1;
+
+/// Far more than any network fills. It stops a node whose tokens never end.
+const PAGES_MAX: usize = 1_000_000;
+
+/// All patients of an incident, by name. Each is an audited read.
+///
+/// # Errors
+/// As any read.
+pub async fn all_affected(cluster: &Cluster, number: u32) -> Result<Vec<v1::AffectedPatient>, Error> {
+    let (cluster, mut patients, mut page_token) = (cluster.patiently(), Vec::new(), Bytes::new());
+    for _ in 0..PAGES_MAX {
+        let page =
+            cluster.list_affected(v1::ListAffectedRequest { read: Some(LINEARIZABLE), number, page_token }).await?;
+        patients.extend(page.patients);
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            sheets::sort_by_name(&mut patients);
+            return Ok(patients);
+        }
+    }
+    Err(Error::Protocol("the list has no end"))
+}

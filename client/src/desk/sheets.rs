@@ -1,0 +1,125 @@
+//! CSV as Brazilian spreadsheets expect it: a byte order mark, semicolons, and CRLF. A spreadsheet guesses the type of a cell
+//! even between quotes, so text must never look like a formula, a number or a date.
+
+use crate::import::guard_cell;
+use crate::words::fold;
+use crate::{Id, readable};
+use plantao_proto::public::v1::{self, statistics_cell::What};
+
+/// One cell, on one line. No spreadsheet takes it for a formula.
+#[must_use]
+pub fn quoted(cell: &str) -> String {
+    format!("\"{}\"", guard_cell(cell).replace('"', "\"\"").replace(['\n', '\r'], " "))
+}
+
+/// The counts of one year. It has no totals, because a total would reveal the cells that the node left out.
+#[must_use]
+pub fn statistics(year: u32, cells: &[v1::StatisticsCell]) -> String {
+    let titles = ["Ano", "Mês", "Unidade", "Faixa etária", "Dado", "Situação ou tipo", "Quantidade", "Pacientes"];
+    let row = |cell: &v1::StatisticsCell| {
+        let (class, what) = match &cell.what {
+            Some(What::BookingState(state)) => {
+                ("agendamentos", readable::booking_state((*state).try_into().unwrap_or_default()).to_owned())
+            }
+            Some(What::RecordKind(kind)) => ("registros", labelled("tipo", readable::record_kind(kind))),
+            None => ("", String::new()),
+        };
+        let (unit, ages) = (labelled("unidade", &cell.unit), age_band(&cell.age_band));
+        let [year, month, count, patients] = [year, cell.month, cell.count, cell.patients].map(|it| it.to_string());
+        [year, month, quoted(&unit), quoted(&ages), quoted(class), quoted(&what), count, patients]
+    };
+    table(titles, cells.iter().map(row))
+}
+
+/// Whom to tell about an incident, and how to reach them.
+#[must_use]
+pub fn affected(patients: &[v1::AffectedPatient]) -> String {
+    let row = |patient: &v1::AffectedPatient| {
+        let phones = patient.phones.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ");
+        let id = Id::from_wire(&patient.id).map(|id| id.to_string()).unwrap_or_default();
+        [&patient.name, &readable::day(&patient.birth_date), &phones, &patient.email, &id].map(|cell| quoted(cell))
+    };
+    table(["Nome", "Nascimento", "Telefones", "E-mail", "Id"], patients.iter().map(row))
+}
+
+/// Without regard to case and accents; namesakes by id.
+pub fn sort_by_name(patients: &mut [v1::AffectedPatient]) {
+    patients.sort_by_cached_key(|patient| (fold(&patient.name), patient.id.to_vec()));
+}
+
+fn table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+    let rows = std::iter::once(titles.map(quoted)).chain(rows);
+    rows.fold("\u{feff}".to_owned(), |table, row| table + &row.join(";") + "\r\n")
+}
+
+/// A short name with a digit may look like a date (`mar-1`) or a number (`1e5`). A word in front keeps it text.
+fn labelled(word: &str, name: &str) -> String {
+    if name.contains(|c: char| c.is_ascii_digit()) { format!("{word} {name}") } else { name.to_owned() }
+}
+
+/// `0-17` would become a date.
+fn age_band(band: &str) -> String {
+    match (band.split_once('-'), band.strip_suffix('+')) {
+        (Some((from, to)), _) => format!("{from} a {to} anos"),
+        (_, Some(from)) => format!("{from} anos ou mais"),
+        _ if band.is_empty() => "sem data de nascimento".to_owned(),
+        _ => labelled("idade", band),
+    }
+}
+
+/// Bare digits would lose their zeros, and `+55` would begin a formula.
+fn phone(digits: &str) -> String {
+    let written = readable::phone(digits);
+    let national = written.trim_start_matches("+55 ");
+    if national.starts_with('(') { national.to_owned() } else { format!("tel. {digits}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn statistics_have_no_total_and_nothing_that_looks_like_a_date() {
+        let cell = |unit: &str, age_band: &str, what| v1::StatisticsCell {
+            month: 3,
+            unit: unit.into(),
+            age_band: age_band.into(),
+            what: Some(what),
+            count: 12,
+            patients: 10,
+        };
+        let cells = [
+            cell("centro", "0-17", What::BookingState(v1::AppointmentState::NoShow.into())),
+            cell("mar-1", "60+", What::RecordKind("1E5".into())),
+            cell("centro", "", What::RecordKind("AllergyIntolerance".into())),
+        ];
+        let expected = "\u{feff}Ano;Mês;Unidade;Faixa etária;Dado;Situação ou tipo;Quantidade;Pacientes\r\n\
+            2027;3;centro;0 a 17 anos;agendamentos;faltou;12;10\r\n\
+            2027;3;unidade mar-1;60 anos ou mais;registros;tipo 1E5;12;10\r\n\
+            2027;3;centro;sem data de nascimento;registros;Alergia;12;10\r\n";
+        assert_eq!(statistics(2027, &cells).replace('"', ""), expected);
+    }
+
+    #[test]
+    fn contacts_stay_text_and_never_become_a_formula() {
+        let patient = |name: &str, phones: &[&str]| v1::AffectedPatient {
+            name: name.into(),
+            birth_date: "1970-01-31".into(),
+            phones: phones.iter().map(ToString::to_string).collect(),
+            email: "@a".into(),
+            ..Default::default()
+        };
+        let mut patients = [
+            patient("Zélia", &["08007771234"]),
+            patient("Ângela", &["5511912345678", "1133334444"]),
+            patient("=A1;\"x\"\n", &[]),
+        ];
+        sort_by_name(&mut patients);
+        let rows = [
+            r#""'=A1;""x"" ";"31/01/1970";"";"'@a";"""#,
+            r#""Ângela";"31/01/1970";"(11) 91234-5678, (11) 3333-4444";"'@a";"""#,
+            r#""Zélia";"31/01/1970";"tel. 08007771234";"'@a";"""#,
+        ];
+        assert_eq!(affected(&patients).lines().skip(1).collect::<Vec<_>>(), rows);
+    }
+}

@@ -1,0 +1,81 @@
+//! One entry of a patient's trail: who did what, and when.
+
+use super::moment;
+use crate::Id;
+use jiff::tz::TimeZone;
+use plantao_proto::public::v1;
+use plantao_text::{Lang, remarks};
+
+/// The titles of a table of accesses.
+pub const COLUMNS: [&str; 7] = ["Quando", "Quem", "Perfil", "Unidade", "O que fez", "Programa", "Resultado"];
+
+/// When the person did it. The work of a unit that was cut off enters the trail later.
+pub const fn done_ms(entry: &v1::AuditEntry) -> i64 {
+    if entry.made_ms == 0 { entry.at_ms } else { entry.made_ms }
+}
+
+/// One access, in the order of [`COLUMNS`].
+pub fn row(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
+    let entry = access.entry.clone().unwrap_or_default();
+    let mut outcome = if entry.refusal == 0 { "feito".to_owned() } else { format!("recusado (PLT-{})", entry.refusal) };
+    if entry.made_ms != 0 {
+        outcome += &format!(" · sem internet, enviado em {}", moment(entry.at_ms, zone));
+    }
+    [
+        moment(done_ms(&entry), zone),
+        who(access, &entry),
+        told(&entry.role).into(),
+        access.unit.clone(),
+        deed(&entry),
+        access.program.clone(),
+        outcome,
+    ]
+}
+
+/// The actor's name, or the id if the network never learnt one.
+pub fn who(access: &v1::Access, entry: &v1::AuditEntry) -> String {
+    let id = || Id::from_wire(&entry.actor_id).map(|id| id.to_string()).unwrap_or_default();
+    let mut name = if access.name.is_empty() { id() } else { access.name.clone() };
+    if !access.name_then.is_empty() {
+        name = remarks::named_then(Lang::PtBr, name, &access.name_then);
+    }
+    if entry.asserted { remarks::asserted(Lang::PtBr, name) } else { name }
+}
+
+/// "consultou: registro"
+pub fn deed(entry: &v1::AuditEntry) -> String {
+    if let Some(deed) = privacy_deed(entry) {
+        return deed.to_owned();
+    }
+    let object = if entry.object_kind == "many" { "lista" } else { told(&entry.object_kind) };
+    format!("{}: {object}", told(&entry.action))
+}
+
+/// The usual words would mislead here: a request for an erasure would read "criou: paciente".
+fn privacy_deed(entry: &v1::AuditEntry) -> Option<&'static str> {
+    if entry.module() != v1::Module::Privacy {
+        return None;
+    }
+    match (entry.object_kind.as_str(), entry.action.as_str()) {
+        ("copy_request", "create") => return Some("registrou o pedido de cópia dos dados"),
+        ("copy_request", "commit") => return Some("exportou a cópia dos dados"),
+        ("copy_request", "amend") => return Some("encerrou o pedido de cópia dos dados"),
+        ("copy_request" | "incident" | "alert", _) => return None,
+        _ => {}
+    }
+    Some(match entry.action.as_str() {
+        "read" | "review" => "consultou o prazo de guarda ou o bloqueio legal",
+        "create" => "pediu a eliminação",
+        "confirm" => "aprovou a eliminação",
+        "discard" => "pediu o cancelamento da eliminação",
+        "erase" => "eliminou os dados",
+        "block" => "pôs sob bloqueio legal",
+        "revoke" => "concordou em retirar o bloqueio legal",
+        "restore" => "enviou uma lista de eliminações ou liberou a importação",
+        _ => return None,
+    })
+}
+
+fn told(key: &str) -> &str {
+    plantao_text::audit::told(Lang::PtBr, key)
+}

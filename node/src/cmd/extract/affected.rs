@@ -1,0 +1,131 @@
+//! `--affected`: the patients of an incident and their contacts, and nothing else, for the day on which no node runs. The rule
+//! and the table are those of the incident file.
+
+use super::{convert, identities};
+use crate::clock::{Clock as _, SystemClock};
+use crate::cmd::archived::zone;
+use crate::cmd::console::Translated;
+use crate::requests::{DemographicsContent, Error, Plaintext};
+use anyhow::{Context as _, Result, bail};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use plantao_client::desk::sheets;
+use plantao_client::time::parse_in_zone;
+use plantao_domain::imports::is_erased_or_hidden;
+use plantao_domain::oversight::{self, Scope};
+use plantao_domain::{ClusterTime, Interval, PatientId, rows};
+use std::io::Write as _;
+use std::path::Path;
+
+const TABLE: &str = "afetados.csv";
+/// Resolution CD/ANPD 15/2024 asks for the numbers of minors and of the elderly.
+const ADULT_YEARS: i16 = 18;
+const ELDERLY_YEARS: i16 = 60;
+
+#[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("scope").args(["identity", "all_patients"]).requires("affected")))]
+pub(super) struct AffectedArguments {
+    /// Write only the list of the patients whom an incident affects, with their contacts.
+    #[arg(id = "affected", long = "affected", requires = "scope", conflicts_with_all = ["versions", "computer"])]
+    pub(super) is_wanted: bool,
+    /// List the patients whom this login, certificate or id read or changed. Repeat it for several.
+    #[arg(long, value_name = "IDENTITY", requires = "since")]
+    identity: Vec<String>,
+    /// List all patients, because a computer or a disk was lost.
+    #[arg(long)]
+    all_patients: bool,
+    /// When the misuse began, as 2026-12-22 or '2026-12-22 17:55'.
+    #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time)]
+    since: Option<ClusterTime>,
+    /// The first moment after the misuse, or the time of the loss. Default: now.
+    #[arg(long, value_name = "TIME", requires = "affected", value_parser = time)]
+    until: Option<ClusterTime>,
+}
+
+fn time(text: &str) -> Result<ClusterTime, String> {
+    let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
+    let ms = parse_in_zone(text, &zone).ok_or("write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00")?;
+    Ok(ClusterTime::saturating_from_millis(ms))
+}
+
+/// `known_until` is the date of the disk.
+pub(super) fn write(
+    plain: &Plaintext<'_>,
+    asked: &AffectedArguments,
+    known_until: ClusterTime,
+    folder: &Path,
+) -> Result<()> {
+    let now = SystemClock.now();
+    let end = asked.until.unwrap_or(now);
+    let (disk_date, mut out) = (convert::time(known_until), Translated::default());
+    let scope = match asked.since {
+        None => Scope::Lost { place: String::new(), until: end, keys_lost: true },
+        Some(start) if start >= end => bail!("the period ends before it begins"),
+        Some(start) if start > known_until => {
+            bail!("this copy ends at {disk_date}, before the period begins: use a newer copy")
+        }
+        Some(start) => {
+            let ids = asked.identity.iter().map(|name| identities::find(plain, name)).collect::<Result<_>>()?;
+            Scope::Actors { ids, period: Interval { start, end } }
+        }
+    };
+    let mut patients = Vec::new();
+    for patient in oversight::affected(plain.view(), &scope)? {
+        patients.extend(contact(plain, patient)?.map(|person| convert::affected(patient, person)));
+    }
+    sheets::sort_by_name(&mut patients);
+
+    // Only a whole list gets the name. A temporary file is readable by its owner alone.
+    let (mut file, path) = (tempfile::NamedTempFile::new_in(folder)?, folder.join(TABLE));
+    file.write_all(sheets::affected(&patients).as_bytes()).context("a file cannot be written: check the free space")?;
+    file.as_file().sync_all()?;
+    file.persist(&path)?;
+
+    let day = zone()?.to_datetime(Timestamp::from_millisecond(end.min(now).millis()).unwrap_or(Timestamp::MAX)).date();
+    let ages: Vec<i16> = patients.iter().filter_map(|patient| age(&patient.birth_date, day)).collect();
+    let minors = ages.iter().filter(|age| **age < ADULT_YEARS).count();
+    let elderly = ages.iter().filter(|age| **age >= ELDERLY_YEARS).count();
+    let (count, without_age) = (patients.len(), patients.len() - ages.len());
+    writeln!(out, "{count} affected patients written to {}", path.display())?;
+    writeln!(out, "minors: {minors}, aged 60 or more: {elderly}, without a date of birth: {without_age}")?;
+    writeln!(out, "this copy holds what happened up to {disk_date}")?;
+    if end > known_until {
+        writeln!(out, "warning: the period ends after this copy, so patients may be missing from the list")?;
+    }
+    Ok(())
+}
+
+/// The main registration, completed by its duplicates; `None` if the patient is erased or hidden.
+fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<DemographicsContent>> {
+    let (view, mut person) = (plain.view(), None::<DemographicsContent>);
+    for id in rows::same_person(view, patient)? {
+        if is_erased_or_hidden(view, id)? {
+            continue;
+        }
+        let version = rows::patient(view, id)?.context("the patient is missing")?.version;
+        let stored = rows::patient_version(view, id, version)?.context("a version is missing")?;
+        match (plain.demographics(id, version, &stored.content), &mut person) {
+            (Err(Error::Erased), _) => {}
+            (opened, Some(person)) => person.complete(opened?),
+            (opened, None) => person = Some(opened?),
+        }
+    }
+    Ok(person)
+}
+
+/// In whole years.
+fn age(birth_date: &str, day: Date) -> Option<i16> {
+    let born = birth_date.parse::<Date>().ok().filter(|born| *born <= day)?;
+    Some(day.year() - born.year() - i16::from((day.month(), day.day()) < (born.month(), born.day())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_year_of_age_is_complete_on_the_birthday() {
+        let ages = ["2009-04-19", "2009-04-20", ""].map(|born| age(born, jiff::civil::date(2027, 4, 19)));
+        assert_eq!(ages, [Some(18), Some(17), None]);
+    }
+}

@@ -1,0 +1,68 @@
+//! Rows and opened content as the values that the client library turns into FHIR and tables.
+
+use crate::requests::DemographicsContent;
+use plantao_client::time::format_rfc3339;
+use plantao_client::{Id, fhir};
+use plantao_domain::command::{AppointmentState, Purpose};
+use plantao_domain::rows::{ConsentRow, RecordRow};
+use plantao_domain::{ClusterTime, PatientId};
+use plantao_proto::public::v1;
+use serde_json::Value;
+
+pub(super) fn time(at: ClusterTime) -> String {
+    format_rfc3339(at.millis()).unwrap_or_default()
+}
+
+pub(super) fn id(patient: PatientId) -> Id {
+    Id::from_bytes(*patient.as_bytes())
+}
+
+/// `group` has all registrations of this person, the main one first.
+pub(super) fn patient(patient: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
+    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = person.clone();
+    let person = v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name };
+    fhir::patient(id(patient), unit, &person, &Vec::from_iter(group.iter().copied().map(id)))
+}
+
+pub(super) fn record(record: &str, row: &RecordRow, document: &[u8]) -> String {
+    let row = fhir::Record { patient: id(row.patient), kind: &row.kind, authored_ms: row.authored_at.millis() };
+    fhir::record(record, &row, document)
+}
+
+pub(super) fn consent(consent: &str, row: &ConsentRow) -> Value {
+    let purposes: Vec<_> = row.purposes.iter().map(purpose).collect();
+    let row = fhir::Consent {
+        patient: id(row.patient),
+        purposes: &purposes,
+        from_ms: row.valid_from.millis(),
+        end_ms: row.revoked_at.into_iter().chain(row.valid_until).min().map(ClusterTime::millis),
+        is_revoked: row.revoked_at.is_some(),
+    };
+    fhir::consent(consent, &row)
+}
+
+pub(super) const fn purpose(purpose: &Purpose) -> v1::Purpose {
+    match purpose {
+        Purpose::Treatment => v1::Purpose::Treatment,
+        Purpose::ClinicalImages => v1::Purpose::ClinicalImages,
+        Purpose::Sharing => v1::Purpose::Sharing,
+        Purpose::Research => v1::Purpose::Research,
+        Purpose::Marketing => v1::Purpose::Marketing,
+    }
+}
+
+pub(super) const fn state(state: AppointmentState) -> v1::AppointmentState {
+    match state {
+        AppointmentState::Booked => v1::AppointmentState::Booked,
+        AppointmentState::Arrived => v1::AppointmentState::Arrived,
+        AppointmentState::Closed => v1::AppointmentState::Closed,
+        AppointmentState::Cancelled => v1::AppointmentState::Cancelled,
+        AppointmentState::NoShow => v1::AppointmentState::NoShow,
+    }
+}
+
+pub(super) fn affected(patient: PatientId, person: DemographicsContent) -> v1::AffectedPatient {
+    let name = person.called().to_owned();
+    let DemographicsContent { birth_date, phones, email, .. } = person;
+    v1::AffectedPatient { id: id(patient).to_wire(), name, birth_date, phones, email }
+}

@@ -1,0 +1,324 @@
+//! Check 8, the patient's copy, and the list of an incident's patients from a disk. `.ci/run privacy` sets `PLANTAO_FULL_SIZE`,
+//! which makes the copy 5,000 records and 1 GiB of images.
+
+use super::People;
+use super::charts::{UNITS, name, read_name, register, registration};
+use crate::archive::Clinic;
+use crate::gallery::{self, MIB};
+use crate::world::{DAY, MINUTE, NOON, PEOPLE, World, booking, code, id};
+use bytes::Bytes;
+use futures_util::{StreamExt as _, stream};
+use plantao_client::archive::sha256;
+use plantao_client::desk::copy::{ExportError, Summary, export};
+use plantao_client::desk::{all_affected, sheets};
+use plantao_client::images::{NewDocument, PutOptions};
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::time::format_rfc3339;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self as wire, CopyRequestStage, MediaType};
+use plantao_tests::network::text;
+use plantao_tests::wait::until;
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::io::{self, Write as _};
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+const CLINICIAN: &str = "centro/clinician/doutora";
+const COLLEAGUE: &str = "centro/clinician/colega";
+const WITHDRAWN: &str = "escrito no prontuário errado";
+/// Reads the ZIP with another implementation, checks its list of checksums, and prints the text of each entry, or its SHA-256.
+const READ_ZIP: &str = r#"
+import hashlib, json, sys, zipfile
+archive = zipfile.ZipFile(sys.argv[1])
+listed = {line[66:]: line[:64] for line in archive.read("SHA256SUMS.txt").decode().splitlines()}
+assert sorted([*listed, "SHA256SUMS.txt"]) == sorted(archive.namelist())
+for path, digest in listed.items():
+    data = archive.read(path)
+    assert hashlib.sha256(data).hexdigest() == digest, path
+    if path.endswith((".html", ".ndjson")):
+        listed[path] = data.decode()
+    else:
+        assert archive.getinfo(path).compress_type == zipfile.ZIP_STORED, path
+print(json.dumps(listed))
+"#;
+
+/// One person with two registrations.
+struct Chart {
+    main: Id,
+    duplicate: Id,
+    /// Without the corrected one.
+    records: usize,
+    /// The SHA-256 of each file, by its path in the copy.
+    files: BTreeMap<String, String>,
+}
+
+impl Chart {
+    async fn write(world: &World) -> Self {
+        let is_full = std::env::var_os("PLANTAO_FULL_SIZE").is_some();
+        let (records, images, image_bytes) = if is_full { (5_000, 128, 8 * MIB) } else { (300, 2, MIB + 7) };
+        let (software, main, duplicate) = (world.through("centro"), id(), id());
+        for (patient, place) in [(main, world.centro), (duplicate, world.jardins)] {
+            software.register_patient(registration(place.unit, patient)).await.unwrap();
+        }
+        software.book(booking(duplicate, world.jardins.slot(0, NOON, 30))).await.unwrap();
+        let mut chart = Self { main, duplicate, records, files: BTreeMap::new() };
+        chart.write_records(world).await;
+        chart.write_files(world, images, image_bytes).await;
+        let (duplicate_id, main_id) = (duplicate.to_wire(), main.to_wire());
+        software
+            .merge_patients(wire::MergePatientsRequest { duplicate_id, main_id, ..Default::default() })
+            .await
+            .unwrap();
+        chart
+    }
+
+    /// The newest first, alternating between the units.
+    async fn write_records(&self, world: &World) {
+        let software = world.through("centro");
+        let add = async |nth: usize| {
+            let (patient, place) = [(self.main, world.centro), (self.duplicate, world.jardins)][nth % 2];
+            let note = format!("«{nth}» {}", "Paciente sem queixas. ".repeat(90));
+            let request = wire::AddRecordRequest {
+                unit_id: place.unit.to_wire(),
+                authored_ms: NOON - 400 * DAY + nth as i64 * MINUTE,
+                document: json!({ "resourceType": "Observation", "note": [{ "text": note }] }).to_string().into(),
+                ..world.record(id(), patient)
+            };
+            software.add_record(request).await.unwrap();
+        };
+        stream::iter((0..self.records).rev()).for_each_concurrent(64, add).await;
+
+        let (corrected, withdrawn) = (id(), id());
+        for (record, text) in [(corrected, "dose de <b>50</b> mg"), (withdrawn, WITHDRAWN)] {
+            let request = wire::AddRecordRequest { document: text.into(), ..world.record(record, self.main) };
+            software.add_record(request).await.unwrap();
+        }
+        let (record_id, reason, document) = (corrected.to_wire(), "erro de digitação".into(), "dose de 5 mg".into());
+        let request = wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document };
+        software.amend_record(request).await.unwrap();
+        let (record_id, reason) = (withdrawn.to_wire(), "outra paciente".into());
+        let request = wire::WithdrawRecordRequest { header: None, record_id, seen_version: 1, reason, undo: false };
+        software.withdraw_record(request).await.unwrap();
+    }
+
+    /// Images whose consent is then revoked, and a document in the other unit that is named after the patient.
+    async fn write_files(&mut self, world: &World, images: u8, image_bytes: usize) {
+        let (software, consent) = (world.through("centro"), gallery::consent(world, self.main).await);
+        let hex = |bytes: &[u8]| sha256(bytes).map(|byte| format!("{byte:02x}")).concat();
+        let pattern = gallery::dicom(1, image_bytes - 1);
+        for nth in 0..images {
+            let image = gallery::image(world, self.main, consent, MediaType::Dicom);
+            let bytes = Bytes::from([&pattern[..], &[nth]].concat());
+            gallery::put(&software, &image, &bytes).await.unwrap();
+            self.files.insert(format!("imagens/{}.dcm", image.image_id), hex(&bytes));
+        }
+        let (consent_id, reason) = (consent.to_wire(), "a pedido".into());
+        software
+            .revoke_consent(wire::RevokeConsentRequest { header: None, consent_id, seen_version: 1, reason })
+            .await
+            .unwrap();
+        let document = NewDocument {
+            id: id(),
+            patient_id: Some(self.duplicate),
+            unit_id: world.jardins.unit,
+            consent_id: None,
+            kind: "report".into(),
+            date_ms: NOON,
+            name: format!("{}.pdf", name(self.main)),
+            remarks: String::new(),
+        };
+        let bytes = Bytes::from_static(b"%PDF-1.4 laudo");
+        software.put_document(&document, Arc::new(bytes.clone()), &PutOptions::default(), |_| {}).await.unwrap();
+        self.files.insert(format!("documentos/{}.pdf", document.id), hex(&bytes));
+    }
+
+    fn is_whole_in(&self, world: &World, entries: &BTreeMap<String, String>) {
+        let is_file = |path: &str| !path.ends_with(".html") && !path.ends_with(".ndjson");
+        assert!(entries.iter().filter(|(path, _)| is_file(path)).eq(&self.files), "{:?}", entries.keys());
+        let chart = &entries["prontuario.html"];
+        let notes = chart.split('«').skip(1).map(|rest| rest.split('»').next().unwrap().parse::<usize>().unwrap());
+        assert!(notes.eq(0..self.records), "the chart lacks a record, or is out of order");
+        for (page, words) in [
+            ("prontuario.html", "dose de 5 mg"),
+            ("prontuario.html", "Motivo: erro de digitação"),
+            ("prontuario.html", "dose de &lt;b&gt;50&lt;/b&gt; mg"),
+            ("prontuario.html", "Unidade jardins"),
+            ("cadastro.html", name(self.main).as_str()),
+            ("cadastro.html", name(self.duplicate).as_str()),
+            ("agendamentos.html", "01/03/2027 09:00 às 09:30</td><td>Unidade jardins</td><td>Profissional 0"),
+            ("consentimentos.html", "revogado"),
+            ("acessos.html", "criou: registro"),
+            ("acessos.html", "registrou o pedido de cópia"),
+            ("fhir/patients.ndjson", "replaced-by"),
+        ] {
+            assert!(entries[page].contains(words), "{page} lacks {words}");
+        }
+        assert!(self.files.keys().all(|path| entries["arquivos.html"].contains(path)));
+        let lists = entries.iter().filter(|(path, _)| path.starts_with("fhir/records"));
+        let resources = lists.flat_map(|(_, list)| list.lines()).map(serde_json::from_str::<serde_json::Value>);
+        // With the corrected record and the consent.
+        assert_eq!(resources.map(Result::unwrap).count(), self.records + 2);
+
+        let others =
+            PEOPLE.map(|(name, ..)| name.to_owned()).into_iter().chain(world.patients.map(|id| id.to_string()));
+        for secret in others.chain([WITHDRAWN.to_owned()]) {
+            assert!(entries.values().all(|text| !text.contains(&secret)), "the copy has {secret}");
+        }
+    }
+}
+
+/// The id of a certificate, once the network has recorded it.
+async fn actor(world: &World, officer: &Cluster, who: &str) -> Bytes {
+    until("the network to know a certificate", || async {
+        let request = wire::ListPatientsRequest { read: None, page: None };
+        world.network.client(who, &UNITS).list_patients(request).await.map_err(|error| error.to_string())?;
+        let actors = officer.list_actors(wire::ListActorsRequest { read: Some(LINEARIZABLE) }).await.unwrap().actors;
+        actors.iter().find(|actor| actor.login == who).map(|actor| actor.id.clone()).ok_or(format!("{actors:?}"))
+    })
+    .await
+}
+
+async fn stage(officer: &Cluster) -> CopyRequestStage {
+    let request = wire::ListCopyRequestsRequest { read: Some(LINEARIZABLE), page: None };
+    officer.list_copy_requests(request).await.unwrap().requests[0].stage()
+}
+
+/// Exports with the tool. Gives its time, and its peak memory in MiB.
+async fn export_with_tool(world: &World, number: u32, to: &Path) -> (Duration, u64) {
+    let words = ["privacy", "copy", "export", &number.to_string(), "--to", to.to_str().unwrap()];
+    let mut tool = crate::undo::command(world, CLINICIAN, &words);
+    let (mut child, started) = (tool.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
+    let mut peak_kib = 0;
+    while child.try_wait().unwrap().is_none() {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
+        let kib = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB")?.parse().ok());
+        peak_kib = kib.unwrap_or(peak_kib);
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    assert!(child.wait().unwrap().success());
+    (started.elapsed(), peak_kib / 1024)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician() {
+    let world = World::start(&[]).await;
+    let (officer, chart) = (People::of(&world).await.officer().await, Chart::write(&world).await);
+    super::charts::Visit::add(&world, world.patients[0], NOON).await;
+    let request = wire::OpenCopyRequestRequest {
+        id: id().to_wire(),
+        patient_id: chart.duplicate.to_wire(),
+        clinician_id: actor(&world, &officer, CLINICIAN).await,
+        ..Default::default()
+    };
+    let number = officer.open_copy_request(request).await.unwrap().version;
+    let (folder, clinician) = (tempfile::tempdir().unwrap(), world.network.client(CLINICIAN, &UNITS));
+
+    for stranger in [officer.clone(), world.network.client(COLLEAGUE, &UNITS)] {
+        let file = tempfile::tempfile().unwrap();
+        let refused = export(stranger, number, file.try_clone().unwrap(), |_| {}).await;
+        let Err(ExportError::Call(error)) = refused else { panic!("{refused:?}") };
+        assert_eq!((code::<()>(Err(error)), file.metadata().unwrap().len()), (1001, 0));
+    }
+    let full_disk = io::Cursor::new(vec![0; MIB].into_boxed_slice());
+    let failed = export(clinician.clone(), number, full_disk, |_| {}).await;
+    assert!(
+        matches!(&failed, Err(ExportError::Write(error)) if error.kind() == io::ErrorKind::WriteZero),
+        "{failed:?}"
+    );
+    assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsExport);
+
+    let path = folder.path().join("copia.zip");
+    let (time, peak_mib) = export_with_tool(&world, number, &path).await;
+    let size_mib = path.metadata().unwrap().len() >> 20;
+    let figures =
+        format!("a copy of {} records and {size_mib} MiB: {time:.1?}, {peak_mib} MiB of memory", chart.records);
+    writeln!(io::stderr(), "{figures}").unwrap();
+    assert!(time <= Duration::from_secs(60) && (1..=100).contains(&peak_mib), "{figures}");
+    assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsDelivery);
+    let read = std::process::Command::new("python3").args(["-c", READ_ZIP]).arg(&path).output().unwrap();
+    assert!(read.status.success(), "{}", text(&read));
+    chart.is_whole_in(&world, &serde_json::from_slice(&read.stdout).unwrap());
+
+    let summary = export(clinician, number, io::sink(), |_| {}).await.unwrap();
+    let (records, images) = (chart.records as u64 + 1, chart.files.len() as u64 - 1);
+    assert_eq!(
+        summary,
+        Summary { registrations: 2, bookings: 1, records, consents: 1, images, documents: 1, ..summary }
+    );
+    // Each record was written once, and read by the exports before this one.
+    assert!(summary.accesses > 2 * records, "{summary:?}");
+}
+
+/// Sets the scope of an incident, and gives the node's table.
+async fn table_of_node(officer: &Cluster, number: u32, scope: wire::IncidentScope) -> String {
+    let entry =
+        Some(wire::IncidentEntry { step: Some(wire::incident_entry::Step::Scope(scope)), ..Default::default() });
+    let request = wire::AddIncidentEntryRequest { header: None, id: id().to_wire(), number, entry };
+    officer.patiently().add_incident_entry(request).await.unwrap();
+    sheets::affected(&all_affected(officer, number).await.unwrap())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_gives_the_same_affected_patients_as_the_network_and_nothing_else() {
+    const EXTRACT: &str = "plantaod extract --from disco --recovery-file papel.txt --affected";
+    let clinic = Clinic::start(&[]).await;
+    let (world, now_ms) = (&clinic.world, || jiff::Timestamp::now().as_millisecond());
+    let (officer, patients) = (People::of(world).await.officer().await, register(world, 5).await);
+    // The main registration has no contacts of its own.
+    let (duplicate_id, main_id) = (world.patients[2].to_wire(), patients[0].to_wire());
+    let merge = wire::MergePatientsRequest { duplicate_id, main_id, ..Default::default() };
+    world.through("centro").merge_patients(merge).await.unwrap();
+    let (actor_ids, from_ms) = (vec![actor(world, &officer, CLINICIAN).await], now_ms() - DAY);
+    for patient in [world.patients[0], world.patients[2], patients[1]] {
+        read_name(&world.network.client(CLINICIAN, &UNITS), patient).await.unwrap();
+    }
+    let request = wire::OpenIncidentRequest { id: id().to_wire(), title: "Senha exposta".into(), ..Default::default() };
+    let (to_ms, number) = (now_ms() + 1, officer.open_incident(request).await.unwrap().version);
+    let scope = wire::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() };
+    let read = until("the reads to reach the trail", || async {
+        let table = table_of_node(&officer, number, scope.clone()).await;
+        if table.lines().count() > 3 { Ok(table) } else { Err(table) }
+    })
+    .await;
+    let lost = wire::IncidentScope { lost_place: "jardins".into(), to_ms, ..Default::default() };
+    let all = table_of_node(&officer, number, lost).await;
+    assert_eq!([&read, &all].map(|table| table.lines().count() - 1), [3, 7]);
+    assert!(read.contains("(48) 99876-1234"), "{read}");
+    clinic.flush().await;
+    clinic.output(0, "mkdir disco");
+    clinic.output(0, "plantao archive attach disco");
+
+    let [since, until] = [from_ms, to_ms].map(|ms| format_rfc3339(ms).unwrap());
+    let period = format!("--since {since} --until {until}");
+    for (folder, flags, table, words) in [
+        ("a", format!("--identity {CLINICIAN} {period}"), &read, "3 affected patients"),
+        (
+            "b",
+            format!("--identity doutora --identity gerente --since {since}"),
+            &read,
+            "warning: the period ends after",
+        ),
+        ("c", format!("--all-patients --until {until}"), &all, "without a date of birth: 4"),
+    ] {
+        let said = text(&clinic.output(0, &format!("{EXTRACT} {flags} --out {folder}")));
+        assert!(said.contains(words) && said.contains("holds what happened up to 20"), "{said}");
+        assert_eq!(said.contains("warning: the period"), !flags.contains("--until"), "{said}");
+        assert_eq!(std::fs::read_to_string(clinic.path(folder).join("afetados.csv")).unwrap(), *table);
+        assert_eq!(std::fs::read_dir(clinic.path(folder)).unwrap().count(), 1);
+    }
+    for (exit, flags, words) in [
+        (1, format!("--identity doutora --identity doutorra {period}"), "knows no login, certificate or id doutorra"),
+        (1, format!("--identity {} {period}", id()), "knows no login"),
+        (1, "--identity doutora --since 2999-01-01 --until 2999-02-01".to_owned(), "before the period begins"),
+        (2, "--identity doutora".to_owned(), "--since"),
+        (2, String::new(), "--all-patients"),
+    ] {
+        clinic.says(exit, &format!("{EXTRACT} {flags} --out nada"), words);
+        assert_eq!(std::fs::read_dir(clinic.path("nada")).unwrap().count(), 0);
+    }
+    // Without `--affected`, these flags must not write every chart.
+    clinic.says(2, "plantaod extract --from disco --recovery-file papel.txt --all-patients --out nada", "--affected");
+}
