@@ -123,6 +123,8 @@ pub(crate) enum Command {
     /// People who sign in to the page
     #[command(subcommand)]
     Person(cmd::person::PersonCommand),
+    /// The data protection officer's desk: deadlines, copies, alerts, incidents and reports
+    Privacy(cmd::privacy::PrivacyArgs),
     /// How long patients' data is kept, and legal holds
     #[command(subcommand)]
     Retention(cmd::retention::RetentionCommand),
@@ -173,7 +175,7 @@ impl Command {
         match self {
             Watch(_) | Bench(_) | Patient(_) | Agenda(_) | Record(_) | Consent(_) | Image(_) | File(_) | Unit(_)
             | Practitioner(_) | Room(_) | Restore(_) | Audit(_) | Person(_) | Retention(_) | Erasure(_)
-            | Protect(_) => Needs::PublicPort,
+            | Privacy(_) | Protect(_) => Needs::PublicPort,
             Import(args) => args.needs(),
             Outbox(args) => args.needs(),
             Pending(args) => args.needs(session),
@@ -232,6 +234,7 @@ impl Command {
             Self::Protect(command) => Box::pin(cmd::protect::run(command, session)),
             Self::Drill(command) => Box::pin(cmd::drill::run(command, session)),
             Self::Audit(command) => Box::pin(cmd::audit::run(command, session)),
+            Self::Privacy(args) => Box::pin(cmd::privacy::run(args, session)),
             Self::Retention(command) => Box::pin(cmd::retention::run(command, session)),
             Self::Erasure(command) => Box::pin(cmd::erasure::run(command, session)),
             Self::Keys(command) => Box::pin(cmd::keys::run(command, session)),

@@ -116,6 +116,12 @@ lists! {
     expired(): list_expired(ListExpiredRequest {}) -> Retention in expired;
     /// All legal holds; audited.
     holds(): list_holds(ListHoldsRequest {}) -> Hold in holds;
+    /// Requests for a patient's copy, the newest first.
+    copy_requests(): list_copy_requests(ListCopyRequestsRequest {}) -> CopyRequest in requests;
+    /// Alerts on unusual use, the newest first.
+    usage_alerts(only_waiting: bool): list_alerts(ListAlertsRequest { only_waiting: only_waiting }) -> Alert in alerts;
+    /// Incidents, the newest first.
+    incidents(): list_incidents(ListIncidentsRequest {}) -> Incident in incidents;
 }
 
 macro_rules! writes {
@@ -204,6 +210,26 @@ writes! {
     restore_deleted(RestoreDeletedRequest);
     /// Asks for a computer's passwords.
     ask_handover(AskHandoverRequest);
+    /// Sets the limits of alerts, and the calendar of deadlines.
+    set_desk_settings(SetDeskSettingsRequest);
+    /// Replaces what the officer states in the inventory.
+    set_statement(SetStatementRequest);
+    /// Lets one clinician export one patient.
+    open_copy_request(OpenCopyRequestRequest);
+    /// Records the delivery of a copy, or cancels its request.
+    end_copy_request(EndCopyRequestRequest);
+    /// Ends the wait of an alert.
+    review_alert(ReviewAlertRequest);
+    /// Opens the file of an incident.
+    open_incident(OpenIncidentRequest);
+    /// Adds to the file of an incident.
+    add_incident_entry(AddIncidentEntryRequest);
+    /// Records who has access now.
+    sign_access_review(SignAccessReviewRequest);
+    /// Records why data may go to a country.
+    set_transfer_basis(SetTransferBasisRequest);
+    /// Confirms where a node or a copy is.
+    declare_country(DeclareCountryRequest);
 }
 
 impl ClusterCalls {
@@ -216,6 +242,21 @@ impl ClusterCalls {
     pub(crate) fn accepting_provisional(&self) -> Self {
         let read = if self.read == LINEARIZABLE { FRESHEST } else { self.read };
         Self { cluster: self.cluster.accepting_provisional(), read }
+    }
+
+    /// The same calls, with the time that a node needs to read all patients or much of the trail.
+    pub(crate) fn patiently(&self) -> Self {
+        Self { cluster: self.cluster.patiently(), read: self.read }
+    }
+
+    /// The same calls with fresh reads, also under `--stale`, for a command that writes back what it read.
+    pub(crate) fn fresh(&self) -> Self {
+        Self { cluster: self.cluster.clone(), read: LINEARIZABLE }
+    }
+
+    /// The country of each node and copy, and the bases of foreign countries.
+    pub(crate) async fn residency(&self) -> Result<v1::GetResidencyResponse, Failure> {
+        Ok(self.cluster.get_residency(v1::GetResidencyRequest { read: Some(self.read) }).await?)
     }
 
     /// The client's own view, for work that the client does as a whole.

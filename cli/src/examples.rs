@@ -1,6 +1,7 @@
 //! Two examples and the exit codes of every command, for its help page. A test parses each example.
 
 mod clinic;
+mod desk;
 mod network;
 mod privacy;
 mod protect;
@@ -32,5 +33,7 @@ const fn of(path: &'static str, first: &'static str, second: &'static str, exits
 
 /// Those of every command.
 pub(crate) fn all() -> impl Iterator<Item = &'static Examples> {
-    [clinic::EXAMPLES, network::EXAMPLES, privacy::EXAMPLES, protect::EXAMPLES, setup::EXAMPLES].into_iter().flatten()
+    [clinic::EXAMPLES, desk::EXAMPLES, network::EXAMPLES, privacy::EXAMPLES, protect::EXAMPLES, setup::EXAMPLES]
+        .into_iter()
+        .flatten()
 }

@@ -368,6 +368,12 @@ pub(crate) enum Failure {
     /// The repository has no snapshot.
     #[error("this computer has no backup to restore")]
     NoBackup,
+    /// A node or a copy would be abroad, and the network has no legal basis for that country.
+    #[error("this country has no recorded basis")]
+    NoBasis { country: String },
+    /// The request for a patient's copy names somebody who could not export it.
+    #[error("this person or certificate is no active clinician")]
+    NoClinician { login: String },
     /// `explain` was asked for a code that nobody uses.
     #[error("no such code")]
     UnknownCode {
@@ -492,6 +498,8 @@ impl Failure {
             Self::NoRepairNeeded => 9153,
             Self::NothingDeleted => 9154,
             Self::NoBackup => 9155,
+            Self::NoBasis { .. } => 1851,
+            Self::NoClinician { .. } => 1852,
         }
     }
 }

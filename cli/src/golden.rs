@@ -127,6 +127,9 @@ fn reports_are_as_in_their_files() {
     check("retention-expired.txt", &every_format(cmd::retention::samples::over));
     check("retention-show.txt", &every_format(cmd::retention::samples::one));
     check("retention-holds.txt", &every_format(cmd::retention::samples::held));
+    for (name, sample) in cmd::privacy::samples::ALL {
+        check(&format!("privacy-{name}.txt"), &every_format(sample));
+    }
     check("patient-get.txt", &every_format(cmd::patient::samples::get));
     check("patient-find.txt", &every_format(cmd::patient::samples::find));
     check("image-list.txt", &every_format(cmd::image::samples::list));
@@ -198,7 +201,10 @@ fn no_report_moves_the_cursor() {
         cmd::retention::samples::held,
         cmd::outbox::samples::imported,
         cmd::pending::samples::show,
-    ] {
+    ]
+    .into_iter()
+    .chain(cmd::privacy::samples::ALL.map(|(_, sample)| sample))
+    {
         let text = every_format(report);
         let bad = text.chars().find(|c| (c.is_control() && !matches!(c, '\n' | '\t')) || *c == '\u{202e}');
         assert_eq!(bad, None);
@@ -231,7 +237,10 @@ fn json_is_the_same_in_every_language() {
         cmd::outbox::samples::nodes,
         cmd::outbox::samples::imported,
         cmd::pending::samples::show,
-    ] {
+    ]
+    .into_iter()
+    .chain(cmd::privacy::samples::ALL.map(|(_, sample)| sample))
+    {
         for format in [Format::Json, Format::Jsonl] {
             let render = |lang| out(format, lang, false).render(&report(lang));
             assert_eq!(render(Lang::PtBr), render(Lang::En));
@@ -274,6 +283,8 @@ fn failures_are_told_as_in_their_file() {
             matches: vec![id(1).to_string(), id(2).to_string()],
         },
         Failure::DigestsDiffer { index: 50 },
+        Failure::NoBasis { country: "US".into() },
+        Failure::NoClinician { login: "renata".into() },
     ];
     let mut text = String::new();
     for failure in &failures {

@@ -26,6 +26,7 @@ mod names;
 mod options;
 mod output;
 mod page_addresses;
+mod residence;
 mod session;
 mod told;
 

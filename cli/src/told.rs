@@ -61,6 +61,10 @@ impl Told {
             }
             Failure::Unadmitted { help } => now = plantao_text::faults::help(lang, failure.code(), help),
             Failure::WrongPaper => (why, now) = (Some(failure.to_string()), plantao_text::install::wrong_paper(lang)),
+            Failure::NoBasis { country } => {
+                (what, now) = (format!("{what}: {country}"), plantao_text::desk::record_basis(lang, country));
+            }
+            Failure::NoClinician { login } => why = Some(login.clone()),
             Failure::NeedsConfirmation { flag } => now = lang.say(&Say::AddFlag { flag }),
             Failure::BadValue { field, why: clause } => {
                 what = format!("{what}: {field}");

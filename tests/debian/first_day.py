@@ -141,6 +141,8 @@ def follow(work: Path) -> None:
             for question, typed in re.findall(r"(.*\]:) ?(.*)", shown):
                 terminal.answer(question, typed)
             paper = terminal.expect(PAPER)
+        if "member add" in command:
+            terminal.answer("[BR]:", "")
         if "member add" in command or "context setup" in command:
             terminal.answer("Senha de papel: ", paper)
         if "member add" in command:

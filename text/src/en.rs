@@ -7,6 +7,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
     match word {
         Word::Archive(word) => word.say(super::Lang::En),
         Word::Import(word) => word.say(super::Lang::En),
+        Word::Desk(word) => word.say(super::Lang::En),
         Word::Erasure(word) => word.say(super::Lang::En),
         Word::Protect(word) => word.say(super::Lang::En),
         Word::Outbox(word) => word.say(super::Lang::En),

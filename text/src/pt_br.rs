@@ -8,6 +8,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
     match word {
         Word::Archive(word) => word.say(Lang::PtBr),
         Word::Import(word) => word.say(Lang::PtBr),
+        Word::Desk(word) => word.say(Lang::PtBr),
         Word::Erasure(word) => word.say(Lang::PtBr),
         Word::Protect(word) => word.say(Lang::PtBr),
         Word::Outbox(word) => word.say(Lang::PtBr),

@@ -2,6 +2,7 @@
 
 use crate::LeadWord;
 use crate::archive::ArchiveWord;
+use crate::desk::DeskWord;
 use crate::erasure::ErasureWord;
 use crate::import::ImportWord;
 use crate::outbox::OutboxWord;
@@ -205,6 +206,13 @@ pub enum Word {
     Import(ImportWord),
     Erasure(ErasureWord),
     Protect(ProtectWord),
+    Desk(DeskWord),
+}
+
+impl From<DeskWord> for Word {
+    fn from(word: DeskWord) -> Self {
+        Self::Desk(word)
+    }
 }
 
 impl From<ProtectWord> for Word {

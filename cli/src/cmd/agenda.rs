@@ -383,7 +383,7 @@ pub(super) fn author(name: &str, id: &[u8]) -> String {
 }
 
 /// The states' names in JSON.
-fn state_name(state: AppointmentState) -> &'static str {
+pub(super) fn state_name(state: AppointmentState) -> &'static str {
     match state {
         AppointmentState::Unspecified => "unknown",
         AppointmentState::Booked => "booked",

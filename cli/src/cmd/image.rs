@@ -403,6 +403,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         variant: variant.into(),
         offset,
         length,
+        copy_request: 0,
     };
     if args.out == Path::new("-") {
         let [id] = ids.as_slice() else {

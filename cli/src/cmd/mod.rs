@@ -34,6 +34,7 @@ pub(crate) mod patient;
 pub(crate) mod pending;
 pub(crate) mod person;
 pub(crate) mod pki;
+pub(crate) mod privacy;
 pub(crate) mod protect;
 pub(crate) mod quorum;
 pub(crate) mod record;

@@ -5,7 +5,8 @@ use crate::exit::Exit::{
     self, Connect, Denied, Done, Failed, GoalNotMet, Interrupted, NoLeader, NotFound, Refused, Unknown, Usage,
 };
 
-const CHANGE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Unknown, Interrupted];
+pub(super) const CHANGE: &[Exit] =
+    &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Unknown, Interrupted];
 const GOAL: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, GoalNotMet, Connect, Interrupted];
 
 pub(super) static EXAMPLES: &[Examples] = &[

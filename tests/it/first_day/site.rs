@@ -307,6 +307,8 @@ pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {
         match line.split_once("# ").filter(|(machine, _)| !machine.contains(' ')) {
             Some((machine, command)) => steps.push((machine, command, Vec::new())),
+            // Only a terminal gets this question, and these machines have none. `privacy/desk_commands.rs` answers it.
+            None if line.ends_with(" [BR]:") => {}
             None => steps.last_mut().unwrap().2.push(line),
         }
     }

@@ -9,12 +9,15 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::names::Subject;
 use crate::output::told;
+use crate::residence::{self, CountryArgs, Question};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::archive::{ArchiveCopy, Error, OtherHistories, Place, Recheck};
+use plantao_client::country::Country;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
+use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_text::archive::ArchiveSay;
 use plantao_text::disks as say;
 use std::path::Path;
@@ -36,6 +39,8 @@ pub(crate) struct AttachArgs {
     /// Accept a plain folder on this computer's own disk where a disk is expected
     #[arg(long)]
     folder: bool,
+    #[command(flatten)]
+    country: CountryArgs,
 }
 
 /// One run on a place that was accepted.
@@ -74,6 +79,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     if !args.folder {
         target::check_mounted(&target, &[network.copies.as_slice(), &remembered.disks].concat())?;
     }
+    let country = choose_country(&args.country, &target, &network, session).await?;
     if target.kind() != CopyKind::Bucket {
         // One level only: a missing parent is a disk that is not mounted. Opening the place reports any failure.
         let _ = std::fs::create_dir(&args.to.place);
@@ -89,7 +95,32 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     } else {
         remembered.add(&held);
     }
+    match &country {
+        Some(country) if is_recorded => residence::confirm(Declared::CopyId(held.id), country, session).await,
+        Some(country) => residence::confirm_later(&Declared::CopyId(held.id), country, session),
+        None => {}
+    }
     Ok(exit)
+}
+
+/// A person is asked only before the first attachment of a place that can leave this computer.
+async fn choose_country(
+    args: &CountryArgs,
+    target: &v1::ArchiveCopy,
+    network: &GetArchiveResponse,
+    session: &Session,
+) -> Result<Option<Country>, Failure> {
+    let is_recordable = network.records_kinds && network.has_leader;
+    let question = if !args.is_given() {
+        let is_asked = session.may_ask() && is_recordable && target.kind() != CopyKind::Folder;
+        if is_asked && identity::is_new(target, &network.copies).await { Question::Ask } else { Question::Skip }
+    } else if network.has_leader || identity::is_new(target, &network.copies).await {
+        Question::Skip
+    } else {
+        // A script repeats its flags every night, and a network without a majority needs that copy most.
+        return Ok(None);
+    };
+    args.choose(&target.place, question, session).await
 }
 
 /// Brings the place up to date, prints the report, and tells the network of success and of failure.

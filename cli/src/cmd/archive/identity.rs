@@ -30,6 +30,15 @@ pub(super) async fn recognise(place: &Place, target: &ArchiveCopy, known: &[Arch
     Ok(if is_duplicate { Identity::Duplicate } else { Identity::Same(id) })
 }
 
+/// Whether the network knows no copy at `target`. A place that cannot be read counts as new.
+pub(super) async fn is_new(target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool {
+    let Ok(place) = Place::open(&target.place) else { return true };
+    match recognise(&place, target, known).await {
+        Ok(Identity::Same(id)) => known.iter().all(|copy| copy.id != id.to_wire()),
+        _ => true,
+    }
+}
+
 /// A place that is ahead of the network's note is the same copy: only that note was lost.
 fn is_another(noted: &ArchiveCopy, target: &ArchiveCopy, newest_ms: Option<i64>) -> bool {
     let lacks_head = newest_ms < noted.period.map(|period| period.to_ms);

@@ -8,6 +8,7 @@ use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::options::Write;
+use crate::output::files;
 use crate::output::pages::{self, Page};
 use crate::session::Session;
 use crate::{ids, input};
@@ -121,16 +122,8 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
 
 async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let signed = cluster.erasure_report(number).await?;
-    let mut files = None;
-    if let Some(directory) = out {
-        std::fs::create_dir_all(directory).map_err(|source| Failure::WriteFile { path: directory.into(), source })?;
-        let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("erasure-{number}.json{ending}")));
-        let contents = [signed.report.as_bytes(), &signed.signature, signed.public_key_pem.as_bytes()];
-        for (path, bytes) in paths.iter().zip(contents) {
-            std::fs::write(path, bytes).map_err(|source| Failure::WriteFile { path: path.clone(), source })?;
-        }
-        files = Some(paths.map(|path| path.display().to_string()));
-    }
+    let contents = [signed.report.as_bytes(), &signed.signature, signed.public_key_pem.as_bytes()];
+    let files = out.map(|out| files::write_signed(out, &format!("erasure-{number}"), contents)).transpose()?;
     session.out.report(&view::report(&Reader::of(session), &signed, files.as_ref()))?;
     Ok(if signed.complete { Exit::Done } else { Exit::GoalNotMet })
 }

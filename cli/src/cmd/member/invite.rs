@@ -11,15 +11,17 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use crate::{context, input, when};
+use crate::{context, input, residence, when};
 use clap::Args;
 use plantao_client::config::Ports;
+use plantao_client::country::Country;
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, Invitation, Request, SubjectName, Terms, confirmation_code};
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{
     self, Applicant, GetMembersResponse, GetStatusResponse, InviteRequest, InviteResponse, NodeStanding, Standing,
 };
+use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_text::install as say;
 use serde_json::{Map, json};
 use std::net::Ipv4Addr;
@@ -54,7 +56,7 @@ impl CallArgs {
 
 /// What the machine joins as.
 pub(super) enum Place {
-    New { keyed: bool },
+    New { keyed: bool, country: Option<Country> },
     Of { node_id: u64, keyed: bool, reason: String },
 }
 
@@ -94,14 +96,17 @@ pub(super) async fn run(
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
     let mut invitation = Invitation::new(name.clone(), address)?;
     invitation.is_called = call.address().is_some();
-    let (Place::New { keyed } | Place::Of { keyed, .. }) = place;
+    let (keyed, country) = match &place {
+        Place::New { keyed, country } => (*keyed, country.clone()),
+        Place::Of { keyed, .. } => (*keyed, None),
+    };
     let key = invitation.key()?.as_bytes().to_vec().into();
     let call_address = call.address().unwrap_or_default();
     let request = InviteRequest { key, name: name.to_string(), keyed, call_address, ..InviteRequest::default() };
     let answer = host.invite(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
     let lifetime = Duration::from_secs(hours * 3_600);
-    show(&invitation, lifetime, session)?;
+    show(&invitation, country.as_ref(), lifetime, session)?;
     if !invitation.is_called && machines(&members).count() == 1 && is_local(&invitation.address) {
         session.out.remark(&say::maybe_behind_nat(lang, &name, &invitation.address));
     }
@@ -112,6 +117,9 @@ pub(super) async fn run(
         node = inviting.welcome(lifetime) => node?,
         failure = inviting.keep_open() => return Err(failure),
     };
+    if let Some(country) = &country {
+        residence::confirm(Declared::NodeId(node), country, session).await;
+    }
     let members = inviting.settle(node).await?;
     let voters = machines(&members).filter(|node| node.voter).count();
     session.out.remark(&say::caught_up(lang, &inviting.name, machines(&members).count(), voters));
@@ -201,7 +209,7 @@ impl Inviting<'_> {
 
     async fn token(&self) -> Result<String, Failure> {
         let made = match &self.place {
-            Place::New { keyed } => {
+            Place::New { keyed, .. } => {
                 let members = self.leader.get_members().await?;
                 let voter = decided_voters(&members) < voters_among(machines(&members).count() + 1);
                 let request = v1::CreateJoinTokenRequest { keyed: *keyed, voter, lifetime_ms: 0 };
@@ -299,9 +307,16 @@ fn is_local(address: &str) -> bool {
     ip.is_some_and(|ip| ip.is_private() || matches!(ip.octets(), [100, 64..=127, ..]))
 }
 
-fn show(invitation: &Invitation, lifetime: Duration, session: &Session) -> Result<(), Failure> {
+fn show(
+    invitation: &Invitation,
+    country: Option<&Country>,
+    lifetime: Duration,
+    session: &Session,
+) -> Result<(), Failure> {
     let (out, until_ms) = (&session.out, when::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000));
-    let command = format!("plantaod join {invitation}");
+    // The machine writes its own configuration, which says Brazil unless this flag names another country.
+    let abroad = country.filter(|country| country.is_abroad()).map(|country| format!(" --country {country}"));
+    let command = format!("plantaod join {invitation}{}", abroad.unwrap_or_default());
     out.remark(&say::invite(out.lang, &invitation.name, session.zone.minute(until_ms, out.lang)));
     if !out.format.is_json() {
         return out.raw(format!("    {command}\n").as_bytes());

@@ -9,9 +9,10 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
+use crate::residence::{self, CountryArgs, Question};
 use crate::session::Session;
 use crate::{access, when};
-use clap::Args;
+use clap::{ArgGroup, Args};
 use plantao_client::identity::Slug;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, CreateJoinTokenRequest, GetMembersResponse, MemberChange, NodeStanding,
@@ -25,6 +26,7 @@ const HOUR_MS: u64 = 3_600_000;
 
 /// For what kind of node.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 pub(crate) struct AddArgs {
     /// Invite a new machine with this name; without it: only a token, for joining by hand
     #[arg(conflicts_with = "voter", group = "invitation")]
@@ -33,6 +35,8 @@ pub(crate) struct AddArgs {
     authority: AuthorityArgs,
     #[command(flatten)]
     call: CallArgs,
+    #[command(flatten)]
+    country: CountryArgs,
     /// For an off-site node: it never holds the root key
     #[arg(long)]
     off_site: bool,
@@ -94,14 +98,17 @@ pub(crate) struct ReinitArgs {
 /// A token for a node.
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name {
-        let (_, members) = leader(&session.admin()?.0).await?;
+        let (leader, members) = leader(&session.admin()?.0).await?;
         if members.nodes.iter().any(|node| node.standing() != Standing::Removed && node.name == name.as_str()) {
             let why = format!(
                 "a node has this name; to replace its machine: plantao member replace {name} --invite --reason troca"
             );
             return Err(Failure::BadValue { field: "NAME", why });
         }
-        let (place, authority) = (Place::New { keyed: !args.off_site }, args.authority.open(session)?);
+        let is_asked = session.may_ask() && leader.get_status().await?.format_level >= residence::COUNTRIES_LEVEL;
+        let question = if is_asked { Question::Ask } else { Question::Skip };
+        let country = args.country.choose(name.as_str(), question, session).await?;
+        let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
         return invite::run(name, place, &args.call, &authority, args.hours, session).await;
     }
     let (cluster, label) = session.admin()?;

@@ -1,6 +1,7 @@
 //! `plantaod setup`: the first machine of a new or restored network.
 
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
+use super::residence::Residence;
 use super::{defaults, invited, service};
 use crate::app::Platform;
 use crate::cmd::archived::{ArchiveArguments, past_time};
@@ -13,6 +14,7 @@ use crate::crypto::recovery_phrase::RecoveryPhrase;
 use crate::entropy::SystemEntropy;
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::config::{Contexts, Ports};
+use plantao_client::country::{Basis, Country};
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
@@ -36,6 +38,9 @@ pub(in crate::cmd) struct Setup {
     authority: Option<PathBuf>,
     #[command(flatten)]
     machine: MachineArguments,
+    /// For a country other than Brazil: record this legal basis (LGPD art. 33).
+    #[arg(long, value_name = "TEXT", requires = "country")]
+    basis: Option<Basis>,
     /// Write the paper passphrase to this file instead of printing it. With --restore: read it from there.
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
@@ -71,11 +76,15 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     match machine.unfinished.clone() {
         Some(Unfinished::Setup { authority }) => {
             let config = machine.resume()?;
+            let residence =
+                Residence::ask(&mut machine, config.node.country.parse()?, arguments.basis.clone(), console)?;
+            machine.check_country(&config)?;
             let why = "the authority is encrypted and needs the paper passphrase: add --recovery-file FILE";
             let phrase = invited::paper(arguments.recovery_file.as_deref().filter(|file| file.exists()), why, console)?;
             let medium = std::path::absolute(arguments.authority.as_ref().unwrap_or(&authority))?;
             let authority = Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?;
-            return runtime.block_on(start(&machine, &config, &authority, &contexts, console)).context(NOT_FINISHED);
+            let starting = start(&machine, &config, &authority, &contexts, residence, console);
+            return runtime.block_on(starting).context(NOT_FINISHED);
         }
         Some(Unfinished::Join) => bail!("this machine has an unfinished installation: repeat `plantaod join`"),
         None => {}
@@ -95,6 +104,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         "{} is on a disk of this machine: mount a USB stick for the authority",
         medium.display()
     );
+    let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
     ensure!(is_new, "you have a context of this name already: remove it with plantao context rm {network}");
     let now = unix_seconds(SystemTime::now());
@@ -127,7 +137,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         }
     }
     machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
-    runtime.block_on(start(&machine, &config, &authority, &contexts, console)).context(NOT_FINISHED)
+    runtime.block_on(start(&machine, &config, &authority, &contexts, residence, console)).context(NOT_FINISHED)
 }
 
 /// The steps after the configuration is in place. Each may be repeated.
@@ -136,6 +146,7 @@ async fn start(
     config: &Config,
     authority: &Authority,
     contexts: &Path,
+    residence: Option<Residence>,
     console: Console,
 ) -> anyhow::Result<()> {
     machine.start(config).await?;
@@ -147,6 +158,9 @@ async fn start(
         cluster.admit(record.into()).await?;
     }
     revoke_earlier_certificates(&cluster, authority).await?;
+    if let Some(residence) = residence {
+        residence.record(&cluster, console).await?;
+    }
     machine.finish(Purpose::Unit).await?;
     console.say(say::network_ready(console.lang, authority.cluster(), authority.directory().display()));
     Ok(())

@@ -11,6 +11,7 @@ use crate::storage::fs::{create_dir_durably, rename_durably, write_durably};
 use crate::transport::REVOKED_FILE;
 use anyhow::{Context as _, ensure};
 use plantao_client::config::Ports;
+use plantao_client::country::Country;
 use plantao_client::identity::Slug;
 use plantao_client::pki::{KeyRequest, NAMES_MAX, SubjectName};
 use plantao_client::volume::{Volume, VolumeKind};
@@ -41,6 +42,9 @@ pub(in crate::cmd) struct MachineArguments {
     /// The building; machines in one building count as one place. Default: the machine's name.
     #[arg(long, value_name = "NAME")]
     site: Option<Slug>,
+    /// The country in which this machine is, such as BR. Without it, `setup` asks on a terminal.
+    #[arg(long, value_name = "COUNTRY")]
+    country: Option<Country>,
     /// Directory for this machine's keys. Default: /media/chave if a medium is mounted there, else beside the configuration.
     #[arg(long, value_name = "DIR")]
     keys: Option<PathBuf>,
@@ -95,6 +99,8 @@ pub(in crate::cmd) struct Machine<'a> {
     pub(super) hosts: Vec<SubjectName>,
     /// The address at which the inviting node calls this machine, if it does.
     called_at: Option<SubjectName>,
+    /// `None` while nobody has named it. The configuration then says Brazil.
+    pub(super) country: Option<Country>,
     pub(super) unfinished: Option<Unfinished>,
     /// Only paths that held nothing before.
     written: Vec<PathBuf>,
@@ -138,6 +144,7 @@ impl MachineArguments {
             service,
             hosts,
             called_at: None,
+            country: self.country.clone(),
             unfinished,
             written,
             lock: None,
@@ -205,11 +212,20 @@ impl Machine<'_> {
             return Err(LoadError::Faults { faults: config.doubts }.into());
         }
         ensure!(config.node.data_dir == self.data, "node.data_dir cannot be set here: mount the disk at {DATA_DIR}");
+        self.check_country(&config)?;
         for address in [config.listen.public, config.listen.admin, config.listen.peer] {
             TcpListener::bind(address).with_context(|| format!("{address} cannot be opened: choose another --port"))?;
         }
         self.written.push(self.data.clone());
         Ok(config)
+    }
+
+    /// The network must not record another country than the configuration has, as after `--set node.country`.
+    pub(super) fn check_country(&self, config: &Config) -> anyhow::Result<()> {
+        let configured = &config.node.country;
+        let fits = self.country.as_ref().is_none_or(|country| country.as_str() == configured);
+        ensure!(fits, "the configuration has node.country = {configured}: give --country the same value");
+        Ok(())
     }
 
     pub(super) fn write_certificate(
@@ -338,7 +354,7 @@ impl Machine<'_> {
             ("node.data_dir", path(&self.data)),
             ("node.name", name.as_str().into()),
             ("node.site", self.arguments.site.as_ref().unwrap_or(name).as_str().into()),
-            ("node.country", "BR".into()),
+            ("node.country", self.country.clone().unwrap_or_default().as_str().into()),
             ("node.medium", medium.into()),
             ("node.peer_address", ports.peer().into()),
             ("listen.public", listen(0)),

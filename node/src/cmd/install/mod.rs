@@ -12,6 +12,7 @@ mod first;
 mod invited;
 mod machine;
 mod page;
+mod residence;
 mod service;
 
 pub(super) use first::{Setup, setup};

@@ -1,0 +1,100 @@
+//! People and programs: whom a name means, and how lists show them.
+
+use super::view::toned;
+use crate::cluster::ClusterCalls;
+use crate::failure::Failure;
+use crate::ids;
+use crate::output::{Cell, Column, Table, Tone};
+use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
+use plantao_text::desk::DeskWord;
+use plantao_text::{Lang, Word, audit};
+use serde_json::{Value, json};
+
+/// Former people and programs too.
+pub(super) async fn all(cluster: &ClusterCalls) -> Result<Vec<KnownActor>, Failure> {
+    Ok(cluster.client().list_actors(ListActorsRequest { read: Some(cluster.read()) }).await?.actors)
+}
+
+/// By id, login or UNIT/ROLE/NAME. If none of these fits, by the bare name of a certificate.
+pub(super) fn find<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor, Failure> {
+    let mut found: Vec<_> = actors.iter().filter(|one| one.login == text || ids::text(&one.id) == text).collect();
+    if found.is_empty() {
+        found.extend(actors.iter().filter(|one| one.program && one.login.rsplit('/').next() == Some(text)));
+    }
+    match found[..] {
+        [] => Err(Failure::UnknownAuthor { text: text.to_owned() }),
+        [actor] => Ok(actor),
+        _ => {
+            let matches = found.iter().map(|one| format!("{} ({})", one.login, ids::text(&one.id))).collect();
+            Err(Failure::AmbiguousId { what: Word::Identity, text: text.to_owned(), matches })
+        }
+    }
+}
+
+pub(super) fn value(actor: &KnownActor) -> Value {
+    json!({
+        "id": ids::text(&actor.id), "program": actor.program, "login": actor.login, "name": actor.name,
+        "roles": actor.roles, "units": actor.units, "idle_days": actor.idle_days, "unreviewed": actor.unreviewed,
+    })
+}
+
+pub(super) fn roles(lang: Lang, roles: &[String]) -> String {
+    roles.iter().map(|role| audit::told(lang, role)).collect::<Vec<_>>().join(", ")
+}
+
+pub(super) fn kind(actor: &KnownActor) -> DeskWord {
+    if actor.program { DeskWord::Program } else { DeskWord::Person }
+}
+
+pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
+    let row = |actor: &KnownActor| -> Vec<Cell> {
+        let units =
+            if actor.units.is_empty() { DeskWord::WholeNetwork.say(lang).into() } else { actor.units.join(", ") };
+        vec![
+            kind(actor).say(lang).into(),
+            actor.login.as_str().into(),
+            if actor.program { "" } else { &actor.name }.into(),
+            roles(lang, &actor.roles).into(),
+            units.into(),
+            actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
+            if actor.unreviewed { toned(DeskWord::Unreviewed.say(lang), Tone::Warn) } else { "".into() },
+            ids::text(&actor.id).into(),
+        ]
+    };
+    let columns = vec![
+        Column::of(Word::Kind),
+        Column::of(DeskWord::Login.into()),
+        Column::of(Word::Name),
+        Column::of(DeskWord::Roles.into()),
+        Column::of(Word::Unit),
+        Column::number(DeskWord::IdleDays.into()),
+        Column::of(Word::State),
+        Column::of(Word::Id).wide(),
+    ];
+    Table::new(columns, actors.iter().map(row).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::golden::id;
+
+    #[test]
+    fn a_name_means_one_actor_or_is_refused() {
+        let actor = |byte, login: &str| KnownActor {
+            id: id(byte),
+            login: login.into(),
+            program: login.contains('/'),
+            ..KnownActor::default()
+        };
+        let logins =
+            ["ana", "centro/clinician/ana", "centro/reception/balcao", "lapa/reception/balcao", "rede/dpo/lgpd"];
+        let actors: Vec<KnownActor> = (1..).zip(logins).map(|(byte, login)| actor(byte, login)).collect();
+        let found = |text: &str| find(&actors, text).map(|actor| actor.id[0]);
+        for (text, byte) in [("ana", 1), (logins[1], 2), ("lgpd", 5), (&ids::text(&actors[3].id), 4)] {
+            assert_eq!(found(text).ok(), Some(byte), "{text}");
+        }
+        assert!(matches!(found("balcao"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
+        assert!(["an", ""].into_iter().all(|text| matches!(found(text), Err(Failure::UnknownAuthor { .. }))));
+    }
+}

@@ -1,0 +1,253 @@
+//! Incidents, their affected patients and their drafts as tables and as JSON.
+
+use crate::cmd::archive::view::Reader;
+use crate::cmd::erasure::view::yes_or_no;
+use crate::cmd::privacy::view::{SignedFiles, day, if_set, toned};
+use crate::ids;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::when::{birth_date_told, rfc3339_if_set};
+use plantao_proto::public::v1::incident_entry::Step;
+use plantao_proto::public::v1::{
+    AffectedCount, AffectedPatient, AsOf, GetIncidentResponse, Incident, IncidentDecision, IncidentEntry,
+    IncidentPhase, IncidentScope, KnownActor,
+};
+use plantao_text::desk::{self as say, DeskWord};
+use plantao_text::{Lang, Word};
+use serde_json::{Map, Value, json};
+
+fn phase(wire: i32) -> (&'static str, DeskWord) {
+    match IncidentPhase::try_from(wire).unwrap_or_default() {
+        IncidentPhase::Identification => ("identification", DeskWord::Identification),
+        IncidentPhase::Containment => ("containment", DeskWord::Containment),
+        IncidentPhase::Eradication => ("eradication", DeskWord::Eradication),
+        IncidentPhase::Recovery => ("recovery", DeskWord::Recovery),
+        IncidentPhase::Communication => ("communication", DeskWord::Communication),
+        IncidentPhase::Unspecified => ("unknown", DeskWord::Unknown),
+    }
+}
+
+/// A file without a note is still in its first phase.
+fn current_phase(incident: &Incident) -> (&'static str, DeskWord) {
+    phase(incident.phase.max(IncidentPhase::Identification.into()))
+}
+
+fn decision(wire: i32) -> (&'static str, DeskWord) {
+    match IncidentDecision::try_from(wire).unwrap_or_default() {
+        IncidentDecision::AuthorityTold => ("authority_told", DeskWord::AuthorityTold),
+        IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", DeskWord::AuthorityToldInPart),
+        IncidentDecision::SupplementSent => ("supplement_sent", DeskWord::SupplementSent),
+        IncidentDecision::PatientsTold => ("patients_told", DeskWord::PatientsTold),
+        IncidentDecision::NoNotice => ("no_notice", DeskWord::NoNotice),
+        IncidentDecision::Closed => ("closed", DeskWord::Closed),
+        IncidentDecision::Unspecified => ("unknown", DeskWord::Unknown),
+    }
+}
+
+fn state(lang: Lang, incident: &Incident) -> Cell {
+    match incident.closed_ms {
+        0 => toned(format!("{}: {}", DeskWord::Open.say(lang), current_phase(incident).1.say(lang)), Tone::Warn),
+        _ => DeskWord::Closed.say(lang).into(),
+    }
+}
+
+fn scope_value(scope: &IncidentScope) -> Value {
+    json!({
+        "actor_ids": scope.actor_ids.iter().map(|id| ids::text(id)).collect::<Vec<_>>(),
+        "from": rfc3339_if_set(scope.from_ms), "to": rfc3339_if_set(scope.to_ms),
+        "lost_place": if_set(scope.lost_place.as_str()), "keys_lost": scope.keys_lost,
+    })
+}
+
+fn scope_text(reader: &Reader<'_>, scope: &IncidentScope, known: &[KnownActor]) -> String {
+    let lang = reader.lang;
+    let [from, until] = [scope.from_ms, scope.to_ms].map(|ms| reader.zone.minute(ms, lang));
+    let name = |id: &[u8]| known.iter().find(|one| one.id == id).map_or_else(|| ids::text(id), |one| one.login.clone());
+    match (scope.lost_place.as_str(), scope.keys_lost) {
+        ("", _) => {
+            let names: Vec<String> = scope.actor_ids.iter().map(|id| name(id)).collect();
+            say::scope_actors(lang, names.join(", "), from, until)
+        }
+        (place, true) => say::scope_lost_with_keys(lang, place, until),
+        (place, false) => say::scope_lost(lang, place, until),
+    }
+}
+
+fn count_value(count: AffectedCount) -> Value {
+    json!({ "patients": count.patients, "minors": count.minors, "elderly": count.elderly, "without_age": count.without_age })
+}
+
+fn count_text(lang: Lang, count: AffectedCount) -> String {
+    say::affected(lang, count.patients, count.minors, count.elderly, count.without_age)
+}
+
+pub(super) fn count_line(lang: Lang, incident: &Incident) -> Option<String> {
+    incident.affected.map(|count| format!("{}: {}", DeskWord::Patients.say(lang), count_text(lang, count)))
+}
+
+fn value(incident: &Incident) -> Value {
+    json!({
+        "number": incident.number, "title": incident.title, "practice": incident.practice,
+        "known_at": rfc3339_if_set(incident.known_ms), "due_day": incident.due_day, "phase": current_phase(incident).0,
+        "authority_told_at": rfc3339_if_set(incident.authority_told_ms),
+        "patients_told_at": rfc3339_if_set(incident.patients_told_ms), "closed_at": rfc3339_if_set(incident.closed_ms),
+        "supplement_due_day": if_set(incident.supplement_due_day.as_str()), "no_notice": incident.no_notice,
+        "scope": incident.scope.as_ref().map(scope_value), "affected": incident.affected.map(count_value),
+        "can_close": incident.can_close, "alert": if_set(incident.alert),
+    })
+}
+
+pub(super) fn next_steps(lang: Lang, incident: &Incident) -> Vec<String> {
+    let (number, mut lines) = (incident.number, Vec::new());
+    if incident.closed_ms != 0 {
+        return lines;
+    }
+    lines.extend(incident.scope.is_none().then(|| say::next_scope(lang, number)));
+    if !incident.no_notice && (incident.authority_told_ms == 0 || incident.patients_told_ms == 0) {
+        lines.extend([say::next_notices(lang, day(lang, &incident.due_day), number), say::next_decide(lang, number)]);
+    }
+    let supplement = if_set(incident.supplement_due_day.as_str());
+    lines.extend(supplement.map(|due| say::next_supplement(lang, day(lang, due), number)));
+    lines.extend(incident.can_close.then(|| say::next_close(lang, number)));
+    lines.extend(incident.practice.then(|| say::practice_sends_nothing(lang)));
+    lines
+}
+
+pub(in crate::cmd::privacy) fn list(reader: &Reader<'_>, at: Option<&AsOf>, incidents: &[Incident]) -> Report {
+    let lang = reader.lang;
+    let row = |incident: &Incident| {
+        vec![
+            incident.number.to_string().into(),
+            incident.title.as_str().into(),
+            yes_or_no(lang, incident.practice),
+            reader.zone.minute_if_set(incident.known_ms, lang).into(),
+            day(lang, &incident.due_day).into(),
+            incident.affected.map(|count| count.patients.to_string()).unwrap_or_default().into(),
+            state(lang, incident),
+        ]
+    };
+    let columns = vec![
+        Column::number(DeskWord::Number.into()),
+        Column::of(DeskWord::Title.into()),
+        Column::of(DeskWord::Practice.into()),
+        Column::of(DeskWord::Known.into()),
+        Column::of(DeskWord::Deadline.into()),
+        Column::number(DeskWord::Patients.into()),
+        Column::of(Word::State),
+    ];
+    Report {
+        kind: "incidents",
+        head: list_head(at),
+        items: Items::Many("incidents", incidents.iter().map(value).collect()),
+        table: Table::new(columns, incidents.iter().map(row).collect()),
+    }
+}
+
+fn entry_value(entry: &IncidentEntry) -> Value {
+    let mut value = json!({ "at": rfc3339_if_set(entry.at_ms), "by": entry.by, "text": entry.text });
+    match &entry.step {
+        Some(Step::Phase(wire)) => value["phase"] = phase(*wire).0.into(),
+        Some(Step::Decision(wire)) => value["decision"] = decision(*wire).0.into(),
+        Some(Step::KnownMs(ms)) => value["known_at"] = rfc3339_if_set(*ms).into(),
+        Some(Step::Scope(scope)) => {
+            value["scope"] = scope_value(scope);
+            value["affected"] = entry.affected.map(count_value).into();
+        }
+        None => {}
+    }
+    value
+}
+
+/// A heading, and the text below it.
+fn entry_lines(reader: &Reader<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
+    let lang = reader.lang;
+    let step = match &entry.step {
+        Some(Step::Phase(wire)) => phase(*wire).1.say(lang).to_owned(),
+        Some(Step::Decision(wire)) => decision(*wire).1.say(lang).to_owned(),
+        Some(Step::KnownMs(ms)) => format!("{}: {}", DeskWord::Known.say(lang), reader.zone.minute(*ms, lang)),
+        Some(Step::Scope(scope)) => format!("{}: {}", DeskWord::Scope.say(lang), scope_text(reader, scope, known)),
+        None => DeskWord::Unknown.say(lang).to_owned(),
+    };
+    let heading = format!("{} · {} · {step}", reader.zone.minute(entry.at_ms, lang), entry.by);
+    std::iter::once(heading).chain(entry.text.lines().map(|line| format!("    {line}"))).collect()
+}
+
+pub(in crate::cmd::privacy) fn file(
+    reader: &Reader<'_>,
+    file: &GetIncidentResponse,
+    known: &[KnownActor],
+    files: &SignedFiles,
+) -> Report {
+    let (lang, incident) = (reader.lang, &file.incident.clone().unwrap_or_default());
+    let time = |ms| reader.zone.minute_if_set(ms, lang);
+    let texts = [
+        (DeskWord::Incident, incident.number.to_string()),
+        (DeskWord::Title, incident.title.clone()),
+        (DeskWord::Practice, yes_or_no(lang, incident.practice).text),
+        (DeskWord::Known, time(incident.known_ms)),
+        (DeskWord::Deadline, day(lang, &incident.due_day)),
+        (DeskWord::Scope, incident.scope.as_ref().map(|scope| scope_text(reader, scope, known)).unwrap_or_default()),
+        (DeskWord::Patients, incident.affected.map(|count| count_text(lang, count)).unwrap_or_default()),
+        (DeskWord::AuthorityTold, time(incident.authority_told_ms)),
+        (DeskWord::SupplementDue, day(lang, &incident.supplement_due_day)),
+        (DeskWord::PatientsTold, time(incident.patients_told_ms)),
+    ];
+    let given = texts.into_iter().filter(|(_, text)| !text.is_empty());
+    let mut fields: Vec<(Word, Cell)> = given.map(|(word, text)| (word.into(), text.into())).collect();
+    fields.push((Word::State, state(lang, incident)));
+    let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
+    let advice: Vec<String> = next_steps(lang, incident).into_iter().chain(files.advice(lang)).collect();
+    let parts = [history, advice].into_iter().filter(|lines| !lines.is_empty());
+    let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
+    let entries: Vec<Value> = file.entries.iter().map(entry_value).collect();
+    Report {
+        kind: "incident",
+        head: list_head(file.as_of.as_ref()),
+        items: Items::One("file", json!({ "incident": value(incident), "entries": entries, "files": files.value() })),
+        table: Table { footer, ..Table::pairs(lang, fields) },
+    }
+}
+
+pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
+    let row = |patient: &AffectedPatient| {
+        let (born, phones) = (birth_date_told(&patient.birth_date, lang), patient.phones.join(", "));
+        [patient.name.clone(), born, phones, patient.email.clone(), ids::text(&patient.id)].map(Cell::from).into()
+    };
+    let value = |patient: &AffectedPatient| {
+        json!({
+            "id": ids::text(&patient.id), "name": patient.name, "birth_date": patient.birth_date,
+            "phones": patient.phones, "email": patient.email,
+        })
+    };
+    let mut columns = Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email].map(Column::of));
+    columns.push(Column::of(Word::Id).wide());
+    Report {
+        kind: "affected_patients",
+        head: Map::new(),
+        items: Items::Many("patients", patients.iter().map(value).collect()),
+        table: Table::new(columns, patients.iter().map(row).collect()),
+    }
+}
+
+/// One notice.
+pub(in crate::cmd::privacy) struct Draft<'a> {
+    pub(in crate::cmd::privacy) recipient: &'static str,
+    pub(in crate::cmd::privacy) text: &'a str,
+    /// With `--out`.
+    pub(in crate::cmd::privacy) file: Option<String>,
+}
+
+/// For people, the texts themselves, or the files that hold them.
+pub(in crate::cmd::privacy) fn drafts(lang: Lang, drafts: &[Draft<'_>], files: &SignedFiles) -> Report {
+    let written = drafts.iter().filter_map(|draft| Some((Word::File, draft.file.clone()?.into())));
+    let shown: Vec<&str> =
+        drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();
+    let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.advice(lang)).collect();
+    let value = |draft: &Draft<'_>| json!({ "recipient": draft.recipient, "text": draft.text, "file": draft.file });
+    Report {
+        kind: "incident_drafts",
+        head: Map::from_iter([("files".to_owned(), files.value())]),
+        items: Items::Many("drafts", drafts.iter().map(value).collect()),
+        table: Table { footer, ..Table::pairs(lang, written.collect()) },
+    }
+}

@@ -1,0 +1,84 @@
+//! `plantao privacy`: the data protection officer's desk, with one file for each subject. The node checks every right.
+//! Erasure, retention and keys have commands of their own.
+
+mod actors;
+mod alert;
+mod copy;
+mod due;
+mod incident;
+mod inventory;
+mod residency;
+mod review;
+#[cfg(test)]
+pub(crate) mod samples;
+mod settings;
+mod statistics;
+mod view;
+
+use crate::cluster::ClusterCalls;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::{Args, Subcommand};
+use futures_util::future::LocalBoxFuture;
+use plantao_client::Error;
+use plantao_proto::public::v1::{GetDeskRequest, GetDeskResponse};
+
+/// Without a command, it shows what is due.
+#[derive(Debug, Args)]
+pub(crate) struct PrivacyArgs {
+    #[command(subcommand)]
+    command: Option<PrivacyCommand>,
+}
+
+#[derive(Debug, Subcommand)]
+enum PrivacyCommand {
+    /// Show what is due; exit code 4 if something needs attention
+    Due,
+    /// Show or change the limits of alerts and the calendar of deadlines
+    Settings(settings::SettingsArgs),
+    /// Patients' requests for a copy of their data
+    #[command(subcommand)]
+    Copy(copy::CopyCommand),
+    /// Alerts on unusual use
+    #[command(subcommand)]
+    Alert(alert::AlertCommand),
+    /// The files of security incidents
+    #[command(subcommand)]
+    Incident(incident::IncidentCommand),
+    /// Show the inventory of data, people, programs and copies
+    Inventory(inventory::InventoryArgs),
+    /// The country of each node and copy
+    Residency(residency::ResidencyArgs),
+    /// Count one year's bookings and records, without identities
+    Statistics(statistics::StatisticsArgs),
+    /// Show who has access, or a signed quarterly review
+    Review(review::ReviewArgs),
+}
+
+/// Runs one of them.
+pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Failure> {
+    let running: LocalBoxFuture<'_, _> = match args.command.unwrap_or(PrivacyCommand::Due) {
+        PrivacyCommand::Due => Box::pin(due::run(session)),
+        PrivacyCommand::Settings(args) => Box::pin(settings::run(args, session)),
+        PrivacyCommand::Copy(command) => Box::pin(copy::run(command, session)),
+        PrivacyCommand::Alert(command) => Box::pin(alert::run(command, session)),
+        PrivacyCommand::Incident(command) => Box::pin(incident::run(command, session)),
+        PrivacyCommand::Inventory(args) => Box::pin(inventory::run(args, session)),
+        PrivacyCommand::Residency(args) => Box::pin(residency::run(args, session)),
+        PrivacyCommand::Statistics(args) => Box::pin(statistics::run(args, session)),
+        PrivacyCommand::Review(args) => Box::pin(review::run(args, session)),
+    };
+    let ended = running.await;
+    if matches!(ended, Err(Failure::Invalid { .. }))
+        && desk(&session.decided_cluster()?).await.is_err_and(|error| error.is_unknown_method())
+    {
+        let why = "this node is of an earlier version, which has no desk for the officer".to_owned();
+        return Err(Failure::Invalid { why });
+    }
+    ended
+}
+
+async fn desk(cluster: &ClusterCalls) -> Result<GetDeskResponse, Error> {
+    cluster.client().get_desk(GetDeskRequest { read: Some(cluster.read()) }).await
+}

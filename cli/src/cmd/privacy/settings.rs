@@ -1,0 +1,136 @@
+//! `plantao privacy settings`: the limits of alerts, and the calendar of deadlines.
+
+use super::view::day;
+use crate::cmd::erasure::view::yes_or_no;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::options::Write;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::when;
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use clap::{Args, value_parser};
+use jiff::civil::Date;
+use plantao_proto::public::v1::{DeskSettings, SetDeskSettingsRequest};
+use plantao_text::Lang;
+use plantao_text::desk::{self as say, DeskWord};
+use serde_json::{Map, json};
+
+/// What to change. Without an option, the command only shows the settings.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+pub(super) struct SettingsArgs {
+    /// Raise an alert above this many patients' charts in an hour
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
+    charts_per_hour: Option<u32>,
+    /// The hour at which the night begins; the same hour for both turns this alert off
+    #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23))]
+    night_from: Option<u32>,
+    /// The hour at which the night ends
+    #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23))]
+    night_until: Option<u32>,
+    /// Raise an alert at this many failed sign-ins in ten minutes
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
+    failed_sign_ins: Option<u32>,
+    /// Raise an alert at this many refused reads in ten minutes
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
+    refused_reads: Option<u32>,
+    /// A small business has six business days for the notices of an incident, instead of three
+    #[arg(long, value_name = "ANSWER", value_parser = PossibleValuesParser::new(["yes", "no"]).map(|it| it == "yes"))]
+    small_business: Option<bool>,
+    /// Add a local holiday: MM-DD or DD/MM for each year, or one date; may be repeated
+    #[arg(long, value_name = "DATE", value_parser = holiday)]
+    add_holiday: Vec<String>,
+    /// Remove a local holiday; may be repeated
+    #[arg(long, value_name = "DATE", value_parser = holiday)]
+    remove_holiday: Vec<String>,
+}
+
+pub(super) async fn run(args: SettingsArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.decided_cluster()?, session.out.lang);
+    if args == SettingsArgs::default() {
+        return session.list(&report(lang, &super::desk(&cluster).await?.settings.unwrap_or_default()));
+    }
+    let settings = args.applied_to(super::desk(&cluster.fresh()).await?.settings.unwrap_or_default())?;
+    let request = SetDeskSettingsRequest { header: None, settings: Some(settings.clone()) };
+    cluster.set_desk_settings(&session.header(&Write::default())?, request).await?;
+    session.list(&report(lang, &settings))
+}
+
+impl SettingsArgs {
+    fn applied_to(self, before: DeskSettings) -> Result<DeskSettings, Failure> {
+        let mut holidays = before.holidays;
+        if self.remove_holiday.iter().any(|holiday| !holidays.contains(holiday)) {
+            let why = "the network has no such holiday".to_owned();
+            return Err(Failure::BadValue { field: "--remove-holiday", why });
+        }
+        holidays.retain(|holiday| !self.remove_holiday.contains(holiday));
+        holidays.extend(self.add_holiday);
+        holidays.sort();
+        holidays.dedup();
+        Ok(DeskSettings {
+            charts_per_hour: self.charts_per_hour.unwrap_or(before.charts_per_hour),
+            night_from: self.night_from.unwrap_or(before.night_from),
+            night_until: self.night_until.unwrap_or(before.night_until),
+            failed_sign_ins: self.failed_sign_ins.unwrap_or(before.failed_sign_ins),
+            refused_reads: self.refused_reads.unwrap_or(before.refused_reads),
+            small_business: self.small_business.unwrap_or(before.small_business),
+            holidays,
+        })
+    }
+}
+
+/// `MM-DD` or `YYYY-MM-DD`, as the wire has it.
+fn holiday(text: &str) -> Result<String, &'static str> {
+    let date = |text: &str| Date::strptime("%Y-%m-%d", when::birth_date(text)).ok();
+    // In a leap year, every day of the calendar exists.
+    let yearly = [format!("2024-{text}"), format!("{text}/2024")].iter().find_map(|text| date(text));
+    let once = date(text).filter(|date| date.year() >= 2_000).map(|date| date.to_string());
+    once.or(yearly.map(|date| date.strftime("%m-%d").to_string())).ok_or("a holiday is MM-DD, DD/MM or a date")
+}
+
+pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
+    let DeskSettings { charts_per_hour, night_from, night_until, failed_sign_ins, refused_reads, .. } = *settings;
+    let night = match night_from == night_until {
+        true => DeskWord::Off.say(lang).to_owned(),
+        false => say::night_hours(lang, night_from, night_until),
+    };
+    let holiday = |text: &String| match text.split_once('-') {
+        Some((month, day)) if lang == Lang::PtBr && month.len() == 2 => format!("{day}/{month}"),
+        _ => day(lang, text),
+    };
+    let fields = vec![
+        (DeskWord::ChartsPerHour.into(), charts_per_hour.to_string().into()),
+        (DeskWord::NightHours.into(), night.into()),
+        (DeskWord::FailedSignIns.into(), failed_sign_ins.to_string().into()),
+        (DeskWord::RefusedReads.into(), refused_reads.to_string().into()),
+        (DeskWord::SmallBusiness.into(), yes_or_no(lang, settings.small_business)),
+        (DeskWord::Holidays.into(), settings.holidays.iter().map(holiday).collect::<Vec<_>>().join(", ").into()),
+    ];
+    let value = json!({
+        "charts_per_hour": charts_per_hour, "night_from": night_from, "night_until": night_until,
+        "failed_sign_ins": failed_sign_ins, "refused_reads": refused_reads, "small_business": settings.small_business,
+        "holidays": settings.holidays,
+    });
+    Report {
+        kind: "desk_settings",
+        head: Map::new(),
+        items: Items::One("settings", value),
+        table: Table::pairs(lang, fields),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_holiday_is_a_day_of_the_calendar_in_either_order() {
+        for (typed, sent) in [("25/01", "01-25"), ("01-25", "01-25"), ("29/02", "02-29"), ("09/02/2027", "2027-02-09")]
+        {
+            assert_eq!(holiday(typed).as_deref(), Ok(sent));
+        }
+        for typed in ["", "25-01", "31/04", "09/02/27", "2027-02-30", "carnaval"] {
+            assert!(holiday(typed).is_err(), "{typed}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! What the views of the desk share: days, signed files, and the result of a write.
+
+use crate::cmd::drill::view::verify_with;
+use crate::failure::Failure;
+use crate::output::{Cell, Items, Report, Table, Tone, files};
+use crate::when;
+use plantao_proto::public::v1::SignedReport;
+use plantao_text::desk::DeskWord;
+use plantao_text::{Lang, Word};
+use serde_json::{Map, Value, json};
+use std::path::Path;
+
+/// A day of the wire as its reader writes it.
+pub(super) fn day(lang: Lang, day: &str) -> String {
+    when::birth_date_told(day, lang)
+}
+
+/// For a field in which 0 or the empty text means none.
+pub(super) fn if_set<T: Default + PartialEq>(value: T) -> Option<T> {
+    (value != T::default()).then_some(value)
+}
+
+pub(super) fn toned(text: impl Into<String>, tone: Tone) -> Cell {
+    Cell { text: text.into(), tone }
+}
+
+/// The paths of a report, its signature and the network's key, if `--out` asked for them.
+pub(super) struct SignedFiles(pub(super) Option<[String; 3]>);
+
+impl SignedFiles {
+    pub(super) fn write(out: Option<&Path>, name: &str, report: Option<&SignedReport>) -> Result<Self, Failure> {
+        let Some(directory) = out else { return Ok(Self(None)) };
+        let report = report.ok_or_else(|| Failure::BadAnswer { why: "the object is missing in the answer".into() })?;
+        let contents = [report.json.as_bytes(), &report.signature, report.public_key_pem.as_bytes()];
+        Ok(Self(Some(files::write_signed(directory, name, contents)?)))
+    }
+
+    pub(super) fn value(&self) -> Value {
+        let Some([report, signature, key]) = &self.0 else { return Value::Null };
+        json!({ "report": report, "signature": signature, "public_key": key })
+    }
+
+    /// The command that checks them.
+    pub(super) fn advice(&self, lang: Lang) -> Option<String> {
+        self.0.as_ref().map(|paths| verify_with(lang, paths))
+    }
+}
+
+/// What a write did.
+pub(super) struct Change {
+    /// Noun and verb, as `incident.open`.
+    pub(super) action: &'static str,
+    /// Of the request, alert, incident or review.
+    pub(super) number: Option<u32>,
+    pub(super) changed: bool,
+}
+
+impl Change {
+    /// `next` says what to do afterwards.
+    pub(super) fn report(&self, lang: Lang, next: Vec<String>) -> Report {
+        let Self { action, number, changed } = *self;
+        let outcome = lang.word(if changed { Word::Confirmed } else { Word::AlreadySo });
+        let mut fields = vec![(Word::Outcome, outcome.into())];
+        fields.extend(number.map(|number| (DeskWord::Number.into(), number.to_string().into())));
+        Report {
+            kind: "desk_change",
+            head: Map::new(),
+            items: Items::One("change", json!({ "action": action, "number": number, "changed": changed })),
+            table: Table { footer: next, ..Table::pairs(lang, fields) },
+        }
+    }
+}
+
+/// A spreadsheet that was written to `file`.
+pub(super) fn sheet(lang: Lang, file: &str, rows: usize, advice: String) -> Report {
+    let fields = vec![(Word::File, file.into()), (Word::Rows, rows.to_string().into())];
+    Report {
+        kind: "sheet",
+        head: Map::new(),
+        items: Items::One("sheet", json!({ "file": file, "rows": rows })),
+        table: Table { footer: vec![advice], ..Table::pairs(lang, fields) },
+    }
+}

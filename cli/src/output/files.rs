@@ -1,0 +1,103 @@
+//! Files that a command hands to a person: signed reports, and new files with patients' data.
+
+use crate::failure::{Failure, chain};
+use plantao_client::Id;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+/// Writes a report, its signature and the network's key as `NAME.json`, `NAME.json.sig` and `NAME.json.pub`; gives the paths.
+pub(crate) fn write_signed(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3], Failure> {
+    fs::create_dir_all(directory).map_err(unwritten(directory))?;
+    let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("{name}.json{ending}")));
+    for (path, bytes) in paths.iter().zip(contents) {
+        fs::write(path, bytes).map_err(unwritten(path))?;
+    }
+    Ok(paths.map(|path| path.display().to_string()))
+}
+
+pub(crate) fn unwritten(path: &Path) -> impl FnOnce(io::Error) -> Failure {
+    move |source| Failure::WriteFile { path: path.to_owned(), source }
+}
+
+/// The file of `--to`, which only its owner reads. It has a hidden name until [`Self::keep`], and dropping it removes that name.
+#[derive(Debug)]
+pub(crate) struct NewFile {
+    file: File,
+    hidden: PathBuf,
+    path: PathBuf,
+}
+
+impl NewFile {
+    /// Refuses a name that is taken, so that the command fails before it reads anything.
+    pub(crate) fn create(path: &Path) -> Result<Self, Failure> {
+        if path.symlink_metadata().is_ok() {
+            return Err(taken());
+        }
+        let id = Id::random().map_err(|error| Failure::Work { why: chain(&error) })?;
+        let hidden = path.with_file_name(format!(".plantao-{id}.part"));
+        let file =
+            OpenOptions::new().write(true).create_new(true).mode(0o600).open(&hidden).map_err(unwritten(path))?;
+        Ok(Self { file, hidden, path: path.to_owned() })
+    }
+
+    /// A second handle, for a writer on another thread.
+    pub(crate) fn writer(&self) -> Result<File, Failure> {
+        self.file.try_clone().map_err(unwritten(&self.path))
+    }
+
+    /// As [`Self::keep`], for content that is in memory.
+    pub(crate) fn keep_with(mut self, bytes: &[u8]) -> Result<String, Failure> {
+        self.file.write_all(bytes).map_err(unwritten(&self.path))?;
+        self.keep()
+    }
+
+    /// Gives the finished file its name, and returns that name.
+    pub(crate) fn keep(self) -> Result<String, Failure> {
+        self.file.sync_all().map_err(unwritten(&self.path))?;
+        // Unlike a rename, a link never replaces a file. The file systems of most USB sticks have no links.
+        match fs::hard_link(&self.hidden, &self.path) {
+            Ok(()) => {}
+            Err(_) if self.path.symlink_metadata().is_ok() => return Err(taken()),
+            Err(_) => fs::rename(&self.hidden, &self.path).map_err(unwritten(&self.path))?,
+        }
+        Ok(self.path.display().to_string())
+    }
+}
+
+impl Drop for NewFile {
+    fn drop(&mut self) {
+        // After a rename this name is gone already.
+        let _ = fs::remove_file(&self.hidden);
+    }
+}
+
+fn taken() -> Failure {
+    Failure::BadValue { field: "--to", why: "the file exists already, so choose another name".to_owned() }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::PermissionsExt as _;
+
+    #[test]
+    fn a_new_file_is_private_and_whole_and_replaces_nothing() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, count) = (directory.path().join("copia.zip"), || fs::read_dir(directory.path()).unwrap().count());
+        let given_up = NewFile::create(&path).unwrap();
+        given_up.writer().unwrap().write_all(b"half").unwrap();
+        assert!(!path.exists());
+        drop(given_up);
+        assert_eq!(count(), 0);
+
+        let (first, second) = (NewFile::create(&path).unwrap(), NewFile::create(&path).unwrap());
+        first.keep_with(b"first").unwrap();
+        assert!(matches!(second.keep_with(b"second"), Err(Failure::BadValue { .. })));
+        assert!(matches!(NewFile::create(&path), Err(Failure::BadValue { .. })));
+        assert_eq!((fs::read(&path).unwrap(), count()), (b"first".to_vec(), 1));
+        assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
+    }
+}

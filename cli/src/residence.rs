@@ -1,0 +1,143 @@
+//! The country of a node that is invited, or of a copy that is attached.
+//!
+//! ```text
+//! flag or question ─► abroad? its basis is recorded, or the command ends ─► the command's own work ─► confirm
+//! ```
+
+use crate::cluster::ClusterCalls;
+use crate::failure::Failure;
+use crate::names::Subject;
+use crate::options::Write;
+use crate::output::told;
+use crate::session::Session;
+use crate::{ids, input};
+use clap::Args;
+use plantao_client::Written;
+use plantao_client::country::{Basis, Country};
+use plantao_proto::public::v1::declare_country_request::Place;
+use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, TransferBasis};
+use plantao_text::{Lang, desk as say, reasons};
+use std::fmt::Display;
+use std::str::FromStr;
+
+/// From this format level on, the network records countries.
+pub(crate) const COUNTRIES_LEVEL: u32 = 5;
+
+/// Where a node or a copy is.
+#[derive(Debug, Args)]
+pub(crate) struct CountryArgs {
+    /// The country in which it is, such as BR; without this option a terminal asks the first time
+    #[arg(long, value_name = "COUNTRY")]
+    country: Option<Country>,
+    /// For a country other than Brazil: record this legal basis (LGPD art. 33)
+    #[arg(long, value_name = "TEXT", requires = "country")]
+    basis: Option<Basis>,
+}
+
+/// What happens without `--country`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Question {
+    Ask,
+    Skip,
+}
+
+impl CountryArgs {
+    pub(crate) const fn is_given(&self) -> bool {
+        self.country.is_some()
+    }
+
+    /// The country of `place`, which has its basis when this returns. `None`: the place stays unconfirmed.
+    pub(crate) async fn choose(
+        &self,
+        place: &str,
+        question: Question,
+        session: &Session,
+    ) -> Result<Option<Country>, Failure> {
+        let country = match &self.country {
+            Some(country) => country.clone(),
+            None if question == Question::Skip => return Ok(None),
+            None => {
+                let question = say::ask_country(session.out.lang, crate::escape::shown(place));
+                ask(format!("{question} [{}]:", Country::default()), session).await?.unwrap_or_default()
+            }
+        };
+        ensure_basis(&country, self.basis.as_ref(), session).await?;
+        Ok(Some(country))
+    }
+}
+
+/// Records `basis`. Without one, a foreign country must have one already, or a person types it.
+pub(crate) async fn ensure_basis(country: &Country, basis: Option<&Basis>, session: &Session) -> Result<(), Failure> {
+    if basis.is_none() && !country.is_abroad() {
+        return Ok(());
+    }
+    let cluster = session.operator_cluster()?.fresh();
+    let typed: Option<Basis>;
+    let basis = match basis {
+        Some(basis) => basis,
+        None if cluster.residency().await?.bases.iter().any(|known| known.country == country.as_str()) => return Ok(()),
+        None => {
+            let question = say::ask_basis(session.out.lang, country) + ":";
+            typed = if session.may_ask() { ask(question, session).await? } else { None };
+            typed.as_ref().ok_or_else(|| Failure::NoBasis { country: country.to_string() })?
+        }
+    };
+    set_basis(country, Some(basis), &cluster, session).await.map(drop)
+}
+
+/// `None` removes the basis.
+pub(crate) async fn set_basis(
+    country: &Country,
+    basis: Option<&Basis>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Written, Failure> {
+    if !country.is_abroad() {
+        return Err(Failure::BadValue { field: "--basis", why: "data in Brazil needs no basis".to_owned() });
+    }
+    let basis = TransferBasis { country: country.to_string(), basis: basis.map_or("", Basis::as_str).to_owned() };
+    let request = SetTransferBasisRequest { header: None, basis: Some(basis) };
+    cluster.set_transfer_basis(&session.header(&Write::default())?, request).await
+}
+
+pub(crate) async fn declare(place: Place, country: &Country, session: &Session) -> Result<Written, Failure> {
+    let request = DeclareCountryRequest { header: None, place: Some(place), country: country.to_string() };
+    session.operator_cluster()?.declare_country(&session.header(&Write::default())?, request).await
+}
+
+/// As [`declare`], after the node has joined or the copy was written. That work stands, so a failure only leaves a remark.
+pub(crate) async fn confirm(place: Place, country: &Country, session: &Session) {
+    if let Err(failure) = declare(place.clone(), country, session).await {
+        session.advise(&told(&failure, session.out.lang, &Subject::default()));
+        confirm_later(&place, country, session);
+    }
+}
+
+pub(crate) fn confirm_later(place: &Place, country: &Country, session: &Session) {
+    session.out.line(&say::country_not_recorded(session.out.lang, declare_command(place, country.as_str())));
+}
+
+pub(crate) fn declare_command(place: &Place, country: &str) -> String {
+    match place {
+        Place::NodeId(number) => format!("plantao privacy residency declare {country} --node {number}"),
+        Place::CopyId(id) => format!("plantao privacy residency declare {country} --copy {}", ids::text(id)),
+    }
+}
+
+/// Asks until the answer can be read. `None`: the answer was empty.
+async fn ask<T: FromStr<Err: Display>>(question: String, session: &Session) -> Result<Option<T>, Failure> {
+    loop {
+        // On a thread of its own, so that Ctrl-C still ends the command.
+        let question = question.clone();
+        let typed = tokio::task::spawn_blocking(move || input::line(&question)).await;
+        let typed = typed.map_err(|_| Failure::Interrupted)??;
+        if typed.is_empty() {
+            return Ok(None);
+        }
+        match typed.parse::<T>().map_err(|why| why.to_string()) {
+            Ok(value) => return Ok(Some(value)),
+            Err(why) if session.out.lang == Lang::PtBr => session.out.line(&format!("  {}", reasons::portuguese(&why))),
+            Err(why) => session.out.line(&format!("  {why}")),
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! The country of the first machine. `plantao member add` asks for that of every further one.
+
+use super::machine::Machine;
+use crate::cmd::console::Console;
+use anyhow::{Context as _, bail};
+use plantao_client::country::{Basis, Country};
+use plantao_client::{Cluster, Error};
+use plantao_proto::public::v1::declare_country_request::Place;
+use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, TransferBasis};
+use plantao_text::desk as say;
+use std::io::IsTerminal as _;
+
+/// A restored network may be below the format level that records countries.
+const NEEDS_LEVEL: u32 = 1731;
+/// The node of `setup`, also after a restore.
+const FIRST_NODE: u64 = 1;
+
+/// What the operator has declared. It has a basis if, and only if, the country is abroad.
+pub(super) struct Residence {
+    country: Country,
+    basis: Option<Basis>,
+}
+
+impl Residence {
+    /// `None` without `--country` and without a terminal: the machine then stays unconfirmed.
+    pub(super) fn ask(
+        machine: &mut Machine<'_>,
+        default: Country,
+        basis: Option<Basis>,
+        console: Console,
+    ) -> anyhow::Result<Option<Self>> {
+        let (is_terminal, lang) = (std::io::stdin().is_terminal(), console.lang);
+        if machine.country.is_none() && !is_terminal {
+            return Ok(None);
+        }
+        let given = ("--country", machine.country.clone());
+        let country: Country = console.ask(given, &say::ask_own_country(lang), Some(default.to_string()))?;
+        let basis = match (country.is_abroad(), basis) {
+            (false, Some(_)) => bail!("--basis: data in Brazil needs no basis"),
+            (true, None) if is_terminal => {
+                Some(console.ask(("--basis", None), &say::ask_basis(lang, &country), None)?)
+            }
+            (true, None) => bail!("a machine outside Brazil needs a legal basis (LGPD art. 33): add --basis TEXT"),
+            (_, basis) => basis,
+        };
+        machine.country = Some(country.clone());
+        Ok(Some(Self { country, basis }))
+    }
+
+    /// Tells the running network. It may be repeated.
+    pub(super) async fn record(&self, cluster: &Cluster, console: Console) -> anyhow::Result<()> {
+        match self.write(cluster).await {
+            Err(error) if error.code() == Some(NEEDS_LEVEL) => {
+                let command = format!("plantao privacy residency declare {} --node {FIRST_NODE}", self.country);
+                console.say(say::country_not_recorded(console.lang, command));
+                Ok(())
+            }
+            written => written.context("the network has not recorded the country"),
+        }
+    }
+
+    async fn write(&self, cluster: &Cluster) -> Result<(), Error> {
+        let country = self.country.to_string();
+        if let Some(basis) = &self.basis {
+            let basis = Some(TransferBasis { country: country.clone(), basis: basis.as_str().to_owned() });
+            cluster.set_transfer_basis(SetTransferBasisRequest { header: None, basis }).await?;
+        }
+        let place = Some(Place::NodeId(FIRST_NODE));
+        cluster.declare_country(DeclareCountryRequest { header: None, place, country }).await.map(drop)
+    }
+}

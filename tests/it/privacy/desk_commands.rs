@@ -1,0 +1,211 @@
+//! The officer's desk through the real `plantao`, on a network that `plantaod setup` and `member add` install.
+//! Every JSON document is compared with `docs/json.md`.
+
+use crate::first_day::site::{Running, Site, eventually};
+use crate::machine::skip;
+use plantao_tests::json_tables::holds;
+use serde_json::{Value, json};
+use std::fs;
+
+const FIRST: &str = "centro";
+const OPERATOR: &str = "plantao";
+const OFFICER: &str = "plantao --cert lgpd.crt --key lgpd.key";
+const CLINICIAN: &str = "plantao --cert sala.crt --key sala.key";
+const SOFTWARE: &str = "plantao --cert software.crt --key software.key";
+const SETUP: &str =
+    "plantaod setup --network sul --name centro --authority /media/autoridade --recovery-file papel.txt";
+
+struct Desk(Site);
+
+#[test]
+fn the_tool_does_the_work_of_the_whole_desk() {
+    let mut desk = Desk::installed();
+    desk.a_place_abroad_needs_a_basis();
+    desk.ten_patients_are_counted_without_their_names();
+    desk.one_clinician_exports_a_copy();
+    desk.an_incident_goes_from_its_alert_to_the_closed_file();
+    desk.the_inventory_and_the_review_are_signed();
+}
+
+impl Desk {
+    fn installed() -> Self {
+        let mut desk = Self(Site::new());
+        let setup = format!("{SETUP} --host {}", desk.0.address(FIRST));
+        desk.refused(&format!("{setup} --country US"), 1, "--basis");
+        desk.refused(&format!("{setup} --country BR --set node.country=PT"), 1, "node.country = PT");
+        assert_eq!(desk.0.run(FIRST, "find . -type f"), "");
+
+        let mut asked = desk.on_terminal(&setup, "Brasil\n");
+        desk.0.adopt(FIRST, &mut asked);
+        let said = asked.succeed();
+        assert!(said.contains("País onde fica este computador") && said.contains("duas letras, como BR"), "{said}");
+
+        desk.0.run(FIRST, "plantao unit add centro --name Centro");
+        for (name, role) in [("lgpd", "dpo"), ("sala", "clinician"), ("software", "integration")] {
+            desk.0.run(FIRST, &format!("plantao pki issue --name {name} --role {role} --out ."));
+        }
+        desk
+    }
+
+    fn a_place_abroad_needs_a_basis(&mut self) {
+        let (code, said) = self.on_terminal("plantao member add cofre --off-site", "us\n").end();
+        assert!(code == 6 && said.contains("País onde fica cofre") && said.contains("residency basis US"), "{said}");
+        self.refused("plantao member add cofre --off-site --country US", 6, "PLT-1851");
+        let inviting = self.0.spawn(FIRST, "plantao member add cofre --off-site --country US --basis 'contrato 7'");
+        assert_eq!(inviting.word_after("--country"), "US");
+        self.0.join(inviting, "cofre", "--country US");
+        self.0.run("cofre", "grep 'country = \"US\"' plantaod.toml");
+
+        self.refused("plantao archive attach fora --country PT", 6, "plantao privacy residency basis PT");
+        assert!(!self.0.path(FIRST).join("fora").exists());
+        self.0.until(FIRST, "plantao archive attach fora --country US", 0, "");
+        self.0.until(FIRST, "plantao archive attach gaveta", 0, "");
+        let places = self.json(OPERATOR, "residency")["places"].take();
+        let state = |name: &str| {
+            let mut places = places.as_array().unwrap().iter();
+            let place = places.find(|place| place["name"].as_str().unwrap().ends_with(name)).unwrap();
+            json!([place["country"], place["confirmed_at"].is_string(), place["basis"]])
+        };
+        assert_eq!(state("centro"), json!(["BR", true, null]));
+        assert_eq!(
+            [state("cofre"), state("fora")],
+            [json!(["US", true, "contrato 7"]), json!(["US", true, "contrato 7"])]
+        );
+        assert_eq!(state("gaveta"), json!([null, false, null]));
+
+        assert!(self.due().contains(&"residency".to_owned()));
+        self.0.run(FIRST, "eval \"$(plantao privacy residency | grep -o 'plantao privacy residency declare.*')\"");
+        assert!(!self.due().contains(&"residency".to_owned()));
+    }
+
+    fn ten_patients_are_counted_without_their_names(&self) {
+        self.json(OFFICER, "settings --add-holiday 25/01 --night-from 0 --night-until 0");
+        let settings = self.json(OFFICER, "settings --charts-per-hour 5")["settings"].take();
+        assert!(settings["holidays"] == json!(["01-25"]) && settings["night_until"] == 0, "{settings}");
+        let register = format!("{SOFTWARE} patient register --unit centro --id p$n --name \"Bia Nunes $n\"");
+        let record = "record add --patient p$n --unit centro --kind Observation --id r$n --authored 2025-03-10";
+        let each = format!("{register} --birth-date 1950-01-31 && echo '{{}}' | {SOFTWARE} {record} --document -");
+        self.0.run(FIRST, &format!("for n in $(seq 10); do {each} || exit; done"));
+
+        let cells = self.json(OFFICER, "statistics --year 2025")["cells"].take();
+        assert!(cells[0]["age_band"] == "60+" && cells[0]["patients"] == 10 && cells[1].is_null(), "{cells}");
+        assert_eq!(self.json(OFFICER, "statistics --year 2025 --to ano.csv")["sheet"]["rows"], 1);
+        self.0.run(FIRST, "grep centro ano.csv && ! grep Nunes ano.csv");
+    }
+
+    fn one_clinician_exports_a_copy(&self) {
+        self.refused(&format!("{OFFICER} privacy copy request p1 --clinician ninguem"), 2, "PLT-9125");
+        self.refused(&format!("{OFFICER} privacy copy request p1 --clinician software"), 6, "PLT-1852");
+        assert_eq!(self.json(OFFICER, "copy request p1 --clinician sala --received 2d")["change"]["number"], 1);
+        self.refused(&format!("{OFFICER} privacy copy deliver 1"), 6, "PLT-1840");
+        self.refused(&format!("{OFFICER} privacy copy export 1 --to copia.zip"), 8, "PLT-1001");
+        self.0.run(FIRST, "! ls -A | grep -E 'copia|part$'");
+
+        let copy = self.json(CLINICIAN, "copy export 1 --to copia.zip")["copy"].take();
+        assert!(copy["registrations"] == 1 && copy["records"] == 1, "{copy}");
+        assert_eq!(
+            self.0.run(FIRST, "stat -c '%a %s' copia.zip; head -c 2 copia.zip"),
+            format!("600 {}\nPK", copy["bytes"])
+        );
+        self.refused(&format!("{CLINICIAN} privacy copy export 1 --to copia.zip"), 2, "já existe");
+        self.json(OFFICER, "copy deliver 1");
+        assert_eq!(self.json(OFFICER, "copy list")["requests"][0]["stage"], "delivered");
+    }
+
+    fn an_incident_goes_from_its_alert_to_the_closed_file(&self) {
+        self.0.run(FIRST, &format!("for n in $(seq 7); do {CLINICIAN} record get r$n || exit; done"));
+        let alert = eventually(|| {
+            let alerts = self.json(OFFICER, "alert list")["alerts"].take();
+            let is_meant = |one: &&Value| one["kind"] == "many_charts" && one["actor"] == "rede/clinician/sala";
+            alerts.as_array().unwrap().iter().find(is_meant).map(|one| one["number"].clone()).ok_or(alerts.to_string())
+        });
+        let opened = self.json(OFFICER, &format!("incident open 'chave copiada' --alert {alert} --known 2h"));
+        assert_eq!(opened["change"]["number"], 1);
+        assert!(self.due().contains(&"incident_notices".to_owned()));
+        self.refused(&format!("{OFFICER} privacy incident close 1 --yes"), 6, "PLT-1850");
+
+        self.json(&format!("printf 'um\\ndois' | {OFFICER}"), "incident note 1 --phase containment --text -");
+        self.json(OFFICER, "incident known 1 3h --text 'a recepção soube antes'");
+        self.json(OFFICER, "incident scope 1 --lost cofre --keys-lost");
+        assert_eq!(self.json(OFFICER, "incident list")["incidents"][0]["affected"]["patients"], 10);
+        // The trail gets a read a moment after its answer.
+        self.0.until(FIRST, &format!("{OFFICER} privacy incident scope 1 --actor sala --from 1d"), 0, "pacientes: 7 (");
+        assert_eq!(self.json(OFFICER, "incident affected 1")["patients"][6]["name"], "Bia Nunes 7");
+        assert_eq!(self.json(OFFICER, "incident affected 1 --to atingidos.csv")["sheet"]["rows"], 7);
+        let draft = self.json(OFFICER, "incident draft 1 patients --out provas")["drafts"][0].take();
+        assert_eq!(
+            fs::read_to_string(self.0.path(FIRST).join(draft["file"].as_str().unwrap())).unwrap(),
+            draft["text"]
+        );
+
+        for command in ["decide 1 authority-told --text 'protocolo 9'", "decide 1 patients-told", "close 1 --yes"] {
+            self.json(OFFICER, &format!("incident {command}"));
+        }
+        let file = self.json(OFFICER, "incident show 1")["file"].take();
+        assert!(file["incident"]["closed_at"].is_string() && file["entries"][0]["text"] == "um\ndois", "{file}");
+        assert!(self.due().iter().all(|kind| !kind.starts_with("incident")));
+        self.verify("incident show 1");
+    }
+
+    fn the_inventory_and_the_review_are_signed(&self) {
+        self.json(OFFICER, "inventory set --controller 'Sul Ltda.' --class records --purpose atender");
+        self.json(OFFICER, "inventory set --class records --owner diretor");
+        let inventory = self.json(OFFICER, "inventory")["inventory"].take();
+        let records = inventory["classes"].as_array().unwrap().iter().find(|one| one["class"] == "records").unwrap();
+        assert!(
+            records["count"] == 10 && records["purpose"] == "atender" && records["owner"] == "diretor",
+            "{records}"
+        );
+        assert!(inventory["controller"] == "Sul Ltda." && inventory["places"][3].is_object(), "{inventory}");
+        self.verify("inventory");
+
+        self.refused(&format!("{OFFICER} privacy review sign"), 2, "--yes");
+        assert_eq!(self.json(OFFICER, "review sign --remarks conferido --yes")["change"]["number"], 1);
+        let review = self.json(OFFICER, "review 1");
+        let has_software =
+            review["actors"].as_array().unwrap().iter().any(|one| one["login"] == "rede/integration/software");
+        assert!(has_software && review["review"]["remarks"] == "conferido", "{review}");
+        self.verify("review 1");
+        self.refused(&format!("{CLINICIAN} privacy review"), 8, "PLT-1001");
+    }
+
+    /// Runs the `openssl` command that the tool prints, on the report and on a changed one.
+    fn verify(&self, command: &str) {
+        if self.0.spawn(FIRST, "command -v openssl").end().0 != 0 {
+            return skip("openssl is not installed");
+        }
+        let said = self.0.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
+        let verify = said[said.find("openssl pkeyutl").unwrap()..].lines().next().unwrap();
+        self.0.run(FIRST, verify);
+        self.refused(&format!("for file in provas/*.json; do echo >>$file; done; {verify}"), 1, "Failure");
+    }
+
+    /// The kinds of the duties that need attention. The statement stays incomplete, so there is always one.
+    fn due(&self) -> Vec<String> {
+        let (code, text) = self.0.spawn(FIRST, "plantao privacy -o json").end();
+        let document: Value = serde_json::from_str(&text).unwrap();
+        holds(&document);
+        assert_eq!(code, 4);
+        let due = document["duties"].as_array().unwrap().iter().filter(|duty| duty["due"] == true);
+        due.map(|duty| duty["kind"].as_str().unwrap().to_owned()).collect()
+    }
+
+    fn json(&self, tool: &str, command: &str) -> Value {
+        let document = self.0.json(FIRST, &format!("{tool} privacy {command}"));
+        holds(&document);
+        document
+    }
+
+    #[track_caller]
+    fn refused(&self, line: &str, code: i32, said: &str) {
+        let (ended, text) = self.0.spawn(FIRST, line).end();
+        assert!(ended == code && text.contains(said), "{line}: {ended}: {text}");
+    }
+
+    /// `script` of util-linux gives the command a terminal. It gets `typed` and one more Enter.
+    fn on_terminal(&self, line: &str, typed: &str) -> Running {
+        let mut running = self.0.spawn(FIRST, &format!("script -qec '{line}' /dev/null"));
+        running.answer(typed);
+        running
+    }
+}
