@@ -74,3 +74,18 @@ export async function audit(page, name) {
   assert.deepEqual(violations.map((one) => `${name} ${one.id} ${one.nodes[0].html}`), []);
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), page.viewportSize().width, name);
 }
+
+/** Audits the page in windows of these widths. @param {Page} page @param {string} name @param {number[]} widths */
+export async function inspect(page, name, widths) {
+  for (const width of widths) {
+    await page.setViewportSize({ width, height: 768 });
+    await audit(page, `${name}-${width}`);
+  }
+}
+
+/** Saves the file in the current directory, and returns its name. @param {Page} page @param {string} caption */
+export async function download(page, caption) {
+  const [file] = await Promise.all([page.waitForEvent("download"), click(page, caption)]);
+  await file.saveAs(file.suggestedFilename());
+  return file.suggestedFilename();
+}

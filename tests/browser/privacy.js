@@ -3,27 +3,15 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { audit, browser, click, find, open, sees, submit } from "./chromium.js";
+import { browser, click, download, find, inspect as inspectAs, open, sees, submit } from "./chromium.js";
 import { Client, HOSTILE, PASSWORD, managersLink, origin, run, software, until } from "./clinic.js";
 
-/** Audits the page in windows of these widths. */
-async function inspect(page, name, widths = [1366]) {
-  for (const width of widths) {
-    await page.setViewportSize({ width, height: 768 });
-    await audit(page, `privacidade-${name}-${width}`);
-  }
-}
+const inspect = (page, name, widths = [1366]) => inspectAs(page, `privacidade-${name}`, widths);
 
 async function enter(usuario, codigo) {
   const page = await open(`${origin("centro")}/entrar`, { viewport: { width: 1366, height: 768 } });
   await submit(page, "Entrar", { usuario, senha: PASSWORD, codigo });
   return page;
-}
-
-async function download(page, caption) {
-  const [file] = await Promise.all([page.waitForEvent("download"), click(page, caption)]);
-  await file.saveAs(file.suggestedFilename());
-  return file.suggestedFilename();
 }
 
 const BOTH = [390, 1366];
@@ -58,8 +46,11 @@ for (const client of [julia, eduardo]) {
 }
 for (const client of [julia, renata]) await client.post("/privacidade/pedido", { acao: "pedir", escolhido: ana }, 403);
 
-await click(officer, "Privacidade");
-await sees(officer, "Nada espera por você");
+// The manager's count is to show only the decisions of this scene, at any hour.
+await denise.post("/privacidade/ajustes", { prontuarios: 50, tentativas: 30, recusas: 100, noite: 0, manha: 0 });
+await renata.post("/privacidade/revisao", { novo: crypto.randomUUID(), ciente: 1 });
+assert.match(await text(renata, "/privacidade"), /Nada espera por você/);
+await officer.click("#privacy");
 await denise.post("/privacidade", { anos: 19 }, 422);
 await click(officer, "Mudar o prazo dos prontuários");
 await submit(officer, "Salvar o prazo", { anos: "21" });
@@ -92,7 +83,7 @@ for (let n = 0; n < 2; n++) await renata.post("/privacidade/eliminacao?id=2", { 
 assert.match(await text(denise, "/privacidade/eliminacao?id=2"), /Quem cancelou foi Renata Lima/);
 
 // The officer asks for those whose term is over, and the manager's open agenda tells her.
-await click(officer, "Prazos vencidos");
+await click(officer, "Guarda e eliminação");
 await sees(officer, "3 pessoas com o prazo vencido");
 await inspect(officer, "vencidos", BOTH);
 await submit(officer, "Revisar todos desta página");
@@ -104,7 +95,7 @@ await denise.post("/privacidade/eliminacao?id=3", { acao: "confirmar", ciente: 1
 await renata.post("/privacidade/eliminacao?id=3", { acao: "confirmar" }, 422);
 await sees(manager, "Privacidade · 1");
 await click(manager, "Privacidade · 1");
-await sees(manager, "1 decisão espera por você");
+await sees(manager, "1 tarefa espera por você");
 await inspect(manager, "decisao", [1280]);
 await click(manager, "Ver e decidir");
 for (const word of ["Ana Prado", "último registro em 04/03/2001", "Fim do prazo de guarda", "irreversível"]) await sees(manager, word);
@@ -126,6 +117,7 @@ await sees(manager, "Sem bloqueio legal");
 // The report names both people, and openssl verifies its files.
 await until(async () => (await text(denise, "/privacidade/eliminacao?id=3")).includes("Dados eliminados"));
 await until(async () => (await text(denise, "/privacidade/relatorio?id=3")).includes("concluída em todas as cópias"));
+await click(officer, "Guarda e eliminação");
 await click(officer, "Eliminações");
 await inspect(officer, "eliminacoes");
 await click(officer, "Relatório");
@@ -143,7 +135,7 @@ for (const path of [`/paciente?id=${ana}`, `/prontuario?paciente=${ana}`, `/foto
 assert.doesNotMatch(await text(julia, "/pacientes?busca=prado"), /Ana Prado/);
 const trail = await text(denise, `/acessos?paciente=${ana}`);
 for (const deed of ["um paciente eliminado", "pediu a eliminação", "aprovou a eliminação", "eliminou os dados"]) assert(trail.includes(deed), deed);
-await click(officer, "Um paciente");
+await click(officer, "Pedidos de pacientes");
 await click(officer, "Um paciente eliminado voltou, e a importação o ignora");
 await submit(officer, "Liberar o número", { numero: "71" });
 await sees(officer, "Nenhum paciente eliminado tinha este número");
@@ -155,6 +147,7 @@ await submit(officer, "Liberar para importação");
 await sees(officer, "A próxima importação pode trazer esta pessoa");
 
 // The network knows its own list, and no other file.
+await click(officer, "Guarda e eliminação");
 await click(officer, "Lista de eliminações");
 const list = await download(officer, "Baixar a lista");
 for (const [file, answer] of [["nota.txt", "não é uma lista de eliminações"], [list, "A assinatura confere"]]) {
@@ -169,6 +162,7 @@ await inspect(officer, "lista");
 const rotate = (file) => run(`plantao keys rotate --recovery-file ../papel.txt --new-recovery-file ${file} --no-wait --yes 2>&1 || true`);
 rotate("engano.txt");
 await until(async () => (await text(denise, "/privacidade/chaves")).includes("Aguarda um gestor"));
+await click(officer, "Segurança");
 await click(officer, "Chaves");
 assert(!(await find(officer, "Confirmar a troca").isVisible()));
 await submit(officer, "Cancelar a troca");

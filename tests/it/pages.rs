@@ -126,6 +126,11 @@ fn the_officer_and_a_manager_erase_patients_and_confirm_a_rotation() {
 }
 
 #[test]
+fn the_officer_takes_an_incident_from_its_alert_to_the_closed_file_and_does_each_other_duty() {
+    play("incident.js", &format!("{BROWSER} openssl python3"));
+}
+
+#[test]
 fn a_manager_decides_handovers_and_follows_the_backups_of_computers() {
     if has_tools(&format!("{BROWSER} restic")) {
         let mut site = Site::new();

@@ -1,6 +1,6 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
-/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number, privacy?: number, protection?: number}} Beat */
+/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
@@ -33,7 +33,7 @@ function showStanding(tone, word) {
 }
 
 /** Every page follows the banner and the counts in the menu, also one with a form. @param {Beat} beat @returns {void} */
-function showFrame({ banner = "", pending, privacy, protection }) {
+function showFrame({ banner = "", pending, privacy, protection, copies }) {
   const fresh = new DOMParser().parseFromString(banner, "text/html").body.firstElementChild;
   if (!fresh?.isEqualNode(part("banner").firstElementChild)) part("banner").replaceChildren(...(fresh ? [fresh] : []));
   if (pending === undefined) return;
@@ -43,6 +43,9 @@ function showFrame({ banner = "", pending, privacy, protection }) {
   link.hidden = pending === 0 && !link.ariaCurrent;
   showTasks("privacy", "Privacidade", privacy);
   showTasks("protection", "Proteção", protection);
+  showTasks("copies", "Cópias", copies ?? 0);
+  const requests = document.getElementById("copies");
+  if (requests) requests.hidden = copies === null && !requests.ariaCurrent;
 }
 
 /** @param {string} id @param {string} title @returns {void} */

@@ -25,7 +25,8 @@ use std::time::{Duration, Instant};
 const FORM_MAX: (usize, Duration) = (32 << 10, Duration::from_secs(10));
 /// A form spends up to three bytes on each of a note's 48 KiB. A longer note must arrive too, to come back with its refusal.
 const NOTE_MAX: (usize, Duration) = (512 << 10, Duration::from_secs(30));
-const NOTE_PATHS: [&str; 2] = ["/prontuario", "/registro"];
+/// The entry of an incident and the officer's statement can exceed an ordinary form in the same way.
+const NOTE_PATHS: [&str; 4] = ["/prontuario", "/registro", "/privacidade/incidente", "/privacidade/declaracao"];
 
 pub(crate) type Answer = Result<Response, Problem>;
 

@@ -3,6 +3,7 @@
 use crate::problem::Problem;
 use axum::body::Bytes;
 use plantao_client::Id;
+pub(crate) use plantao_client::readable::visible;
 use std::str::FromStr;
 
 /// What a click on a free slot chose. It travels through finding or registering the patient.
@@ -91,14 +92,6 @@ impl Fields {
 
     pub(crate) fn slot_query(&self) -> String {
         form_urlencoded::Serializer::new(String::new()).extend_pairs(self.slot()).finish()
-    }
-}
-
-/// Messengers wrap names and phone numbers in direction marks, which nobody can see or delete and the node refuses.
-pub(crate) fn visible(c: char) -> Option<char> {
-    match c {
-        '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}' => None,
-        _ => Some(if c.is_control() { ' ' } else { c }),
     }
 }
 

@@ -5,32 +5,11 @@ use plantao_client::Error;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
-use std::collections::{BTreeMap, HashMap};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::collections::BTreeMap;
+use std::time::Duration;
 
-/// Each open page asks for the count every two seconds.
-const LIFETIME: Duration = Duration::from_secs(5);
 /// The count is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
-
-/// The count of each manager, by the person's id. Managers differ in their units.
-#[derive(Default)]
-pub(crate) struct Cache(Mutex<HashMap<String, (Instant, usize)>>);
-
-impl Cache {
-    /// After a decision, the next page reads the node again.
-    pub(crate) fn clear(&self) {
-        self.counts().clear();
-    }
-
-    /// Without those that are too old.
-    fn counts(&self) -> MutexGuard<'_, HashMap<String, (Instant, usize)>> {
-        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        counts.retain(|_, (since, _)| since.elapsed() < LIFETIME);
-        counts
-    }
-}
 
 /// The computers of all of this person's units, by name. A node without `ComputerService` has none.
 pub(crate) async fn computers(visit: &Visit) -> Result<Vec<v1::Computer>, Error> {
@@ -62,8 +41,7 @@ pub(crate) fn count_among(visit: &Visit, computers: &[v1::Computer]) -> usize {
         return 0;
     }
     let count = computers.iter().filter(|one| one.handover.as_ref().is_some_and(|open| !open.confirmed)).count();
-    visit.call.app.handovers.counts().insert(visit.id(), (Instant::now(), count));
-    count
+    visit.call.app.handovers.keep(visit, count)
 }
 
 /// For the menu.
@@ -71,8 +49,7 @@ pub(crate) async fn count(visit: &Visit) -> usize {
     if !decides(visit) {
         return 0;
     }
-    let known = visit.call.app.handovers.counts().get(&visit.id()).map(|(_, count)| *count);
-    if let Some(count) = known {
+    if let Some(count) = visit.call.app.handovers.get(visit) {
         return count;
     }
     // A slow node counts as one without handovers, so that it is not asked again for each page.

@@ -9,6 +9,7 @@
 
 mod banner;
 mod call;
+mod copy_tasks;
 mod desks;
 mod fields;
 mod guard;
@@ -19,6 +20,7 @@ mod networks;
 mod options;
 mod other_page;
 mod pages;
+mod per_person;
 mod privacy_tasks;
 mod problem;
 mod receipts;
@@ -39,6 +41,8 @@ use tokio::sync::{Semaphore, watch};
 
 /// Bounds memory when one booking wakes every browser.
 const AGENDAS_AT_ONCE: usize = 4;
+/// A patient's copy and the list of an incident may each take 100 MiB, and the service has 256.
+const EXPORTS_AT_ONCE: usize = 1;
 
 /// What all requests share.
 struct App {
@@ -47,11 +51,13 @@ struct App {
     desks: desks::Desks,
     attempts: guard::Attempts,
     agendas: Semaphore,
+    exports: Arc<Semaphore>,
     uploads: upload::Limits,
     imports: imports::Imports,
     receipts: receipts::Receipts,
     privacy: privacy_tasks::Cache,
-    handovers: handover_tasks::Cache,
+    handovers: per_person::PerPerson<usize>,
+    copy_requests: per_person::PerPerson<Option<usize>>,
     restic: restic::Memory,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
@@ -80,11 +86,13 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         desks: desks::Desks::new(options.idle()),
         attempts: guard::Attempts::default(),
         agendas: Semaphore::new(AGENDAS_AT_ONCE),
+        exports: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
         uploads: upload::Limits::default(),
         imports: imports::Imports::default(),
         receipts: receipts::Receipts::default(),
         privacy: privacy_tasks::Cache::default(),
-        handovers: handover_tasks::Cache::default(),
+        handovers: per_person::PerPerson::default(),
+        copy_requests: per_person::PerPerson::default(),
         restic: restic::Memory::default(),
         root_pem: certificate.root_pem(),
         sight,

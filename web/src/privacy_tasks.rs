@@ -1,4 +1,4 @@
-//! The decisions on *Privacidade* that wait for an officer or a manager. The menu of every page counts them.
+//! The decisions and duties on *Privacidade* that wait for an officer or a manager. The menu of every page counts them.
 //!
 //! A legal hold that one person has agreed to lift is not counted, because each read of the holds enters the audit trail.
 
@@ -6,7 +6,7 @@ use crate::visit::Visit;
 use plantao_client::Error;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
-use plantao_proto::public::v1::{self, ErasureStage, RotationStage};
+use plantao_proto::public::v1::{self, DutyKind, ErasureStage, RotationStage};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -23,6 +23,8 @@ pub(crate) struct OpenMatters {
     pub(crate) privacy: v1::GetPrivacyResponse,
     /// Those that are neither carried out nor cancelled, the newest first.
     pub(crate) erasures: Vec<v1::Erasure>,
+    /// `None` from an older node.
+    pub(crate) desk: Option<v1::GetDeskResponse>,
 }
 
 #[derive(Default)]
@@ -36,7 +38,16 @@ impl OpenMatters {
         let mut erasures =
             visit.cluster.list_erasures(v1::ListErasuresRequest { read: Some(LOCAL), page }).await?.erasures;
         erasures.retain(is_open);
-        Ok(visit.call.app.privacy.keep(Self { privacy, erasures }))
+        let desk = match visit.cluster.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await {
+            Err(error) if error.is_unknown_method() => None,
+            answer => Some(answer?),
+        };
+        Ok(visit.call.app.privacy.keep(Self { privacy, erasures, desk }))
+    }
+
+    /// The most urgent first.
+    pub(crate) fn duties(&self) -> &[v1::Duty] {
+        self.desk.as_ref().map_or(&[], |desk| &desk.duties)
     }
 
     pub(crate) fn rotation(&self) -> Option<&v1::Rotation> {
@@ -53,7 +64,8 @@ impl OpenMatters {
 
     pub(crate) fn count_for(&self, visit: &Visit) -> usize {
         let erasures = self.erasures.iter().filter(|one| erasure_awaits(visit, one)).count();
-        erasures + usize::from(self.rotation_awaits(visit)) + usize::from(self.list_awaits(visit))
+        let duties = self.duties().iter().filter(|one| duty_awaits(visit, one)).count();
+        erasures + duties + usize::from(self.rotation_awaits(visit)) + usize::from(self.list_awaits(visit))
     }
 }
 
@@ -107,4 +119,9 @@ pub(crate) fn erasure_awaits(visit: &Visit, erasure: &v1::Erasure) -> bool {
         ErasureStage::AwaitsManager => visit.has_role(Kind::Manager) && erasure.requested_by != visit.person.id,
         _ => false,
     }
+}
+
+/// Whether it is due, and this person can act on it.
+pub(crate) fn duty_awaits(visit: &Visit, duty: &v1::Duty) -> bool {
+    duty.due && (visit.has_role(Kind::Dpo) || matches!(duty.kind(), DutyKind::Alerts | DutyKind::AccessReview))
 }

@@ -5,6 +5,7 @@
 
 use crate::App;
 use crate::call::{Answer, Call, Cookie};
+use crate::copy_tasks;
 use crate::fields::id_text;
 use crate::handover_tasks;
 use crate::privacy_tasks;
@@ -48,10 +49,12 @@ pub(crate) struct Visit {
     pub(crate) cluster: Cluster,
     /// For `drafts.js`, in hexadecimal.
     pub(crate) draft_key: String,
-    /// The decisions on *Privacidade* that wait for this person.
+    /// The tasks on *Privacidade* that wait for this person.
     pub(crate) privacy_tasks: usize,
     /// The handovers on *Proteção* that wait for this person.
     pub(crate) handover_tasks: usize,
+    /// The patients' copies that this person has to export. `None` unless an open request names them.
+    pub(crate) copy_tasks: Option<usize>,
     token: String,
     /// One of this request's writes only waits in the node's outbox.
     wrote_provisionally: AtomicBool,
@@ -114,11 +117,12 @@ impl Visit {
             draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
             privacy_tasks: 0,
             handover_tasks: 0,
+            copy_tasks: None,
             token: desk.token,
             wrote_provisionally: AtomicBool::new(false),
         };
-        (visit.privacy_tasks, visit.handover_tasks) =
-            tokio::join!(privacy_tasks::count(&visit), handover_tasks::count(&visit));
+        (visit.privacy_tasks, visit.handover_tasks, visit.copy_tasks) =
+            tokio::join!(privacy_tasks::count(&visit), handover_tasks::count(&visit), copy_tasks::count(&visit));
         Ok(Some(visit))
     }
 

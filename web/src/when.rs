@@ -6,7 +6,7 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 use plantao_client::time::{ZONE_DEFAULT, find_zone};
-use std::ops::Range;
+use std::ops::{Deref, Range};
 
 const WEEKDAYS: [&str; 7] = ["segunda", "terça", "quarta", "quinta", "sexta", "sábado", "domingo"];
 const MONTHS: [&str; 12] = [
@@ -26,6 +26,14 @@ const MONTHS: [&str; 12] = [
 pub(crate) const DAY_MINUTES: i64 = 24 * 60;
 
 pub(crate) struct Zone(TimeZone);
+
+impl Deref for Zone {
+    type Target = TimeZone;
+
+    fn deref(&self) -> &TimeZone {
+        &self.0
+    }
+}
 
 impl Zone {
     pub(crate) fn named(name: &str) -> Self {
@@ -53,7 +61,12 @@ impl Zone {
     }
 
     pub(crate) fn moment(&self, ms: i64) -> String {
-        self.civil(ms).strftime("%d/%m/%Y %H:%M").to_string()
+        plantao_client::readable::moment(ms, self)
+    }
+
+    /// The value of an `<input type="datetime-local">`.
+    pub(crate) fn field_moment(&self, ms: i64) -> String {
+        self.civil(ms).strftime("%Y-%m-%dT%H:%M").to_string()
     }
 
     /// "4 dez", or "4 dez 2024" in another year.

@@ -66,6 +66,7 @@ impl Opened {
             variant: variant.into(),
             offset: 0,
             length: RANGE_BYTES.into(),
+            copy_request: 0,
         };
         let cluster = visit.cluster.clone();
         let (header, first) = range(cluster.clone(), request.clone()).await.map_err(|error| match error {

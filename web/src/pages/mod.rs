@@ -10,7 +10,6 @@ mod chart_cards;
 mod consents;
 mod directory;
 mod documents;
-mod fhir;
 mod files;
 mod grid;
 mod history;

@@ -2,7 +2,7 @@
 //!
 //! A correction replaces single fields, so whatever else another program stored in the resource stays as it was written.
 
-use super::fhir;
+use plantao_client::readable;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -75,7 +75,7 @@ impl Note {
 /// The text that a correction may change. `None` if the document has more structure than a text box can keep.
 pub(super) fn text_of(document: &[u8]) -> Option<String> {
     let Ok(resource @ Value::Object(_)) = serde_json::from_slice(document) else {
-        return fhir::as_text(document).map(str::to_owned);
+        return readable::as_text(document).map(str::to_owned);
     };
     let note = Note::of(&resource)?;
     let text = match note.parts() {

@@ -1,6 +1,5 @@
 //! One record of a chart: its versions, a correction, its withdrawal, and the files inside it.
 
-use super::fhir::Summary;
 use super::notes;
 use super::patient_header::{Header, Tab};
 use super::patients;
@@ -13,6 +12,8 @@ use askama::Template;
 use axum::body::Bytes;
 use axum::response::IntoResponse as _;
 use futures_util::future::try_join_all;
+use plantao_client::readable::Summary;
+pub(super) use plantao_client::readable::author;
 use plantao_client::services::LOCAL;
 use plantao_client::time::TIME_MS_MIN;
 use plantao_proto::provisional::is_provisional;
@@ -102,15 +103,6 @@ impl Entry {
 
 const fn number(head: &v1::RecordHead) -> u32 {
     if is_provisional(head.version) { head.number } else { head.version }
-}
-
-/// The node names a certificate as UNIT/ROLE/NAME.
-pub(super) fn author(name: &str) -> String {
-    match name.split('/').collect::<Vec<_>>()[..] {
-        [""] => "sistema da clínica".to_owned(),
-        [_, _, program] => format!("programa {program}"),
-        _ => name.to_owned(),
-    }
 }
 
 #[derive(Template)]
@@ -246,12 +238,7 @@ pub(super) async fn file(visit: Visit) -> Answer {
     let record = version(&visit, fields.parsed("versao")?).await?;
     let files = Summary::of("", &record.document, 0, &visit.zone).files;
     let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
-    let (media_type, ending) = match file.bytes[..] {
-        _ if file.is_pdf() => ("application/pdf", "pdf"),
-        [0xff, 0xd8, 0xff, ..] => ("image/jpeg", "jpg"),
-        [0x89, b'P', b'N', b'G', ..] => ("image/png", "png"),
-        _ => ("application/octet-stream", "bin"),
-    };
+    let (media_type, ending) = file.format();
     let disposition = format!("attachment; filename=registro.{ending}");
     Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())
 }

@@ -1,6 +1,5 @@
 //! *Cadastro*: registering and correcting a patient, beside the patient's bookings and merged registrations.
 
-use super::fhir::{self, Fact};
 use super::patient_header::{Header, Tab};
 use super::patient_visits::{Visits, Wanted};
 use super::patients::{self, Found, Matches};
@@ -16,6 +15,7 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::identity::Kind;
+use plantao_client::readable::{self, Fact};
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
@@ -78,7 +78,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         visits = Some(Visits::of(&visit, &Places::of(&visit).await?, &patient.stored.id, VISITS).await?);
     }
     let (header, fields) = (Header::new(&visit, &patient, Tab::Registration), &visit.call.fields);
-    let other_data = fhir::other_data(&edited.own().document);
+    let other_data = readable::other_data(&edited.own().document);
     let page =
         Known { visit: &visit, fields, header, patient: &patient, duplicates: &duplicates, edited, other_data, visits };
     visit.page("Pacientes", &page)

@@ -74,6 +74,7 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
         beat["pending"] = visit.pending().into();
         beat["privacy"] = visit.privacy_tasks.into();
         beat["protection"] = visit.handover_tasks.into();
+        beat["copies"] = visit.copy_tasks.into();
     }
     Ok(json(&beat))
 }

@@ -2,7 +2,7 @@
 
 mod summary;
 
-use super::{patients, words};
+use super::patients;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
@@ -12,13 +12,13 @@ use crate::when;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use jiff::civil::{Date, Time};
+use plantao_client::desk::sheets::quoted;
 use plantao_client::identity::Kind;
+use plantao_client::readable::access::{COLUMNS, deed, done_ms, row, who};
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1;
-use plantao_text::{Lang, remarks};
 use summary::Day;
 
-const COLUMNS: [&str; 7] = ["Quando", "Quem", "Perfil", "Unidade", "O que fez", "Programa", "Resultado"];
 /// Single accesses on one page. The spreadsheet has all.
 const ROWS_MAX: usize = 200;
 /// Days of the summary on one page. A period shows earlier ones.
@@ -48,7 +48,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     }
     let accesses = accesses(&visit).await?;
     if is_detailed {
-        page.rows = accesses.iter().rev().map(|access| row(&visit, access)).collect();
+        page.rows = accesses.iter().rev().map(|access| row(access, &visit.zone)).collect();
     } else {
         page.days = summary::by_day(&accesses, &visit.zone);
     }
@@ -67,8 +67,8 @@ pub(super) async fn export(visit: Visit) -> Answer {
     let accesses = accesses(&visit).await?;
     let lines = [COLUMNS.map(str::to_owned)]
         .into_iter()
-        .chain(accesses.iter().map(|access| row(&visit, access)))
-        .map(|row| row.map(|text| cell(&text)).join(";") + "\r\n");
+        .chain(accesses.iter().map(|access| row(access, &visit.zone)))
+        .map(|row| row.map(|text| quoted(&text)).join(";") + "\r\n");
     let headers = [("content-type", "text/csv; charset=utf-8"), ("content-disposition", "attachment")];
     Ok((headers, ["\u{feff}".to_owned()].into_iter().chain(lines).collect::<String>()).into_response())
 }
@@ -100,69 +100,6 @@ async fn accesses(visit: &Visit) -> Result<Vec<v1::Access>, Problem> {
     };
     accesses.retain(|access| access.entry.as_ref().is_some_and(is_asked));
     Ok(accesses)
-}
-
-/// When the person did it. The work of a unit that was cut off enters the trail later.
-const fn done_ms(entry: &v1::AuditEntry) -> i64 {
-    if entry.made_ms == 0 { entry.at_ms } else { entry.made_ms }
-}
-
-fn row(visit: &Visit, access: &v1::Access) -> Row {
-    let entry = access.entry.clone().unwrap_or_default();
-    let mut outcome = if entry.refusal == 0 { "feito".to_owned() } else { format!("recusado (PLT-{})", entry.refusal) };
-    if entry.made_ms != 0 {
-        outcome += &format!(" · sem internet, enviado em {}", visit.zone.moment(entry.at_ms));
-    }
-    [
-        visit.zone.moment(done_ms(&entry)),
-        who(access, &entry),
-        words::told(&entry.role).into(),
-        access.unit.clone(),
-        deed(&entry),
-        access.program.clone(),
-        outcome,
-    ]
-}
-
-fn who(access: &v1::Access, entry: &v1::AuditEntry) -> String {
-    let mut name = if access.name.is_empty() { id_text(&entry.actor_id) } else { access.name.clone() };
-    if !access.name_then.is_empty() {
-        name = remarks::named_then(Lang::PtBr, name, &access.name_then);
-    }
-    if entry.asserted { remarks::asserted(Lang::PtBr, name) } else { name }
-}
-
-/// "consultou: registro"
-fn deed(entry: &v1::AuditEntry) -> String {
-    if let Some(deed) = privacy_deed(entry) {
-        return deed.to_owned();
-    }
-    let object = if entry.object_kind == "many" { "lista" } else { words::told(&entry.object_kind) };
-    format!("{}: {object}", words::told(&entry.action))
-}
-
-/// The usual words would mislead here: a request for an erasure would read "criou: paciente".
-fn privacy_deed(entry: &v1::AuditEntry) -> Option<&'static str> {
-    if entry.module() != v1::Module::Privacy {
-        return None;
-    }
-    Some(match entry.action.as_str() {
-        "read" | "review" => "consultou o prazo de guarda ou o bloqueio legal",
-        "create" => "pediu a eliminação",
-        "confirm" => "aprovou a eliminação",
-        "discard" => "pediu o cancelamento da eliminação",
-        "erase" => "eliminou os dados",
-        "block" => "pôs sob bloqueio legal",
-        "revoke" => "concordou em retirar o bloqueio legal",
-        "restore" => "enviou uma lista de eliminações ou liberou a importação",
-        _ => return None,
-    })
-}
-
-/// A spreadsheet would run a name that starts like a formula.
-fn cell(text: &str) -> String {
-    let guard = if text.trim_start().starts_with(['=', '+', '-', '@']) { "'" } else { "" };
-    format!("\"{guard}{}\"", text.replace('"', "\"\""))
 }
 
 impl Trail<'_> {

@@ -1,5 +1,6 @@
 //! Values as the pages write them.
 
+pub(super) use plantao_client::readable::{cpf, phone};
 use plantao_proto::public::v1::{AppointmentState, Demographics, Person};
 use plantao_text::Lang;
 
@@ -38,18 +39,6 @@ pub(super) fn phones(numbers: &[String]) -> String {
     numbers.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ")
 }
 
-pub(super) fn phone(digits: &str) -> String {
-    match (digits.len(), digits.is_ascii() && !digits.starts_with('0')) {
-        (length @ (10 | 11), true) => {
-            format!("({}) {}-{}", &digits[..2], &digits[2..length - 4], &digits[length - 4..])
-        }
-        (length @ (12 | 13), true) if digits.starts_with("55") => {
-            format!("+55 ({}) {}-{}", &digits[2..4], &digits[4..length - 4], &digits[length - 4..])
-        }
-        _ => digits.to_owned(),
-    }
-}
-
 /// For a `tel:` link. With the country's code, a phone dials it from any area.
 pub(super) fn dialled(digits: &str) -> String {
     match digits.len() {
@@ -59,15 +48,8 @@ pub(super) fn dialled(digits: &str) -> String {
     }
 }
 
-pub(super) fn cpf(digits: &str) -> String {
-    if digits.len() != 11 || !digits.is_ascii() {
-        return digits.to_owned();
-    }
-    format!("{}.{}.{}-{}", &digits[..3], &digits[3..6], &digits[6..9], &digits[9..])
-}
-
 pub(super) fn birth_date(who: &Demographics) -> String {
-    who.birth_date.rsplit('-').collect::<Vec<_>>().join("/")
+    plantao_client::readable::day(&who.birth_date)
 }
 
 /// What tells namesakes apart.

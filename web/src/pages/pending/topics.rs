@@ -4,13 +4,13 @@
 
 use super::card::{APPLY, Card, Case, Discard, MERGE, Side};
 use crate::fields::id_text;
-use crate::pages::fhir::Summary;
 use crate::pages::merge::CPF_TAKEN;
 use crate::pages::{history, patients, record, words};
 use crate::problem::STALE_VERSION;
 use axum::body::Bytes;
 use plantao_client::identity::Kind;
 use plantao_client::patients::called;
+use plantao_client::readable::Summary;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, MediaType, PendingAction};
 use plantao_text::Lang;

@@ -2,48 +2,102 @@
 //!
 //! ```text
 //! overview ─► expired, patient ─► request ─► erasure ─► report
-//!         └─► holds, list, keys
+//!         ├─► holds, list, keys
+//!         ├─► patient ─► copies ┄► export (the clinician's page, outside this menu)
+//!         ├─► alerts ─► incidents ─► incident;  settings
+//!         └─► inventory ─► statement;  countries, statistics, review
 //! ```
 //! Every change here needs the network. No answer of `PrivacyService` holds a name, so names come from audited reads.
 
+mod actors;
+mod alerts;
+mod copies;
+mod countries;
+mod duties;
 mod erasure;
 mod expired;
+mod export;
 mod holds;
+mod incident;
+mod incidents;
+mod inventory;
 mod keys;
 mod list;
 mod overview;
 mod patient;
+mod proof;
 mod report;
 mod request;
+mod review;
+mod settings;
 mod staff;
+mod statement;
+mod statistics;
 mod words;
 
 use crate::App;
 use crate::call::Answer;
 use crate::problem::Problem;
 use crate::visit::Visit;
+use crate::when;
 use askama::Template;
 use axum::Router;
 use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use data_encoding::HEXLOWER;
+use jiff::civil::DateTime;
 use plantao_client::Error;
 use plantao_client::identity::Kind;
+use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_proto::public::v1;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::OwnedSemaphorePermit;
 
 const HOME: &str = "/privacidade";
-const TABS: [(&str, &str); 7] = [
-    (HOME, "Resumo"),
-    (expired::PATH, "Prazos vencidos"),
-    (patient::PATH, "Um paciente"),
-    (holds::PATH, "Bloqueios legais"),
-    (erasure::LIST_PATH, "Eliminações"),
-    (list::PATH, "Lista de eliminações"),
-    (keys::PATH, "Chaves"),
+/// Address and name.
+type Tab = (&'static str, &'static str);
+/// A group opens at its first tab.
+const GROUPS: [(&str, &[Tab]); 5] = [
+    ("Resumo", &[(HOME, "Resumo")]),
+    ("Pedidos de pacientes", &[(patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
+    (
+        "Guarda e eliminação",
+        &[
+            (expired::PATH, "Prazos vencidos"),
+            (holds::PATH, "Bloqueios legais"),
+            (erasure::LIST_PATH, "Eliminações"),
+            (list::PATH, "Lista de eliminações"),
+        ],
+    ),
+    (
+        "Segurança",
+        &[
+            (alerts::PATH, "Alertas"),
+            (incidents::PATH, "Incidentes"),
+            (keys::PATH, "Chaves"),
+            (settings::PATH, "Ajustes"),
+        ],
+    ),
+    (
+        "Relatórios",
+        &[
+            (inventory::PATH, "Inventário"),
+            (countries::PATH, "Países"),
+            (review::PATH, "Revisão de acessos"),
+            (statistics::PATH, "Estatísticas"),
+        ],
+    ),
 ];
+/// For the turn of a large download. A second click finds the first one ended within this time.
+const TURN_WAIT: Duration = Duration::from_secs(5);
 const LEVEL_TOO_LOW: u32 = 1731;
 const NOT_THIS_STEP: u32 = 1840;
+const INCOMPLETE_FILE: u32 = 1850;
+const NO_BASIS: u32 = 1851;
+const NO_CLINICIAN: u32 = 1852;
 
 #[derive(Template)]
 #[template(path = "privacy/frame.html")]
@@ -51,6 +105,9 @@ struct Frame<'a> {
     visit: &'a Visit,
     /// The address of the current tab.
     tab: &'static str,
+    /// The name of its group, and the tabs of that group.
+    group: &'static str,
+    tabs: &'static [Tab],
     content: String,
 }
 
@@ -67,10 +124,26 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(list::PATH, get(list::show).post(list::confirm_none_is_newer))
         .route("/privacidade/lista/arquivo", get(list::download).post(list::receive))
         .route(keys::PATH, get(keys::show).post(keys::save))
+        .route(copies::PATH, get(copies::show).post(copies::save))
+        .route(export::PATH, get(export::show).post(export::download))
+        .route(alerts::PATH, get(alerts::show).post(alerts::save))
+        .route(alerts::ALL_PATH, get(alerts::show))
+        .route(settings::PATH, get(settings::show).post(settings::save))
+        .route(incidents::PATH, get(incidents::list))
+        .route(incidents::NEW_PATH, get(incidents::form).post(incidents::save))
+        .route(incident::PATH, get(incident::show).post(incident::save))
+        .route("/privacidade/afetados.csv", get(incident::affected))
+        .route(inventory::PATH, get(inventory::show))
+        .route(statement::PATH, get(statement::show).post(statement::save))
+        .route(countries::PATH, get(countries::show).post(countries::save))
+        .route(review::PATH, get(review::show).post(review::save))
+        .route(statistics::PATH, get(statistics::show))
 }
 
 fn page(visit: &Visit, tab: &'static str, content: &impl Template) -> Answer {
-    visit.page("Privacidade", &Frame { visit, tab, content: content.render()? })
+    let (group, tabs) =
+        GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(GROUPS[0]);
+    visit.page("Privacidade", &Frame { visit, tab, group, tabs, content: content.render()? })
 }
 
 fn check_role(visit: &Visit) -> Result<(), Problem> {
@@ -87,7 +160,66 @@ async fn change(visit: &Visit, change: impl Future<Output = Result<String, Probl
     check_role(visit)?;
     let answer = visit.change_in_network(change).await;
     visit.call.app.privacy.clear();
+    visit.call.app.copy_requests.clear();
     answer
+}
+
+/// As [`change`], for what only an officer does.
+async fn change_as_officer(visit: &Visit, write: impl Future<Output = Result<String, Problem>>) -> Answer {
+    if !visit.has_role(Kind::Dpo) {
+        return Err(Problem::denied());
+    }
+    change(visit, write).await
+}
+
+/// Evidence comes from the network. A unit that is cut off shows its own copy, and [`proof`] offers no signed files there.
+fn freshest(visit: &Visit) -> Option<v1::ReadOptions> {
+    Some(if visit.works_fully() { LINEARIZABLE } else { LOCAL })
+}
+
+/// The instant in an `<input type="datetime-local">`.
+fn typed_moment(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
+    let typed: DateTime = visit.call.fields.parsed(name)?;
+    visit.zone.instant(typed.date(), typed.time())
+}
+
+/// As [`typed_moment`], for something that has happened.
+fn typed_past(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
+    match typed_moment(visit, name)? {
+        ..=0 => Err(Problem::field(name)),
+        ms if ms > when::now_ms() => Err(Problem::invalid("A data e a hora não podem estar no futuro.")),
+        ms => Ok(ms),
+    }
+}
+
+/// The text of a field that the node bounds, or a refusal that names the field as the page does.
+fn typed_text(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Result<String, Problem> {
+    match text.chars().count() {
+        length if lengths.contains(&length) => Ok(text.to_owned()),
+        0 => Err(Problem::field(caption)),
+        length => Err(Problem::invalid(&format!(
+            "O campo “{caption}” tem {length} caracteres, e aceita até {}.",
+            lengths.end()
+        ))),
+    }
+}
+
+/// A download that takes much memory holds this until it ends.
+async fn export_turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Problem> {
+    let turn = tokio::time::timeout(TURN_WAIT, Arc::clone(&visit.call.app.exports).acquire_owned()).await;
+    turn.ok().and_then(Result::ok).ok_or_else(|| {
+        Problem::new(
+            StatusCode::TOO_MANY_REQUESTS,
+            "Outro arquivo grande está sendo baixado agora.",
+            "Repita quando ele terminar.",
+        )
+    })
+}
+
+fn spreadsheet(name: &str, csv: String) -> Response {
+    let disposition = format!("attachment; filename=\"{name}.csv\"");
+    ([("content-type", "text/csv; charset=utf-8".to_owned()), ("content-disposition", disposition)], csv)
+        .into_response()
 }
 
 /// A step that cannot be undone needs the box `ciente`.
@@ -104,15 +236,25 @@ fn refusal(what: &str, fix: &str) -> Problem {
 
 /// The page that shows this problem also shows the current state.
 pub(super) fn problem(error: Error) -> Problem {
-    match error.code() {
-        _ if error.is_unknown_method() => Problem::needs_upgrade(),
-        Some(LEVEL_TOO_LOW) => Problem::needs_upgrade(),
-        code @ Some(NOT_THIS_STEP) => Problem {
-            code,
-            ..refusal("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora.")
-        },
-        _ => error.into(),
-    }
+    let code = error.code();
+    let (what, fix) = match code {
+        _ if error.is_unknown_method() => return Problem::needs_upgrade(),
+        Some(LEVEL_TOO_LOW) => return Problem::needs_upgrade(),
+        Some(NOT_THIS_STEP) => ("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora."),
+        Some(INCOMPLETE_FILE) => (
+            "O incidente ainda está incompleto, ou já foi encerrado.",
+            "Nada foi alterado. Para encerrar, defina o alcance e registre as comunicações. Depois de encerrado, ele só aceita anotações.",
+        ),
+        Some(NO_BASIS) => (
+            "Falta a base legal para guardar dados nesse país.",
+            "Nada foi alterado. Registre a base legal abaixo, e depois confirme o país.",
+        ),
+        Some(NO_CLINICIAN) => {
+            ("Essa pessoa não tem acesso como profissional de saúde.", "Nada foi alterado. Escolha outra pessoa.")
+        }
+        _ => return error.into(),
+    };
+    Problem { code, ..refusal(what, fix) }
 }
 
 /// The page of a long list that the field `depois` names.

@@ -1,9 +1,9 @@
-//! *Resumo*: does anything wait for me? Below that, what is under way, and the term of charts.
+//! *Resumo*: is anything due? Below that, what is under way, the next dates, and the term of charts.
 
-use super::{HOME, acts_as_officer, change, check_role, holds, keys, list, page, patient, problem, words};
+use super::{HOME, acts_as_officer, change, check_role, duties, holds, keys, list, page, patient, problem, words};
 use crate::call::Answer;
 use crate::pages::patient_list::PatientList;
-use crate::privacy_tasks::{OpenMatters, erasure_awaits};
+use crate::privacy_tasks::{OpenMatters, duty_awaits, erasure_awaits};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
@@ -15,15 +15,21 @@ use std::ops::RangeInclusive;
 /// The holds that are searched for one that awaits its second person. *Bloqueios legais* has all.
 const HOLDS_MAX: usize = 500;
 const CHART_YEARS: RangeInclusive<u32> = 20..=100;
+const DECIDE: &str = "Ver e decidir";
 
 #[derive(Template)]
 #[template(path = "privacy/overview.html")]
 struct Overview<'a> {
     visit: &'a Visit,
-    /// What this person can decide now.
+    /// What this person can do now.
     tasks: Vec<Item>,
     /// What waits for somebody else, or for time to pass.
     others: Vec<Item>,
+    /// The recurring duties that are not due yet.
+    later: Vec<Item>,
+    /// Duties past their deadline that only an officer can do.
+    late_for_others: usize,
+    lacks_mail: bool,
     chart_years: u32,
 }
 
@@ -34,6 +40,8 @@ struct Item {
     /// Word and class.
     state: (String, &'static str),
     is_task: bool,
+    /// The caption of a task's button.
+    action: &'static str,
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
@@ -42,17 +50,34 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     if visit.works_fully() {
         visit.privacy_tasks = open.count_for(&visit);
     }
-    let mut items = Vec::from_iter(rotation(&visit, &open).into_iter().chain(unchecked_list(&visit, &open)));
+    // The deadlines of the law come first, then the decisions, then the upkeep.
+    let of = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<Item> {
+        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty(&visit, one)).collect()
+    };
+    let mut items = of(|one| one.number != 0);
+    items.extend(rotation(&visit, &open).into_iter().chain(unchecked_list(&visit, &open)));
     items.extend(open.erasures.iter().rev().map(|one| Item {
         href: format!("/privacidade/eliminacao?id={}", one.number),
         title: format!("Eliminação nº {}", one.number),
         detail: words::summary(&visit.zone, one),
         state: words::stage(one),
         is_task: erasure_awaits(&visit, one),
+        action: DECIDE,
     }));
     items.extend(half_lifted_holds(&visit).await?);
+    items.extend(of(|one| one.number == 0 && one.due));
     let (tasks, others) = items.into_iter().partition(|item| item.is_task);
-    page(&visit, HOME, &Overview { visit: &visit, tasks, others, chart_years: open.privacy.chart_years })
+    let is_late = |one: &&v1::Duty| one.due && one.days_left < 0 && !duty_awaits(&visit, one);
+    let overview = Overview {
+        visit: &visit,
+        tasks,
+        others,
+        later: of(|one| one.number == 0 && !one.due),
+        late_for_others: open.duties().iter().filter(is_late).count(),
+        lacks_mail: open.desk.as_ref().is_some_and(|desk| !desk.sends_mail),
+        chart_years: open.privacy.chart_years,
+    };
+    page(&visit, HOME, &overview)
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
@@ -71,6 +96,11 @@ async fn set_term(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("{HOME}?salvo=1"))
 }
 
+fn duty(visit: &Visit, duty: &v1::Duty) -> Item {
+    let duties::Told { href, title, detail } = duties::told(&visit.zone, duty);
+    Item { href, title, detail, state: duties::state(duty), is_task: duty_awaits(visit, duty), action: "Abrir" }
+}
+
 fn rotation(visit: &Visit, open: &OpenMatters) -> Option<Item> {
     let one = open.rotation().filter(|one| !matches!(one.stage(), RotationStage::Done | RotationStage::Cancelled))?;
     Some(Item {
@@ -79,6 +109,7 @@ fn rotation(visit: &Visit, open: &OpenMatters) -> Option<Item> {
         detail: format!("Pedida pela TI em {}", visit.zone.moment(one.proposed_ms)),
         state: keys::stage(one),
         is_task: open.rotation_awaits(visit),
+        action: DECIDE,
     })
 }
 
@@ -89,6 +120,7 @@ fn unchecked_list(visit: &Visit, open: &OpenMatters) -> Option<Item> {
         detail: "A rede foi restaurada, e pacientes eliminados podem ter voltado".to_owned(),
         state: ("Aguarda o encarregado".to_owned(), "warn"),
         is_task: open.list_awaits(visit),
+        action: DECIDE,
     })
 }
 
@@ -103,6 +135,7 @@ async fn half_lifted_holds(visit: &Visit) -> Result<Vec<Item>, Problem> {
         detail: format!("Em vigor desde {}", visit.zone.date(hold.set_ms)),
         state: (holds::AWAITS_SECOND.to_owned(), "warn"),
         is_task: hold.lifted_by != visit.person.id,
+        action: DECIDE,
     };
     Ok(found.iter().map(item).collect())
 }

@@ -1,8 +1,11 @@
-//! *Um paciente*: finding one person, their term and their legal hold, and the release of an erased patient's label.
+//! *Um paciente*: finding one person, their copy, their term and their legal hold, and the release of an erased patient's label.
 
 use super::holds::{self, Line};
 use super::staff::Staff;
-use super::{NOT_THIS_STEP, acts_as_officer, change, check_role, expired, page, problem, refusal, words};
+use super::{
+    NOT_THIS_STEP, acts_as_officer, change, change_as_officer, check_role, copies, expired, page, problem, refusal,
+    words,
+};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::pages::patient_list::PatientList;
@@ -40,6 +43,9 @@ struct Term<'a> {
     /// What the officer typed before a refusal.
     reason: &'a str,
     is_officer: bool,
+    fields: &'a Fields,
+    /// Id and name. `None` if this person cannot open a request for a copy.
+    clinicians: Option<Vec<(String, String)>>,
 }
 
 #[derive(Template)]
@@ -59,11 +65,13 @@ pub(super) async fn retention(visit: &Visit, patient_id: Bytes) -> Result<v1::Ge
     visit.cluster.get_retention(v1::GetRetentionRequest { read: Some(LOCAL), patient_id }).await.map_err(problem)
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: Visit) -> Answer {
     check_role(&visit)?;
     if !visit.call.fields.has("id") {
         return search(visit).await;
     }
+    visit.call.fields.suggest_new_id()?;
+    visit.call.fields.suggest("recebido", visit.zone.today());
     let (asked, is_officer) = (visit.call.fields.id("id")?, acts_as_officer(&visit));
     let answer = retention(&visit, asked.clone()).await?;
     let Some(term) = answer.retention else {
@@ -75,14 +83,21 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let staff = Staff::read(&visit).await?;
     let holds = answer.holds.iter().map(|hold| holds::line(&visit, &staff, hold)).collect();
     let reason = if visit.call.problem.is_some() { visit.call.fields.get("razao") } else { "" };
-    page(&visit, PATH, &Term { visit: &visit, id: id_text(&main), name, about, term, holds, reason, is_officer })
+    // An older node knows no copies, and the rest of this page still works.
+    let clinicians = if is_officer { copies::clinicians(&visit).await.ok() } else { None };
+    let (id, fields) = (id_text(&main), &visit.call.fields);
+    page(&visit, PATH, &Term { visit: &visit, id, name, about, term, holds, reason, is_officer, fields, clinicians })
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
     if !visit.call.fields.has("acao") {
         return show(visit).await;
     }
-    match change(&visit, write(&visit)).await {
+    let answer = match visit.call.fields.get("acao") {
+        "copia" => change_as_officer(&visit, copies::open(&visit)).await,
+        _ => change(&visit, write(&visit)).await,
+    };
+    match answer {
         Err(problem) => show(visit.with(problem)).await,
         done => done,
     }

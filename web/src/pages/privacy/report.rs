@@ -1,5 +1,6 @@
 //! The report of an erasure: which nodes, disks and buckets are clean, and what is left to do.
 
+use super::proof::Proof;
 use super::staff::Staff;
 use super::{check_role, erasure, page, problem, words};
 use crate::call::Answer;
@@ -7,7 +8,6 @@ use crate::fields::id_text;
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
-use data_encoding::BASE64;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::{self, ErasureStage, PlaceKind, PlaceState};
 
@@ -37,19 +37,9 @@ pub(super) async fn show(visit: Visit) -> Answer {
 }
 
 impl Report<'_> {
-    /// Caption, file name and content in base64. The node signs anew at each call, so the files are part of the page:
-    /// a signature that came with a second call would not fit the report of the first.
-    fn files(&self) -> [(&'static str, String, String); 3] {
-        let number = self.erasure.number;
-        [
-            ("Baixar o relatório", format!("eliminacao-{number}.json"), BASE64.encode(self.answer.report.as_bytes())),
-            ("Baixar a assinatura", format!("eliminacao-{number}.sig"), BASE64.encode(&self.answer.signature)),
-            (
-                "Baixar a chave pública",
-                format!("eliminacao-{number}.pem"),
-                BASE64.encode(self.answer.public_key_pem.as_bytes()),
-            ),
-        ]
+    fn proof(&self) -> Proof {
+        let v1::GetErasureReportResponse { report, signature, public_key_pem, .. } = self.answer;
+        Proof::new(format!("eliminacao-{}", self.erasure.number), report, signature, public_key_pem)
     }
 
     fn title(&self) -> String {

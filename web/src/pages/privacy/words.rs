@@ -1,6 +1,7 @@
 //! Terms, erasures and waits in the words of the officer.
 
 use crate::when::Zone;
+use jiff::civil::Date;
 use plantao_proto::public::v1::{self, ErasureBasis, ErasureInterruption, ErasureStage};
 
 const DAY_MINUTES: u64 = 24 * 60;
@@ -17,6 +18,36 @@ pub(super) fn time_left(minutes: u64) -> String {
         (days @ 2.., _) => format!("faltam {days} dias"),
         (_, hours @ 2..) => format!("faltam {hours} horas"),
         _ => "falta menos de 1 hora".to_owned(),
+    }
+}
+
+/// The distance of a deadline in calendar days, as word and class.
+pub(super) fn days_left(days: i32) -> (String, &'static str) {
+    match days {
+        ..-1 => (format!("Venceu há {} dias", days.unsigned_abs()), "bad"),
+        -1 => ("Venceu ontem".to_owned(), "bad"),
+        0 => ("Vence hoje".to_owned(), "bad"),
+        1 => ("Vence amanhã".to_owned(), "warn"),
+        2.. => (format!("Faltam {days} dias"), "warn"),
+    }
+}
+
+/// As [`days_left`], for a day as the node writes it.
+pub(super) fn deadline(zone: &Zone, day: &str) -> (String, &'static str) {
+    let days = day.parse::<Date>().ok().and_then(|day| day.since(zone.today()).ok());
+    days.map_or_else(|| ("Sem informação".to_owned(), "mute"), |span| days_left(span.get_days()))
+}
+
+/// "sexta, 23 de abril" for a day as the node writes it.
+pub(super) fn day(zone: &Zone, day: &str) -> String {
+    day.parse().map_or_else(|_| day.to_owned(), |day| zone.spoken(day))
+}
+
+/// "1.234.567"
+pub(super) fn number(value: u64) -> String {
+    match value {
+        ..1_000 => value.to_string(),
+        _ => format!("{}.{:03}", number(value / 1_000), value % 1_000),
     }
 }
 
@@ -86,6 +117,16 @@ pub(super) fn why_cancelled(cause: ErasureInterruption, person: &str) -> String 
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_deadline_is_red_from_its_last_day_on() {
+        let told = [-3, -1, 0, 1, 15].map(super::days_left).map(|(word, tone)| format!("{word} {tone}"));
+        assert_eq!(
+            told,
+            ["Venceu há 3 dias bad", "Venceu ontem bad", "Vence hoje bad", "Vence amanhã warn", "Faltam 15 dias warn"]
+        );
+        assert_eq!([999, 1_000, 20_003_040].map(super::number), ["999", "1.000", "20.003.040"]);
+    }
+
     #[test]
     fn the_time_left_is_rounded_up() {
         let told = [7 * 1_440 + 10, 6 * 1_440 + 20, 1_440, 61, 10].map(super::time_left);

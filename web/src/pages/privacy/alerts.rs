@@ -1,0 +1,128 @@
+//! *Alertas*: unusual use that waits for an explanation, or for an incident.
+
+use super::{acts_as_officer, asked_page, change, check_role, page, problem, refusal, typed_text};
+use crate::call::Answer;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use data_encoding::HEXLOWER;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{self, AlertKind};
+
+pub(super) const PATH: &str = "/privacidade/alertas";
+/// With those that were reviewed.
+pub(super) const ALL_PATH: &str = "/privacidade/alertas/todos";
+const LISTED: u32 = 20;
+/// Pages of 100 that are searched for one alert.
+const SEARCHED_PAGES: usize = 20;
+const OWN_ALERT: u32 = 1802;
+
+#[derive(Template)]
+#[template(path = "privacy/alerts.html")]
+struct Alerts<'a> {
+    visit: &'a Visit,
+    alerts: Vec<v1::Alert>,
+    only_waiting: bool,
+    is_officer: bool,
+    next: String,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    let only_waiting = visit.call.head.uri.path() == PATH;
+    let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?), only_waiting };
+    let answer = visit.cluster.list_alerts(request).await.map_err(problem)?;
+    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&visit));
+    page(&visit, PATH, &Alerts { visit: &visit, alerts: answer.alerts, only_waiting, is_officer, next })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match change(&visit, review(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn review(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let explanation = typed_text(fields.get("explicacao"), "Explicação", 1..=500)?;
+    let request = v1::ReviewAlertRequest { header: None, number: fields.parsed("alerta")?, explanation };
+    visit.cluster.review_alert(request).await.map_err(refused)?;
+    Ok(format!("{PATH}?salvo=1"))
+}
+
+fn refused(error: plantao_client::Error) -> Problem {
+    match error.code() {
+        code @ Some(OWN_ALERT) => Problem {
+            code,
+            ..refusal(
+                "Este alerta é sobre você.",
+                "Nada foi alterado. Peça a revisão a um gestor ou a outro encarregado de dados.",
+            )
+        },
+        _ => problem(error),
+    }
+}
+
+/// `None` also for one that is too old to be searched.
+pub(super) async fn find(visit: &Visit, number: u32) -> Result<Option<v1::Alert>, Problem> {
+    let mut page = v1::Page { size: 100, ..Default::default() };
+    for _ in 0..SEARCHED_PAGES {
+        let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(page.clone()), only_waiting: false };
+        let answer = visit.cluster.list_alerts(request).await.map_err(problem)?;
+        if let Some(found) = answer.alerts.into_iter().find(|one| one.number <= number) {
+            return Ok((found.number == number).then_some(found));
+        }
+        if answer.next_page_token.is_empty() {
+            break;
+        }
+        page.token = answer.next_page_token;
+    }
+    Ok(None)
+}
+
+pub(super) fn title(alert: &v1::Alert) -> String {
+    let (who, count) = (if alert.actor.is_empty() { "alguém sem nome na rede" } else { &alert.actor }, alert.count);
+    match alert.kind() {
+        AlertKind::ManyCharts => format!("Prontuários de {count} pacientes abertos em uma hora por {who}"),
+        AlertKind::Night => format!("Prontuário aberto à noite por {who}"),
+        AlertKind::FailedSignIns => format!("{count} tentativas erradas de entrar em dez minutos"),
+        AlertKind::Lockout => format!("Usuário de {who} bloqueado depois de dez tentativas erradas"),
+        AlertKind::RefusedReads => format!("{count} consultas de {who} recusadas em dez minutos"),
+        AlertKind::TwoPlaces => format!("Usuário de {who} em uso em dois lugares ao mesmo tempo"),
+        AlertKind::Unspecified => format!("Uso fora do comum por {who}"),
+    }
+}
+
+/// What to find out before the review.
+fn advice(alert: &v1::Alert) -> &'static str {
+    match alert.kind() {
+        AlertKind::ManyCharts => "Pergunte se houve um mutirão, uma auditoria ou uma importação.",
+        AlertKind::Night => "Pergunte se houve um plantão ou uma urgência nesse horário.",
+        AlertKind::FailedSignIns => "Alguém pode estar tentando adivinhar senhas. Avise a TI.",
+        AlertKind::Lockout => "Pergunte se foi a própria pessoa que errou a senha.",
+        AlertKind::RefusedReads => "Pergunte o que a pessoa, ou o programa, procurava.",
+        AlertKind::TwoPlaces => "Pergunte se a senha foi emprestada. Se foi, um gestor a redefine em Pessoas.",
+        AlertKind::Unspecified => "Pergunte o que aconteceu.",
+    }
+}
+
+impl Alerts<'_> {
+    fn path(&self) -> &'static str {
+        if self.only_waiting { PATH } else { ALL_PATH }
+    }
+
+    /// What was typed for this alert before a refusal.
+    fn typed(&self, alert: &v1::Alert) -> &str {
+        let fields = &self.visit.call.fields;
+        if fields.get("alerta") == alert.number.to_string() { fields.get("explicacao") } else { "" }
+    }
+
+    fn when(&self, alert: &v1::Alert) -> String {
+        format!("Alerta nº {} · {}", alert.number, self.visit.zone.weekday_moment(alert.at_ms))
+    }
+
+    fn reviewed(&self, alert: &v1::Alert) -> String {
+        format!("Revisado por {} em {}", alert.reviewed_by, self.visit.zone.moment(alert.reviewed_ms))
+    }
+}

@@ -1,0 +1,142 @@
+//! *Pedidos de cópia*: the officer opens a request on `patient`, a clinician exports on `export`, and the officer ends it here.
+
+use super::{actors, acts_as_officer, asked_page, change_as_officer, check_role, expired, page, problem, words};
+use crate::call::Answer;
+use crate::copy_tasks::is_open;
+use crate::fields::id_text;
+use crate::pages::patient_list::PatientList;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when::{self, Zone};
+use askama::Template;
+use data_encoding::HEXLOWER;
+use jiff::civil::{Date, time};
+use plantao_client::identity::Kind;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{self, CopyRequestStage};
+
+pub(super) const PATH: &str = "/privacidade/copias";
+const LISTED: u32 = 50;
+
+#[derive(Template)]
+#[template(path = "privacy/copies.html")]
+struct Copies {
+    /// The open ones first.
+    lines: Vec<Line>,
+    is_officer: bool,
+    next: String,
+}
+
+pub(super) struct Line {
+    pub(super) number: u32,
+    pub(super) patient_id: String,
+    pub(super) name: String,
+    pub(super) about: String,
+    pub(super) dates: String,
+    pub(super) progress: String,
+    /// Word and class.
+    pub(super) state: (String, &'static str),
+    pub(super) is_open: bool,
+    pub(super) is_exported: bool,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    let request = v1::ListCopyRequestsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
+    let answer = visit.cluster.list_copy_requests(request).await.map_err(problem)?;
+    let mut lines = lines(&visit, &answer.requests).await?;
+    lines.sort_by_key(|line| !line.is_open);
+    page(
+        &visit,
+        PATH,
+        &Copies { lines, is_officer: acts_as_officer(&visit), next: HEXLOWER.encode(&answer.next_page_token) },
+    )
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match change_as_officer(&visit, end(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn end(visit: &Visit) -> Result<String, Problem> {
+    let delivered = match visit.call.fields.get("acao") {
+        "entregar" => true,
+        "cancelar" => false,
+        _ => return Err(Problem::not_found()),
+    };
+    let request = v1::EndCopyRequestRequest { header: None, number: visit.call.fields.parsed("pedido")?, delivered };
+    visit.cluster.end_copy_request(request).await.map_err(problem)?;
+    Ok(format!("{PATH}?salvo=1"))
+}
+
+/// Id and name of the people whom a request can name. A certificate cannot use the page, so only the CLI names one.
+pub(super) async fn clinicians(visit: &Visit) -> Result<Vec<(String, String)>, Problem> {
+    let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == Kind::Clinician.as_str());
+    let all = actors::all(visit).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
+    Ok(all.map(|one| (id_text(&one.id), format!("{} ({})", one.name, one.login))).collect())
+}
+
+pub(super) async fn open(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let received: Date = fields.parsed("recebido")?;
+    if received > visit.zone.today() {
+        return Err(Problem::invalid("O dia do pedido não pode estar no futuro."));
+    }
+    let request = v1::OpenCopyRequestRequest {
+        header: None,
+        id: fields.id("novo")?,
+        patient_id: fields.id("id")?,
+        clinician_id: fields.id("exporta").map_err(|_| Problem::field("Quem prepara a cópia"))?,
+        // Noon is the same day in every zone of the country.
+        received_ms: visit.zone.instant(received, time(12, 0, 0, 0))?,
+    };
+    visit.cluster.open_copy_request(request).await.map_err(problem)?;
+    Ok(format!("{PATH}?salvo=1"))
+}
+
+pub(super) async fn lines(visit: &Visit, requests: &[v1::CopyRequest]) -> Result<Vec<Line>, Problem> {
+    let patients = PatientList::read(visit, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
+    let zone = &visit.zone;
+    let line = |one: &v1::CopyRequest| {
+        let (name, about) = expired::name_and_birth(&patients, &one.patient_id);
+        let (received, due) = (zone.date(one.received_ms), words::day(zone, &one.due_day));
+        Line {
+            number: one.number,
+            patient_id: id_text(&one.patient_id),
+            name,
+            about,
+            dates: format!("Pedido nº {}, recebido em {received} · prazo: {due}", one.number),
+            progress: progress(zone, one),
+            state: match one.stage() {
+                CopyRequestStage::Delivered => ("Entregue".to_owned(), "good"),
+                CopyRequestStage::Cancelled => ("Cancelado".to_owned(), "mute"),
+                _ => words::deadline(zone, &one.due_day),
+            },
+            is_open: is_open(one),
+            is_exported: one.stage() == CopyRequestStage::AwaitsDelivery,
+        }
+    };
+    Ok(requests.iter().map(line).collect())
+}
+
+fn progress(zone: &Zone, request: &v1::CopyRequest) -> String {
+    let clinician = &request.clinician;
+    match request.stage() {
+        CopyRequestStage::AwaitsExport if request.permitted_until_ms <= when::now_ms() => {
+            format!(
+                "A permissão de {clinician} terminou sem que a cópia fosse baixada. Cancele este pedido e abra outro."
+            )
+        }
+        CopyRequestStage::AwaitsExport => format!("Falta {clinician} baixar a cópia, na página Cópias."),
+        CopyRequestStage::AwaitsDelivery => {
+            format!("{clinician} baixou a cópia em {}. Falta entregá-la ao paciente.", zone.moment(request.exported_ms))
+        }
+        CopyRequestStage::Delivered => {
+            format!("Preparada por {clinician} e entregue em {}.", zone.date(request.ended_ms))
+        }
+        CopyRequestStage::Cancelled => format!("Cancelado em {}.", zone.date(request.ended_ms)),
+        CopyRequestStage::Unspecified => String::new(),
+    }
+}

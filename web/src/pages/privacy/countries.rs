@@ -1,0 +1,137 @@
+//! *Países*: where each computer and backup is, and the basis for each country other than Brazil (LGPD art. 33).
+
+use super::{acts_as_officer, change_as_officer, check_role, page, problem, words};
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when::Zone;
+use askama::Template;
+use data_encoding::HEXLOWER;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::declare_country_request::Place;
+use plantao_proto::public::v1::{self, PlaceKind};
+
+pub(super) const PATH: &str = "/privacidade/paises";
+const HOME_COUNTRY: &str = "BR";
+const BASIS_BYTES_MAX: usize = 200;
+/// The start of the field `lugar` for a node. For a copy, the field is its id in hexadecimal.
+const NODE: &str = "no-";
+
+#[derive(Template)]
+#[template(path = "privacy/countries.html")]
+struct Countries<'a> {
+    fields: &'a Fields,
+    lines: Vec<Line>,
+    bases: Vec<v1::TransferBasis>,
+    is_officer: bool,
+}
+
+pub(super) struct Line {
+    pub(super) name: String,
+    pub(super) about: String,
+    /// Word and class.
+    pub(super) state: (String, &'static str),
+    /// The value of the field `lugar`.
+    key: String,
+    country: String,
+    is_confirmed: bool,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    let answer = visit.cluster.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+    let lines = answer.places.iter().map(|place| line(&visit.zone, place)).collect();
+    let is_officer = acts_as_officer(&visit);
+    page(&visit, PATH, &Countries { fields: &visit.call.fields, lines, bases: answer.bases, is_officer })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match change_as_officer(&visit, write(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let (fields, cluster) = (&visit.call.fields, &visit.cluster);
+    let set_basis = |country: String, basis: &str| {
+        let basis = Some(v1::TransferBasis { country, basis: basis.to_owned() });
+        cluster.set_transfer_basis(v1::SetTransferBasisRequest { header: None, basis })
+    };
+    match fields.get("acao") {
+        "confirmar" => {
+            let (place, country) = (Some(place(fields.get("lugar"))?), country(fields.get("pais"))?);
+            cluster.declare_country(v1::DeclareCountryRequest { header: None, place, country }).await
+        }
+        "registrar" => match (country(fields.get("destino"))?, fields.get("base")) {
+            (country, _) if country == HOME_COUNTRY => {
+                return Err(Problem::invalid("Dados guardados no Brasil não precisam de base para transferência."));
+            }
+            (_, "") => return Err(Problem::field("Base legal")),
+            (_, basis) if basis.len() > BASIS_BYTES_MAX => {
+                return Err(Problem::invalid("A base legal está longa demais. Use até 180 caracteres."));
+            }
+            (country, basis) => set_basis(country, basis).await,
+        },
+        "retirar" => set_basis(country(fields.get("pais"))?, "").await,
+        _ => return Err(Problem::not_found()),
+    }
+    .map_err(problem)?;
+    Ok(format!("{PATH}?salvo=1"))
+}
+
+fn place(key: &str) -> Result<Place, Problem> {
+    match key.strip_prefix(NODE) {
+        Some(id) => id.parse().ok().map(Place::NodeId),
+        None => HEXLOWER.decode(key.as_bytes()).ok().map(|id| Place::CopyId(id.into())),
+    }
+    .ok_or_else(|| Problem::field("lugar"))
+}
+
+fn country(typed: &str) -> Result<String, Problem> {
+    if typed.len() == 2 && typed.bytes().all(|letter| letter.is_ascii_alphabetic()) {
+        return Ok(typed.to_ascii_uppercase());
+    }
+    Err(Problem::invalid("Escreva o país com duas letras, como BR, PT ou US."))
+}
+
+pub(super) fn line(zone: &Zone, place: &v1::Residence) -> Line {
+    let (kind, key) = match place.kind() {
+        PlaceKind::Node => ("computador da rede", format!("{NODE}{}", place.node_id)),
+        PlaceKind::Disk => ("disco de backup", HEXLOWER.encode(&place.copy_id)),
+        PlaceKind::Bucket => ("backup na nuvem", HEXLOWER.encode(&place.copy_id)),
+        PlaceKind::Unspecified => ("outra cópia", HEXLOWER.encode(&place.copy_id)),
+    };
+    let (is_confirmed, is_home) = (place.confirmed_ms != 0, place.country == HOME_COUNTRY);
+    let name = if is_home { "Brasil" } else { &place.country };
+    let state = match is_confirmed {
+        false if name.is_empty() => ("País a confirmar".to_owned(), "warn"),
+        false => (format!("{name}, a confirmar"), "warn"),
+        true if !is_home && place.basis.is_empty() => (format!("{name}, sem base legal"), "bad"),
+        true => (name.to_owned(), "good"),
+    };
+    let mut about = vec![kind.to_owned()];
+    about.extend(is_confirmed.then(|| format!("confirmado em {}", zone.date(place.confirmed_ms))));
+    about.extend((!place.basis.is_empty()).then(|| place.basis.clone()));
+    Line {
+        name: place.name.clone(),
+        about: about.join(" · "),
+        state,
+        key,
+        country: place.country.clone(),
+        is_confirmed,
+    }
+}
+
+impl Countries<'_> {
+    fn open(&self) -> usize {
+        self.lines.iter().filter(|line| line.state.1 != "good").count()
+    }
+
+    /// What was typed for this place before a refusal, or else its country. Nothing is suggested for a copy, because the
+    /// officer has to ask where it is.
+    fn value<'a>(&'a self, line: &'a Line) -> &'a str {
+        if self.fields.get("lugar") == line.key { self.fields.get("pais") } else { &line.country }
+    }
+}

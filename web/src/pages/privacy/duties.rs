@@ -1,0 +1,66 @@
+//! The duties of the desk as *Resumo* words them, each with the screen on which it is done.
+
+use super::{HOME, alerts, copies, countries, incident, incidents, review, statement, words};
+use crate::when::Zone;
+use plantao_proto::public::v1::{self, DutyKind};
+
+pub(super) struct Told {
+    pub(super) href: String,
+    pub(super) title: String,
+    pub(super) detail: String,
+}
+
+pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> Told {
+    let (number, count) = (duty.number, duty.count as usize);
+    let file = if duty.practice { format!("o simulado nº {number}") } else { format!("o incidente nº {number}") };
+    let (href, title, detail) = match duty.kind() {
+        DutyKind::IncidentNotices if duty.practice => {
+            (incident::href(number), format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
+        }
+        DutyKind::IncidentNotices => (incident::href(number), format!("Comunicar {file}"), "À ANPD e aos pacientes"),
+        DutyKind::IncidentSupplement => {
+            (incident::href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
+        }
+        DutyKind::IncidentClosing => {
+            (incident::href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
+        }
+        DutyKind::PatientCopy => {
+            (copies::PATH.into(), format!("Entregar a cópia do pedido nº {number}"), "Um paciente pediu os seus dados")
+        }
+        DutyKind::Alerts => (
+            alerts::PATH.into(),
+            format!("Revisar {}", words::counted(count, "alerta", "alertas")),
+            "O Plantão notou um uso fora do comum",
+        ),
+        DutyKind::AccessReview => {
+            (review::PATH.into(), "Assinar a revisão de acessos".into(), "A cada trimestre, para pessoas e programas")
+        }
+        DutyKind::Practice => {
+            (incidents::PRACTICE_HREF.into(), "Fazer um simulado de incidente".into(), "A cada seis meses")
+        }
+        DutyKind::Residency => (
+            countries::PATH.into(),
+            format!("Confirmar o país de {}", words::counted(count, "computador ou backup", "computadores ou backups")),
+            "Fora do Brasil, é preciso registrar uma base legal",
+        ),
+        DutyKind::Statement => {
+            (statement::PATH.into(), "Completar o inventário".into(), "Faltam informações que só a clínica tem")
+        }
+        DutyKind::Unspecified => {
+            (HOME.into(), "Tarefa que esta página não conhece".into(), "Peça à TI que conclua a atualização")
+        }
+    };
+    let until =
+        if duty.due_day.is_empty() { String::new() } else { format!(" · até {}", words::day(zone, &duty.due_day)) };
+    Told { href, title, detail: format!("{detail}{until}") }
+}
+
+/// Word and class.
+pub(super) fn state(duty: &v1::Duty) -> (String, &'static str) {
+    match (duty.due_day.is_empty(), duty.due) {
+        (true, true) => ("A fazer".to_owned(), "warn"),
+        (true, false) => ("Em dia".to_owned(), "good"),
+        (false, true) => words::days_left(duty.days_left),
+        (false, false) => (words::days_left(duty.days_left).0, "booked"),
+    }
+}

@@ -1,0 +1,148 @@
+//! *Cópias*: the clinician whom a request names downloads the patient's copy.
+//!
+//! ```text
+//! node ─► desk::copy::export ─► Pipe (a blocking thread) ─► a few pieces in a channel ─► browser
+//! ```
+//! The body ends in order only after the export has succeeded. Any other end breaks the connection, so that the browser
+//! reports a failed download instead of saving half a ZIP.
+
+use super::copies::{self, Line};
+use super::{export_turn, problem};
+use crate::call::Answer;
+use crate::copy_tasks;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::{Body, Bytes};
+use axum::http::StatusCode;
+use axum::response::IntoResponse as _;
+use futures_util::{Stream, StreamExt as _, stream};
+use plantao_client::desk::copy::{ExportError, export};
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
+
+pub(super) const PATH: &str = "/copias";
+const PIECE_BYTES_MAX: usize = 256 << 10;
+const PIECES_MAX: usize = 8;
+/// A browser that takes nothing for this long loses its turn.
+const STALL_MAX: Duration = Duration::from_secs(60);
+
+#[derive(Template)]
+#[template(path = "privacy/export.html")]
+struct Requests<'a> {
+    visit: &'a Visit,
+    lines: Vec<Line>,
+}
+
+struct Pipe {
+    pieces: mpsc::Sender<Bytes>,
+    runtime: Handle,
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    if !visit.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let own = copy_tasks::own(&visit).await.map_err(problem)?;
+    if visit.works_fully() {
+        visit.copy_tasks = copy_tasks::count_among(&visit, &own);
+    }
+    let lines = copies::lines(&visit, &own).await?;
+    visit.page("Cópias", &Requests { visit: &visit, lines })
+}
+
+/// It is a `POST`, because the network notes the export.
+pub(super) async fn download(visit: Visit) -> Answer {
+    match begin(&visit).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn begin(visit: &Visit) -> Answer {
+    visit.check_network()?;
+    let number: u32 = visit.call.fields.parsed("pedido")?;
+    if !visit.is_clinician() || !copy_tasks::own(visit).await.map_err(problem)?.iter().any(|one| one.number == number) {
+        let what = "Este pedido não está com você, ou já foi encerrado.";
+        return Err(Problem::new(StatusCode::FORBIDDEN, what, "Fale com o encarregado de dados."));
+    }
+    let turn = export_turn(visit).await?;
+    let (pieces, mut received) = mpsc::channel(PIECES_MAX);
+    let work = export(visit.cluster.clone(), number, Pipe { pieces, runtime: Handle::current() }, |_| {});
+    let app = Arc::clone(&visit.call.app);
+    // When the browser leaves, the next write fails, and that ends the task.
+    let task = tokio::spawn(async move {
+        let outcome = work.await;
+        app.copy_requests.clear();
+        drop(turn);
+        outcome.map(drop).map_err(explain)
+    });
+    // A failure before the first byte still gets a page.
+    let Some(first) = received.recv().await else {
+        return Err(task.await.ok().and_then(Result::err).unwrap_or_else(Problem::unavailable));
+    };
+    let disposition = format!("attachment; filename=\"copia-{number}.zip\"");
+    let headers = [("content-type", "application/zip".to_owned()), ("content-disposition", disposition)];
+    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(rest(received, task)))).into_response())
+}
+
+fn rest(
+    mut received: mpsc::Receiver<Bytes>,
+    task: JoinHandle<Result<(), Problem>>,
+) -> impl Stream<Item = io::Result<Bytes>> {
+    let end = stream::once(task).filter_map(|outcome| {
+        let has_failed = !matches!(outcome, Ok(Ok(())));
+        std::future::ready(has_failed.then(|| Err(io::Error::other("the copy is incomplete"))))
+    });
+    stream::poll_fn(move |context| received.poll_recv(context)).map(Ok).chain(end)
+}
+
+/// The log has the reason, because a download that has begun can show none.
+fn explain(error: ExportError) -> Problem {
+    match error {
+        ExportError::Write(_) => Problem::unavailable(),
+        ExportError::Call(error) | ExportError::File { source: error, .. } => {
+            crate::log(format_args!("warning: the export of a patient's copy failed: {error}"));
+            problem(error)
+        }
+    }
+}
+
+impl Write for Pipe {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let length = bytes.len().min(PIECE_BYTES_MAX);
+        let sent = self.runtime.block_on(self.pieces.send_timeout(Bytes::copy_from_slice(&bytes[..length]), STALL_MAX));
+        sent.map(|()| length).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    /// Whether each item of the body is a piece.
+    async fn body_of(outcome: Result<(), Problem>) -> Vec<bool> {
+        let (pieces, received) = mpsc::channel(1);
+        let mut pipe = Pipe { pieces, runtime: Handle::current() };
+        let task = tokio::task::spawn_blocking(move || {
+            pipe.write_all(&vec![0; PIECE_BYTES_MAX + 1]).unwrap();
+            outcome
+        });
+        rest(received, task).map(|item| item.is_ok()).collect().await
+    }
+
+    #[tokio::test]
+    async fn only_a_complete_export_ends_its_download_in_order() {
+        assert_eq!(body_of(Ok(())).await, [true, true]);
+        assert_eq!(body_of(Err(Problem::unavailable())).await, [true, true, false]);
+    }
+}

@@ -1,0 +1,93 @@
+//! Phases, decisions and scopes of an incident in words.
+
+use crate::fields::id_text;
+use crate::pages::privacy::words::counted;
+use crate::when::Zone;
+use plantao_proto::public::v1::incident_entry::Step;
+use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase};
+
+pub(super) const PHASES: [IncidentPhase; 5] = [
+    IncidentPhase::Identification,
+    IncidentPhase::Containment,
+    IncidentPhase::Eradication,
+    IncidentPhase::Recovery,
+    IncidentPhase::Communication,
+];
+
+/// One entry of the file.
+pub(super) struct Line<'a> {
+    pub(super) title: &'static str,
+    /// "22/12/2026 18:05 · Denise Alves"
+    pub(super) origin: String,
+    /// What the entry has set. Empty for a note and a decision.
+    pub(super) value: String,
+    pub(super) text: &'a str,
+}
+
+pub(super) const fn phase(phase: IncidentPhase) -> &'static str {
+    match phase {
+        IncidentPhase::Unspecified | IncidentPhase::Identification => "Identificação",
+        IncidentPhase::Containment => "Contenção",
+        IncidentPhase::Eradication => "Erradicação",
+        IncidentPhase::Recovery => "Recuperação",
+        IncidentPhase::Communication => "Comunicação",
+    }
+}
+
+pub(super) const fn phase_hint(phase: IncidentPhase) -> &'static str {
+    match phase {
+        IncidentPhase::Unspecified | IncidentPhase::Identification => "entender o caso",
+        IncidentPhase::Containment => "limitar o dano",
+        IncidentPhase::Eradication => "remover a causa",
+        IncidentPhase::Recovery => "voltar ao normal",
+        IncidentPhase::Communication => "avisar",
+    }
+}
+
+pub(super) const fn decision(decision: IncidentDecision) -> &'static str {
+    match decision {
+        IncidentDecision::AuthorityTold => "A ANPD recebeu a comunicação completa",
+        IncidentDecision::AuthorityToldInPart => "A ANPD recebeu uma comunicação preliminar",
+        IncidentDecision::SupplementSent => "A ANPD recebeu o complemento",
+        IncidentDecision::PatientsTold => "Os pacientes foram avisados",
+        IncidentDecision::NoNotice => "Não há risco relevante, e ninguém será comunicado",
+        IncidentDecision::Closed => "Encerramento",
+        IncidentDecision::Unspecified => "Outra decisão",
+    }
+}
+
+pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::IncidentScope) -> String {
+    let last = zone.moment(scope.to_ms - 1);
+    if !scope.lost_place.is_empty() {
+        let keys = if scope.keys_lost {
+            "As chaves ou a senha de papel podem ter ido junto"
+        } else {
+            "As chaves não foram junto"
+        };
+        return format!("Os pacientes cadastrados até {last}, pela perda de “{}”. {keys}.", scope.lost_place);
+    }
+    let name = |id: &axum::body::Bytes| {
+        actors
+            .iter()
+            .find(|actor| actor.id == id)
+            .map_or_else(|| format!("código {}", id_text(id)), |actor| actor.name.clone())
+    };
+    let names: Vec<String> = scope.actor_ids.iter().map(name).collect();
+    format!("Os pacientes vistos ou alterados por {}, de {} a {last}.", names.join(", "), zone.moment(scope.from_ms))
+}
+
+pub(super) fn line<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> Line<'a> {
+    let (title, value) = match &entry.step {
+        Some(Step::Phase(number)) => (phase(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
+        Some(Step::Decision(number)) => {
+            (decision(IncidentDecision::try_from(*number).unwrap_or_default()), String::new())
+        }
+        Some(Step::Scope(set)) => {
+            let patients = counted(entry.affected.unwrap_or_default().patients as usize, "paciente", "pacientes");
+            ("Alcance definido", format!("{} Total: {patients}.", scope(zone, actors, set)))
+        }
+        Some(Step::KnownMs(ms)) => ("Data corrigida", format!("A clínica soube em {}.", zone.moment(*ms))),
+        None => ("Anotação", String::new()),
+    };
+    Line { title, origin: format!("{} · {}", zone.moment(entry.at_ms), entry.by), value, text: &entry.text }
+}

@@ -1,0 +1,111 @@
+//! *Incidentes*: the list, and opening a file. `incident` is the file itself.
+
+use super::{acts_as_officer, alerts, asked_page, change_as_officer, check_role, incident, page, problem};
+use super::{typed_past, typed_text, words};
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::when::{self, Zone};
+use askama::Template;
+use data_encoding::HEXLOWER;
+use plantao_client::identity::Kind;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+pub(super) const PATH: &str = "/privacidade/incidentes";
+/// Its field `id` names the alert that the incident begins with.
+pub(super) const NEW_PATH: &str = "/privacidade/incidentes/novo";
+pub(super) const PRACTICE_HREF: &str = "/privacidade/incidentes/novo?simulado=1";
+const LISTED: u32 = 50;
+const TITLE_MAX: usize = 200;
+
+#[derive(Template)]
+#[template(path = "privacy/incidents.html")]
+struct List<'a> {
+    zone: &'a Zone,
+    incidents: Vec<v1::Incident>,
+    is_officer: bool,
+    next: String,
+}
+
+#[derive(Template)]
+#[template(path = "privacy/new_incident.html")]
+struct Form<'a> {
+    fields: &'a Fields,
+}
+
+pub(super) async fn list(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    let request = v1::ListIncidentsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
+    let answer = visit.cluster.list_incidents(request).await.map_err(problem)?;
+    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&visit));
+    page(&visit, PATH, &List { zone: &visit.zone, incidents: answer.incidents, is_officer, next })
+}
+
+pub(super) async fn form(mut visit: Visit) -> Answer {
+    // A manager follows the same link from Resumo.
+    if !visit.has_role(Kind::Dpo) {
+        return list(visit).await;
+    }
+    if visit.call.fields.has("id") {
+        let alert = alerts::find(&visit, visit.call.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
+        visit.call.fields.suggest("titulo", alerts::title(&alert).chars().take(TITLE_MAX).collect::<String>());
+    }
+    visit.call.fields.suggest("quando", visit.zone.field_moment(when::now_ms()));
+    visit.call.fields.suggest_new_id()?;
+    page(&visit, PATH, &Form { fields: &visit.call.fields })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match change_as_officer(&visit, open(&visit)).await {
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn open(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let request = v1::OpenIncidentRequest {
+        header: None,
+        id: fields.id("novo")?,
+        title: typed_text(fields.get("titulo"), "O que aconteceu", 1..=TITLE_MAX)?,
+        known_ms: typed_past(visit, "quando")?,
+        practice: fields.has("simulado"),
+        alert: if fields.has("id") { fields.parsed("id")? } else { 0 },
+    };
+    Ok(incident::href(visit.cluster.open_incident(request).await.map_err(problem)?.version))
+}
+
+/// "Incidente nº 3"
+pub(super) fn name(incident: &v1::Incident) -> String {
+    format!("{} nº {}", if incident.practice { "Simulado" } else { "Incidente" }, incident.number)
+}
+
+/// Whom the clinic still has to tell. Empty if nobody.
+pub(super) fn untold(incident: &v1::Incident) -> &'static str {
+    match (incident.authority_told_ms, incident.patients_told_ms) {
+        _ if incident.no_notice || incident.closed_ms != 0 => "",
+        (0, 0) => "a ANPD e os pacientes",
+        (0, _) => "a ANPD",
+        (_, 0) => "os pacientes",
+        _ => "",
+    }
+}
+
+/// Word and class.
+pub(super) fn state(zone: &Zone, incident: &v1::Incident) -> (String, &'static str) {
+    let until = |verb: &str, day: &str| match words::deadline(zone, day) {
+        (word, "bad") => (format!("{verb}: {}", word.to_lowercase()), "bad"),
+        (_, tone) => (format!("{verb} até {}", words::day(zone, day)), tone),
+    };
+    if incident.closed_ms != 0 {
+        ("Encerrado".to_owned(), "good")
+    } else if !untold(incident).is_empty() {
+        until("Comunicar", &incident.due_day)
+    } else if !incident.supplement_due_day.is_empty() {
+        until("Complementar", &incident.supplement_due_day)
+    } else {
+        ("Falta encerrar".to_owned(), "warn")
+    }
+}

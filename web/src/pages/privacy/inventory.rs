@@ -1,0 +1,88 @@
+//! *Inventário*: the record of processing (LGPD art. 37). The node knows the facts, and `statement` asks for the rest.
+
+use super::actors::Actors;
+use super::proof::Proof;
+use super::{acts_as_officer, check_role, countries, freshest, page, problem, words};
+use crate::call::Answer;
+use crate::pages::words::roles;
+use crate::visit::Visit;
+use crate::when;
+use askama::Template;
+use plantao_proto::public::v1::{self, DataClass};
+
+pub(super) const PATH: &str = "/privacidade/inventario";
+
+#[derive(Template)]
+#[template(path = "privacy/inventory.html")]
+struct Inventory {
+    missing: usize,
+    issued: String,
+    /// An empty value is missing, here and in `Class`.
+    clinic: [(&'static str, String); 3],
+    classes: Vec<Class>,
+    places: Vec<countries::Line>,
+    actors: Actors,
+    proof: Option<Proof>,
+    is_officer: bool,
+}
+
+struct Class {
+    name: &'static str,
+    count: String,
+    facts: Vec<(&'static str, String)>,
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    check_role(&visit)?;
+    let request = v1::GetInventoryRequest { read: freshest(&visit), only_statement: false };
+    let answer = visit.cluster.patiently().get_inventory(request).await.map_err(problem)?;
+    let stated = answer.statement.unwrap_or_default();
+    let inventory = Inventory {
+        missing: answer.missing as usize,
+        issued: visit.zone.moment(when::now_ms()),
+        classes: answer.classes.iter().map(|facts| class(&stated.classes, facts)).collect(),
+        clinic: [
+            ("Controlador", stated.controller),
+            ("Encarregado de dados", stated.officer),
+            ("Operadores", stated.processors),
+        ],
+        places: answer.places.iter().map(|place| countries::line(&visit.zone, place)).collect(),
+        actors: Actors::new(&answer.actors),
+        proof: Proof::of(&visit, format!("inventario-{}", visit.zone.today()), answer.report.as_ref()),
+        is_officer: acts_as_officer(&visit),
+    };
+    page(&visit, PATH, &inventory)
+}
+
+fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
+    let stated = statements.iter().find(|one| one.class == known.class).cloned().unwrap_or_default();
+    let or_none = |text: String| if text.is_empty() { "Nenhum".to_owned() } else { text };
+    let (name, one, many) = names(known.class());
+    Class {
+        name,
+        count: format!("{} {}", words::number(known.count), if known.count == 1 { one } else { many }),
+        facts: vec![
+            ("Finalidade", stated.purpose),
+            ("Base legal", stated.legal_basis),
+            ("Responsável", stated.owner),
+            ("Perfis que leem", or_none(roles(&known.roles))),
+            ("Programas que leem", or_none(known.programs.join(", "))),
+            ("Prazo de guarda", known.retention.clone()),
+        ],
+    }
+}
+
+/// Its name, and what it counts: one and many.
+pub(super) const fn names(class: DataClass) -> (&'static str, &'static str, &'static str) {
+    match class {
+        DataClass::Patients => ("Cadastros de pacientes", "cadastro", "cadastros"),
+        DataClass::Bookings => ("Agenda", "agendamento", "agendamentos"),
+        DataClass::Records => ("Prontuários", "registro", "registros"),
+        DataClass::Files => ("Fotos e documentos", "arquivo", "arquivos"),
+        DataClass::Consents => ("Termos de consentimento", "termo", "termos"),
+        DataClass::Staff => ("Equipe", "pessoa", "pessoas"),
+        DataClass::Trail => ("Histórico de acessos", "entrada", "entradas"),
+        DataClass::Backups => ("Backups de outros computadores", "computador", "computadores"),
+        DataClass::Unspecified => ("Outros dados", "item", "itens"),
+    }
+}

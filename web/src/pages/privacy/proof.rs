@@ -1,0 +1,34 @@
+//! The card below a signed report: print it, and save the three files with which an auditor checks it.
+
+use crate::visit::Visit;
+use askama::Template;
+use data_encoding::BASE64;
+use plantao_proto::public::v1;
+
+/// The node signs anew at each call, so the files are part of the page: a signature that came with a second call would
+/// not fit the report of the first.
+#[derive(Template)]
+#[template(path = "privacy/proof.html")]
+pub(super) struct Proof {
+    /// The files' name without its ending.
+    stem: String,
+    /// Caption, ending and content in base64.
+    files: [(&'static str, &'static str, String); 3],
+}
+
+impl Proof {
+    pub(super) fn new(stem: String, json: &str, signature: &[u8], public_key_pem: &str) -> Self {
+        let files = [
+            ("Baixar o relatório", "json", BASE64.encode(json.as_bytes())),
+            ("Baixar a assinatura", "sig", BASE64.encode(signature)),
+            ("Baixar a chave pública", "pem", BASE64.encode(public_key_pem.as_bytes())),
+        ];
+        Self { stem, files }
+    }
+
+    /// `None` in a unit that is cut off, whose report may lack something.
+    pub(super) fn of(visit: &Visit, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
+        let report = report.filter(|_| visit.works_fully())?;
+        Some(Self::new(stem, &report.json, &report.signature, &report.public_key_pem))
+    }
+}

@@ -1,0 +1,102 @@
+//! *Ajustes*: the limits of alerts, and the calendar of deadlines.
+
+use super::{acts_as_officer, change_as_officer, check_role, page, problem};
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use jiff::civil::Date;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+pub(super) const PATH: &str = "/privacidade/ajustes";
+const HOLIDAYS_MAX: usize = 50;
+/// It has every day that a yearly holiday can have.
+const LEAP_YEAR: i16 = 2024;
+
+#[derive(Template)]
+#[template(path = "privacy/settings.html")]
+struct Settings<'a> {
+    fields: &'a Fields,
+    is_officer: bool,
+}
+
+pub(super) async fn show(mut visit: Visit) -> Answer {
+    check_role(&visit)?;
+    if visit.call.problem.is_none() || !acts_as_officer(&visit) {
+        let desk = visit.cluster.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        let (now, fields) = (desk.settings.unwrap_or_default(), &mut visit.call.fields);
+        fields.replace("prontuarios", now.charts_per_hour);
+        fields.replace("noite", now.night_from);
+        fields.replace("manha", now.night_until);
+        fields.replace("tentativas", now.failed_sign_ins);
+        fields.replace("recusas", now.refused_reads);
+        fields.replace("pequeno", if now.small_business { "1" } else { "" });
+        let days: Vec<String> = now.holidays.iter().map(|day| day.rsplit('-').collect::<Vec<_>>().join("/")).collect();
+        fields.replace("texto", days.join("\n"));
+    }
+    page(&visit, PATH, &Settings { fields: &visit.call.fields, is_officer: acts_as_officer(&visit) })
+}
+
+pub(super) async fn save(visit: Visit) -> Answer {
+    match change_as_officer(&visit, write(&visit)).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let number = |name| fields.get(name).parse::<u32>().ok();
+    let limit = |name| {
+        number(name)
+            .filter(|limit| (5..=10_000).contains(limit))
+            .ok_or_else(|| Problem::invalid("Cada limite vai de 5 a 10.000."))
+    };
+    let hour = |name| number(name).filter(|hour| *hour < 24).ok_or_else(|| Problem::invalid("As horas vão de 0 a 23."));
+    let settings = v1::DeskSettings {
+        charts_per_hour: limit("prontuarios")?,
+        night_from: hour("noite")?,
+        night_until: hour("manha")?,
+        failed_sign_ins: limit("tentativas")?,
+        refused_reads: limit("recusas")?,
+        small_business: fields.has("pequeno"),
+        holidays: holidays(fields.get("texto"))?,
+    };
+    let request = v1::SetDeskSettingsRequest { header: None, settings: Some(settings) };
+    visit.cluster.set_desk_settings(request).await.map_err(problem)?;
+    Ok(format!("{PATH}?salvo=1"))
+}
+
+fn holidays(text: &str) -> Result<Vec<String>, Problem> {
+    let typed = text.split([' ', '\n', ',', ';']).filter(|word| !word.is_empty());
+    let unknown = |word| Problem::invalid(&format!("O feriado “{word}” não é uma data como 25/01 ou 09/02/2027."));
+    let days: Vec<String> = typed.map(|word| holiday(word).ok_or_else(|| unknown(word))).collect::<Result<_, _>>()?;
+    if days.len() > HOLIDAYS_MAX {
+        return Err(Problem::invalid(&format!(
+            "Cabem até {HOLIDAYS_MAX} feriados. Apague os dos anos que já passaram."
+        )));
+    }
+    Ok(days)
+}
+
+/// From "25/01" or "09/02/2027", as the node takes it.
+fn holiday(typed: &str) -> Option<String> {
+    let date = |year, month: &str, day: &str| Date::new(year, month.parse().ok()?, day.parse().ok()?).ok();
+    match typed.split('/').collect::<Vec<_>>()[..] {
+        [day, month] => Some(date(LEAP_YEAR, month, day)?.strftime("%m-%d").to_string()),
+        [day, month, year] => Some(date(year.parse().ok().filter(|year| *year >= 2_000)?, month, day)?.to_string()),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn holidays_are_typed_with_the_day_first() {
+        let read = |text| super::holidays(text).ok();
+        assert_eq!(read("25/1\n29/02, 09/02/2027"), Some(["01-25", "02-29", "2027-02-09"].map(String::from).into()));
+        assert_eq!(["31/02", "01/25", "09/02/27", "Carnaval"].map(read), [None, None, None, None]);
+    }
+}

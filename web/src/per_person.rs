@@ -1,0 +1,34 @@
+//! What the menu shows to each person, kept for a moment, because each open page asks for it every two seconds.
+
+use crate::visit::Visit;
+use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+const LIFETIME: Duration = Duration::from_secs(5);
+
+/// By the person's id.
+#[derive(Default)]
+pub(crate) struct PerPerson<T>(Mutex<HashMap<String, (Instant, T)>>);
+
+impl<T: Copy> PerPerson<T> {
+    pub(crate) fn get(&self, visit: &Visit) -> Option<T> {
+        self.fresh().get(&visit.id()).map(|(_, value)| *value)
+    }
+
+    pub(crate) fn keep(&self, visit: &Visit, value: T) -> T {
+        self.fresh().insert(visit.id(), (Instant::now(), value));
+        value
+    }
+
+    /// After a change, the next page reads the node again.
+    pub(crate) fn clear(&self) {
+        self.fresh().clear();
+    }
+
+    fn fresh(&self) -> MutexGuard<'_, HashMap<String, (Instant, T)>> {
+        let mut values = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        values.retain(|_, (since, _)| since.elapsed() < LIFETIME);
+        values
+    }
+}
