@@ -190,7 +190,9 @@ impl IncidentFacts {
             Some(true) => "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. \
                  As chaves que os abrem também foram perdidas."
                 .to_owned(),
-            Some(false) => "Uma cópia cifrada de cadastro, agenda, prontuário, fotos e documentos, sem as chaves que a abrem.".to_owned(),
+            Some(false) => "Uma cópia cifrada de cadastro, prontuário, fotos e documentos, sem as chaves que a abrem. \
+                 Os horários da agenda e os códigos internos podem ser lidos nela, sem os nomes dos pacientes."
+                .to_owned(),
             None => format!(
                 "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. {}",
                 given("", "retire o que não foi acessado")

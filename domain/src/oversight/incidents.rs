@@ -82,7 +82,7 @@ pub enum Decision {
     SupplementSent,
     #[n(3)]
     PatientsTold,
-    /// The officer finds no relevant risk. A later notice overrules it.
+    /// The officer finds no relevant risk. A later notice overrules it, and so does a scope that replaces another.
     #[n(4)]
     NoNotice,
     #[n(5)]
@@ -190,7 +190,11 @@ impl IncidentRow {
         }
         match step {
             Step::Note(phase) => self.phase = *phase,
-            Step::Scope(scope, affected) => self.scope = Some((scope.clone(), *affected)),
+            Step::Scope(scope, affected) => {
+                if self.scope.replace((scope.clone(), *affected)).is_some() {
+                    self.decisions.retain(|(decision, _)| *decision != Decision::NoNotice);
+                }
+            }
             Step::Known(known_at) => self.known_at = at.min(*known_at),
             Step::Decide(Decision::Closed) if !self.can_close() => return Err(Rejection::IncidentIncomplete),
             Step::Decide(decision) if !self.is_next(*decision) => return Err(Rejection::NotThisStep),

@@ -145,6 +145,9 @@ fn a_file_closes_only_when_nothing_is_owed_and_then_takes_only_notes() {
         (Step::Decide(NoNotice), None),
         (Step::Decide(Closed), incomplete.clone()),
         (lost(), None),
+        (lost(), None),
+        (Step::Decide(Closed), incomplete.clone()),
+        (Step::Decide(NoNotice), None),
         (Step::Decide(AuthorityToldInPart), None),
         (Step::Decide(AuthorityTold), not_next),
         (Step::Decide(Closed), incomplete.clone()),
@@ -159,7 +162,7 @@ fn a_file_closes_only_when_nothing_is_owed_and_then_takes_only_notes() {
         assert_eq!(world.send(entry(n, step.clone())), refusal.map_or(confirmed(1, true), rejected), "{step:?}");
     }
     assert_eq!(world.send(entry(n, Step::Note(Phase::Recovery))), confirmed(1, false));
-    assert_eq!(entries(&world.rows, 1).unwrap().len(), 7);
+    assert_eq!(entries(&world.rows, 1).unwrap().len(), 9);
 }
 
 #[test]

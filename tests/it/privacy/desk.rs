@@ -120,6 +120,8 @@ async fn an_incident_has_its_deadline_and_its_patients(officer: &Cluster, alert:
     let (title, known_ms) = ("Certificado antigo".to_owned(), 1_776_700_000_000);
     let request =
         wire::OpenIncidentRequest { id: id().to_wire(), title, known_ms, alert: alert.number, ..Default::default() };
+    let next_year = wire::OpenIncidentRequest { known_ms: alert.at_ms + 365 * DAY, ..request.clone() };
+    assert!(officer.open_incident(next_year).await.unwrap_err().to_string().contains("lies in the future"));
     let number = officer.open_incident(request).await.unwrap().version;
     let (actor_ids, from_ms, to_ms) = (vec![alert.actor_id.clone()], alert.at_ms - DAY, alert.at_ms + DAY);
     let step =

@@ -20,7 +20,10 @@ use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
+use std::time::{Duration, Instant};
 use tokio::process::Command;
+
+const CATCHING_UP_MAX: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 enum Part {
@@ -63,7 +66,7 @@ pub struct Scale {
         value_parser = clap::value_parser!(u8).range(3..=50))]
     nodes: Vec<u8>,
     /// Units: the uplink of each node, in kbit/s.
-    #[arg(long, value_name = "KBIT", default_value_t = 5_000)]
+    #[arg(long, value_name = "KBIT", default_value_t = 20_000)]
     line: u64,
     #[command(flatten)]
     ground: Ground,
@@ -128,6 +131,16 @@ async fn network(standing: &Standing, name: &str) -> anyhow::Result<(LocalNetwor
     let network = LocalNetwork::create(&standing.directory.join(name), &options).await?;
     let operator = Operator::of(&network, &standing.program.with_file_name("plantao"));
     Ok((network, operator))
+}
+
+/// After a large import, the off-site node applies entries for many minutes more.
+async fn settle(network: &LocalNetwork) -> anyhow::Result<()> {
+    let began = Instant::now();
+    while let Err(error) = network.settle().await {
+        ensure!(began.elapsed() < CATCHING_UP_MAX, error);
+        say("  a node is still catching up");
+    }
+    Ok(())
 }
 
 /// Stops it and frees its disk space.

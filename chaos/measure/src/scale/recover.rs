@@ -1,7 +1,7 @@
 //! A large network comes back: all nodes after a power cut, and one node from a backup disk and the paper.
 
 use super::clinic::Clinic;
-use super::{discard, mebibytes, median, network, output_of};
+use super::{discard, mebibytes, median, network, output_of, settle};
 use plantao_chaos_common::desk::Desk;
 use plantao_chaos_common::ground::{Standing, say};
 use plantao_client::bench::{self, BenchKind, BenchOptions};
@@ -24,7 +24,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     let import = operator.done(&[Path::new("import"), &files]).await?.took;
     std::fs::remove_dir_all(&files)?;
     put_images(&network, image_bytes).await?;
-    network.settle().await?;
+    settle(&network).await?;
     wait_for_snapshots(&network).await;
     std::fs::create_dir(&disk)?;
     operator.done(&[Path::new("archive"), Path::new("attach"), &disk]).await?;

@@ -1,7 +1,7 @@
 //! Searches among a tenth of the patients, and among all of them.
 
 use super::clinic::{self, Clinic};
-use super::{discard, median, network};
+use super::{discard, median, network, settle};
 use anyhow::ensure;
 use plantao_chaos_common::ground::{Standing, say};
 use plantao_chaos_common::operator::resident_peak;
@@ -31,7 +31,7 @@ async fn among(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
     Clinic { patients, bookings: 0, records: 0 }.write(&files)?;
     let (mut network, operator) = network(standing, "search").await?;
     let import = operator.done(&[Path::new("import"), &files]).await?.took;
-    network.settle().await?;
+    settle(&network).await?;
     say(&format!("search: {patients} patients, imported in {:.0} s", import.as_secs_f64()));
     let filled = resident_peak(&network.nodes()[0])? >> 20;
 

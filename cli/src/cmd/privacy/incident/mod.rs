@@ -141,11 +141,14 @@ pub(super) struct ScopeArgs {
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     /// All patients on this lost computer, disk or bucket
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"], requires = "keys")]
     lost: Option<String>,
-    /// With --lost: its keys or the paper passphrase went too
-    #[arg(long, conflicts_with = "actor")]
+    /// With --lost: its keys or the paper passphrase went too. A unit's computer holds its keys
+    #[arg(long, conflicts_with = "actor", group = "keys")]
     keys_lost: bool,
+    /// With --lost: no key went with it, as with a backup disk or the off-site computer
+    #[arg(long, conflicts_with = "actor", group = "keys")]
+    keys_safe: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]

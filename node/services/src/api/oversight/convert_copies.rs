@@ -11,9 +11,9 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::directory::EntryId;
 use plantao_domain::images::Shelf;
 use plantao_domain::oversight::{self as rules, CopyRow};
-use plantao_domain::{Actor, ClusterTime, Command, Rejection, Role, rows};
+use plantao_domain::{Actor, ClusterTime, Command, Role, rows};
 use plantao_node_data::requests::patient_copy::{CopyCursor, CopyItem};
-use plantao_node_data::requests::{Draft, Error, Requests};
+use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1::{self, copy_item::Item};
 use std::collections::BTreeMap;
 
@@ -23,15 +23,15 @@ pub(super) async fn open_draft(desk: &Desk, actor: &Actor, request: &v1::OpenCop
         id: matter_id("id", &request.id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
         clinician: actor_id("clinician_id", &request.clinician_id)?,
-        received_at: time_or_now("received_ms", request.received_ms)?,
+        received_at: time_or_now(desk, "received_ms", request.received_ms)?,
     };
     // The rules cannot tell the id of a certificate from its row.
-    let index = desk.requests().up_to_date().await?;
+    desk.requests().up_to_date().await?;
     let is_named = |one: &v1::KnownActor| {
         one.id == request.clinician_id && one.roles.iter().any(|own| own == role(Role::Clinician))
     };
     if !with_access(desk)?.iter().any(is_named) {
-        return Err(Error::Rejected(Rejection::NoClinician, index));
+        return invalid("clinician_id", "is no active clinician");
     }
     Ok(Draft::Plain(Command::OpenCopy(open)))
 }

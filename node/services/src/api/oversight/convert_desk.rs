@@ -26,9 +26,15 @@ pub(super) fn text(desk: &Desk, object: &[u8; 16], sealed: &Sealed) -> Checked<S
     Ok(String::from_utf8_lossy(&desk.requests().open_for_desk(object, sealed)?).into_owned())
 }
 
-/// The rules turn a time that is still to come into their own.
-pub(super) fn time_or_now(field: &'static str, ms: i64) -> Checked<ClusterTime> {
-    if ms == 0 { Ok(ClusterTime::MAX) } else { convert::modern_time(field, ms) }
+/// The rules turn a time that is still to come into their own. One that is far ahead is a typing error, which would put off a deadline.
+pub(super) fn time_or_now(desk: &Desk, field: &'static str, ms: i64) -> Checked<ClusterTime> {
+    /// A caller may name today by its noon.
+    const AHEAD_MS_MAX: i64 = 13 * 3_600_000;
+    match ms {
+        0 => Ok(ClusterTime::MAX),
+        _ if ms > desk.requests().consensus().time().millis() + AHEAD_MS_MAX => invalid(field, "lies in the future"),
+        _ => convert::modern_time(field, ms),
+    }
 }
 
 /// The rows of one page that `keeps` accepts, the newest first, and the token of the next page.

@@ -12,9 +12,12 @@ use plantao_domain::oversight::{self as rules, Affected, Decision, EntryRow, Inc
 use plantao_domain::{Actor, ClusterTime, Command};
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry};
+use std::time::Duration;
 
 const TITLE_CHARS_MAX: usize = 200;
 const TEXT_CHARS_MAX: usize = 4_000;
+/// Nodes collect their reads for a moment before they enter them in the trail.
+const READS_REACH_TRAIL: Duration = Duration::from_millis(500);
 /// Lei 8.069/1990 and Lei 10.741/2003.
 const ADULT_AGE: i16 = 18;
 const ELDERLY_AGE: i16 = 60;
@@ -52,7 +55,7 @@ pub(super) async fn open_draft(desk: &Desk, _: &Actor, request: &v1::OpenInciden
     Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
         id,
         title: desk.requests().seal_for_desk(id.as_bytes(), title.as_bytes())?,
-        known_at: time_or_now("known_ms", request.known_ms)?,
+        known_at: time_or_now(desk, "known_ms", request.known_ms)?,
         is_practice: request.practice,
         alert: Some(request.alert).filter(|alert| *alert != 0),
     })))
@@ -72,9 +75,12 @@ pub(super) async fn entry_draft(desk: &Desk, actor: &Actor, request: &v1::AddInc
     let step = match step {
         incident_entry::Step::Phase(phase) => Step::Note(from_wire(&PHASES, *phase)?),
         incident_entry::Step::Decision(decision) => Step::Decide(from_wire(&DECISIONS, *decision)?),
-        incident_entry::Step::KnownMs(ms) => Step::Known(time_or_now("known_ms", *ms)?),
+        incident_entry::Step::KnownMs(ms) => Step::Known(time_or_now(desk, "known_ms", *ms)?),
         incident_entry::Step::Scope(asked) => {
-            let scope = scope(asked)?;
+            // It ends now at the latest, so that the list of its patients stays as long as their count.
+            let to_ms = asked.to_ms.min(desk.requests().consensus().time().millis() + 1);
+            let scope = scope(&v1::IncidentScope { to_ms, ..asked.clone() })?;
+            tokio::time::sleep(READS_REACH_TRAIL).await;
             desk.requests().up_to_date().await?;
             desk.scan(move |desk| count(desk, &scope).map(|counted| Step::Scope(scope, counted))).await?
         }
