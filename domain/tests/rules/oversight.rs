@@ -88,7 +88,7 @@ pub(crate) fn check_shared_row(value: &[u8]) {
         is::<SetStatement>,
         is::<Watch>,
     ];
-    assert!(types.iter().any(|is| is(value)), "{value:?}");
+    assert!(matches!(value, [1, row @ ..] if types.iter().any(|is| is(row))), "{value:?}");
 }
 
 /// Reaches each new refusal.

@@ -63,8 +63,7 @@ Exit codes: 0 each entry is whole somewhere, 1 failed, 2 usage, 9 an entry is wh
 
 /// Of `plantaod extract`.
 pub const EXTRACT: &str = "Examples:
-  plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --out documentos
-  plantaod extract --from /media/backup --recovery-file papel.txt --at \"2026-12-22 17:55\" --versions --out documentos
+  plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --versions --out documentos
   plantaod extract --from /media/backup --recovery-file papel.txt --affected --identity julia --since 2026-12-01 --out lista
 Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 something is damaged or missing";
 
