@@ -209,6 +209,12 @@ impl Invariants {
         self.require(lost.is_none(), "disk", findings, || format!("n{id} has lost {lost:?}, which is committed"));
         for (index, entry) in self.committed.range(upto.map_or(0, |upto| upto + 1)..) {
             if !log.durable.holds(entry.id) {
+                // Another entry stands here, so a majority without this disk has all up to here. Before Raft installs a snapshot
+                // over such a log, it cuts off all that this node does not know to be committed.
+                if log.durable.entries.contains_key(index) {
+                    self.kept.remove(&id);
+                    return;
+                }
                 break;
             }
             upto = Some(*index);
