@@ -198,7 +198,7 @@ crate::sentences::sentences! {
          delivery: plantao privacy copy deliver {number}";
     ask_cancel_copy(number) =
         "Cancelar o pedido {number}? O profissional não poderá mais exportar a cópia. [s/N]",
-        "Cancel request {number}? The clinician can then no longer export the copy. [y/N]";
+        "Cancel request {number}? The clinician will not be able to export the copy. [y/N]";
 
     alert_charts(count) = "{count} prontuários em uma hora", "{count} charts in an hour";
     alert_night() = "prontuário aberto à noite", "chart opened at night";
