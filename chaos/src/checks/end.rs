@@ -133,8 +133,7 @@ async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_clien
     let mut entries = pin!(auditor.entries(request));
     let mut trail = Trail::default();
     let asked: BTreeSet<Id> = calls.iter().filter_map(|call| call.request).collect();
-    // A node repeats a registration under an id of its own if a rotation has ended the epoch of the patient's key.
-    let mut repeated = BTreeMap::new();
+    let mut repeated = RepeatedRegistrations::default();
     while let Some(entry) = entries.try_next().await? {
         // It says that a request waits for a person, and decides nothing.
         if entry.module() == v1::Module::Pending {
@@ -147,13 +146,12 @@ async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_clien
         // What nodes do by themselves has a request too, and none of the workload's.
         if let Ok(mut request) = Id::from_wire(&entry.request_id) {
             if (entry.object_kind.as_str(), entry.action.as_str()) == ("patient", "create") {
-                let registration = (entry.object_id.clone(), entry.via_node_id);
                 if entry.refusal == refusal::INVALID {
-                    repeated.insert(registration, request);
+                    repeated.note_refusal(&entry.object_id, entry.via_node_id, request);
                     continue;
                 }
                 if !asked.contains(&request) {
-                    request = repeated.remove(&registration).unwrap_or(request);
+                    request = repeated.take_first(&entry.object_id, entry.via_node_id).unwrap_or(request);
                 }
             }
             let v1::AuditEntry { index, at_ms, version, refusal, made_ms, .. } = entry;
@@ -169,4 +167,36 @@ async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_clien
         }
     }
     Ok(trail)
+}
+
+/// A node repeats a registration under an id of its own if a rotation has ended the epoch of the patient's key. These are the
+/// refused requests whose repetition the trail has not shown yet, by patient, each with the node that proposed it.
+#[derive(Default)]
+struct RepeatedRegistrations(BTreeMap<Vec<u8>, Vec<(u64, Id)>>);
+
+impl RepeatedRegistrations {
+    fn note_refusal(&mut self, patient: &[u8], node: u64, request: Id) {
+        self.0.entry(patient.to_vec()).or_default().push((node, request));
+    }
+
+    /// The request that `node` repeats. Another node may have proposed it: a program that gets no answer retries elsewhere.
+    fn take_first(&mut self, patient: &[u8], node: u64) -> Option<Id> {
+        let refused = self.0.get_mut(patient).filter(|refused| !refused.is_empty())?;
+        let at = refused.iter().position(|(proposer, _)| *proposer == node).unwrap_or(0);
+        Some(refused.remove(at).1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_registration_belongs_to_a_refused_request_of_that_patient_through_whichever_node() {
+        let (mut repeated, [one, other]) = (RepeatedRegistrations::default(), [1, 2].map(|n| Id::from_bytes([n; 16])));
+        repeated.note_refusal(b"ana", 1, one);
+        repeated.note_refusal(b"ana", 3, other);
+        assert_eq!(repeated.take_first(b"bia", 1), None);
+        assert_eq!([3, 6, 1].map(|node| repeated.take_first(b"ana", node)), [Some(other), Some(one), None]);
+    }
 }
