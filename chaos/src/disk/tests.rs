@@ -466,6 +466,10 @@ fn what_a_disk_holds_at_its_end_is_left_in_a_plain_directory() {
 struct PlainSeal;
 
 impl RowSeal for PlainSeal {
+    fn checksum_key(&self) -> [u8; 16] {
+        [0; 16]
+    }
+
     fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
         [row_key, plaintext].concat()
     }

@@ -26,6 +26,7 @@ use crate::storage::scan::Counts;
 use crate::storage::seal::PayloadSeal;
 use crate::storage::snapshot::Snapshots;
 use crate::storage::state::StateStore;
+use crate::storage::threads::Threads;
 use crate::storage::wal::{Ballot, EntryId, Wal, WalOptions};
 use crate::transport::{TlsReloader, error_chain};
 use anyhow::{Context, bail};
@@ -241,7 +242,9 @@ impl NewNode {
 
     /// Makes it a node that starts: as after a snapshot from a leader, its log begins behind its rows.
     pub(super) fn finish(self, runtime: &Handle) -> anyhow::Result<NodeIdentity> {
-        self.snapshots.build(&mut *self.state.freeze()?).context("the snapshot cannot be written")?;
+        self.snapshots
+            .build_with(&mut *self.state.freeze()?, Threads::Several)
+            .context("the snapshot cannot be written")?;
         let applied = self.state.checkpoint()?.applied.unwrap_or_default();
         let wal = Wal::create(self.directory.data(), log_identity(&self.identity), self.seal, WalOptions::default())?;
         runtime.block_on(async {

@@ -74,6 +74,10 @@ impl RowSeal for StorageSeal {
     fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, row_seal::OpenError> {
         self.open_at(Kind::StateRow, row_key, 0, sealed).map_err(|_| row_seal::OpenError)
     }
+
+    fn checksum_key(&self) -> [u8; 16] {
+        *self.key.data_key().derive(b"plt1 row checksum").first_chunk().expect("a derived key has 32 bytes")
+    }
 }
 
 /// Seals the entries of one audit journal, each bound to its place in it.

@@ -20,6 +20,7 @@ pub mod starts;
 pub mod state;
 mod state_fjall;
 mod state_sled;
+pub mod threads;
 pub mod throttled_scan;
 pub mod wal;
 pub mod watermark;

@@ -14,10 +14,12 @@ use super::checkpoint::{self, Checkpoint, Owner, Record};
 use super::fs::{FsError, create_dir_durably, remove_durably, sync_dir};
 use super::row_seal::RowSeal;
 use super::snapshot::{self, PART_BYTES_MAX, Snapshots};
-use super::state::fill::{self, Cell, NoRows, OpenEngine, Scan, generation_dir, read_meta, scan};
+use super::state::fill::{self, Cell, NoRows, OpenEngine, generation_dir, read_meta};
 use super::state::rows;
 use super::state::sealed::{DISTRUST, FrozenRows, SealedState};
+use super::state::verify::{Scan, scan};
 use super::state::{EngineKind, EntryId, Error, RowSource, StateMeta, StateStore, Trust};
+use super::threads::Threads;
 use plantao_domain::{Changes, ClusterId, MemView, NodeId, upgrade};
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
@@ -307,8 +309,10 @@ impl Unverified {
 
     fn read_all(&self, trust: &Trust, meta: &StateMeta) -> Result<(), VerifyError> {
         let Options { dir, seal, .. } = &self.options;
-        let found = scan(self.cell.engine(), &**seal, trust).map_err(|error| distrust(&error));
-        found.and_then(|found| judge_rows(&found, meta)).map_err(VerifyError::Distrust)?;
+        let found =
+            scan(self.cell.engine(), &**seal, meta, trust).map_err(|error| VerifyError::Distrust(distrust(&error)))?;
+        judge_rows(&found, meta).map_err(VerifyError::Distrust)?;
+        *self.cell.checksum() = found.checksum;
         for generation in &self.others {
             // Left behind by an installation that a crash cut off, or by one that had just been replaced.
             remove_tree(&generation_dir(dir, *generation))?;
@@ -424,7 +428,7 @@ impl Opening<'_> {
         let options = self.options;
         note_opening(&options.dir)?;
         let dir = generation_dir(&options.dir, record.generation);
-        let opened = Cell::open(&self.engines, record.engine, dir).and_then(|cell| {
+        let opened = Cell::open(&self.engines, record.engine, dir, &*options.seal).and_then(|cell| {
             let meta = read_meta(cell.engine(), &*options.seal)?;
             Ok((cell, meta))
         });
@@ -482,8 +486,8 @@ impl Opening<'_> {
         let generation = highest.saturating_add(1);
         let options = self.options;
         let dir = generation_dir(&options.dir, generation);
-        let cell =
-            fill::fill(&self.engines, options.engine, dir, &*options.seal, meta, rows).map_err(OpenError::Rebuild)?;
+        let cell = fill::fill(&self.engines, options.engine, dir, &*options.seal, meta, rows, Threads::Several)
+            .map_err(OpenError::Rebuild)?;
         let record = Record {
             owner: options.owner,
             engine: options.engine,

@@ -14,4 +14,7 @@ pub trait RowSeal: Send + Sync {
 
     /// Opens what [`RowSeal::seal`] made for the same key. Total: any bytes may be passed.
     fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError>;
+
+    /// The secret of the checksum over the sealed rows. It is the same at each start.
+    fn checksum_key(&self) -> [u8; 16];
 }

@@ -13,6 +13,7 @@ use super::keyspaces::snapshot_context;
 use super::row_seal::RowSeal;
 use super::state::meta::Reader;
 use super::state::{Error as StateError, Frozen, RowSource, StateMeta, StateStore};
+use super::threads::Threads;
 use super::wal::WalState;
 use parts::{
     END, HEADER, PART_BYTES, PartVerifier, ROWS, decode_header, decode_rows, digest_part, end_part, header_part,
@@ -509,13 +510,18 @@ impl Snapshots {
     /// Writes all rows of a frozen view, makes them durable, reads them back, and keeps the file as the current one.
     /// Takes as long as reading all rows: call it on a thread of its own.
     pub fn build(&self, frozen: &mut dyn Frozen) -> Result<Arc<VerifiedSnapshot>, Error> {
+        self.build_with(frozen, Threads::One)
+    }
+
+    /// As [`Snapshots::build`]; with several threads, it writes a part while it reads the next one.
+    pub fn build_with(&self, frozen: &mut dyn Frozen, threads: Threads) -> Result<Arc<VerifiedSnapshot>, Error> {
         let _one = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let id = snapshot_id(frozen.meta());
         if let Some(current) = self.current().filter(|current| current.id == id) {
             return Ok(current);
         }
         let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", hex(&id)));
-        let built = self.write(frozen, id, path.clone());
+        let built = self.write(frozen, id, path.clone(), threads);
         if built.is_err() {
             // Left behind it would only take room until the next start removes it.
             let _ = fs::remove_file(&path);
@@ -550,25 +556,35 @@ impl Snapshots {
         Ok(Some(snapshot))
     }
 
-    fn write(&self, frozen: &mut dyn Frozen, id: SnapshotId, path: PathBuf) -> Result<Arc<VerifiedSnapshot>, Error> {
+    fn write(
+        &self,
+        frozen: &mut dyn Frozen,
+        id: SnapshotId,
+        path: PathBuf,
+        threads: Threads,
+    ) -> Result<Arc<VerifiedSnapshot>, Error> {
         let mut writer = SnapshotReceiver::resume(path, id, Arc::clone(&self.seal))?;
         // A file of an earlier attempt was cut off at its last whole part, which may lie behind the rows read here.
         if writer.next_part() > 0 {
             writer.start_over()?;
         }
         writer.take(0, &header_part(&id, frozen.meta()))?;
-        loop {
+        let parts = std::iter::from_fn(|| {
             if self.is_given_up.load(Ordering::Relaxed) {
-                return Err(Error::GivenUp);
+                return Some(Err(Error::GivenUp));
             }
-            let rows = frozen.part(PART_BYTES).map_err(Error::State)?;
-            if rows.is_empty() {
-                break;
-            }
-            writer.take(writer.next_part(), &rows_part(&rows))?;
-        }
+            Some(frozen.part(PART_BYTES).map_err(Error::State)).filter(|rows| !rows.as_ref().is_ok_and(Vec::is_empty))
+        });
+        threads.overlap(parts, |mut parts| {
+            (&mut parts).try_for_each(|rows| writer.take(writer.next_part(), &rows_part(&rows?)))
+        })?;
         let end = writer.intake.end_part();
-        writer.take(writer.next_part(), &end)?;
+        let ended = writer.take(writer.next_part(), &end);
+        if matches!(ended, Err(Error::Damaged { .. })) {
+            // A start would not find it: the stored bytes may be exactly those that were written.
+            frozen.report_mismatch();
+        }
+        ended?;
         self.adopt(writer)
     }
 

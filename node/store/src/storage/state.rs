@@ -13,6 +13,7 @@ use plantao_domain::{Changes, View};
 use std::sync::Arc;
 
 mod cache;
+mod checksum;
 pub mod engine;
 pub(crate) mod fill;
 pub mod meta;
@@ -25,6 +26,7 @@ pub mod testing;
 #[allow(clippy::unwrap_used, clippy::print_stdout)]
 pub(crate) mod tests;
 mod trust;
+pub(crate) mod verify;
 mod waiting;
 mod windows;
 
@@ -230,6 +232,9 @@ pub trait Frozen: Send + Sync {
 
     /// Whether so much changes meanwhile that the view ends soon, unless it is read as fast as it goes.
     fn is_pressed(&self) -> bool;
+
+    /// Reports that all rows together lack the count or the digest of the meta. The store stops, and the next start rebuilds it.
+    fn report_mismatch(&self);
 }
 
 /// Rows that come in key order in bounded parts.

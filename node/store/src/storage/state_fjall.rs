@@ -106,6 +106,21 @@ impl FjallEngine {
         sync_trees(dir)?;
         Ok(Self { trees: Trees(trees), database })
     }
+
+    /// Makes one durable table in each tree that the rows belong to.
+    fn write_tables(&self, mut rows: RawBatch) -> fjall::Result<()> {
+        rows.sort_by(|(left, _), (right, _)| left.cmp(right));
+        for of_tree in rows.chunk_by(|(left, _), (right, _)| std::ptr::eq(self.trees.of(left), self.trees.of(right))) {
+            let mut table = self.trees.of(&of_tree[0].0).start_ingestion()?;
+            for (key, value) in of_tree {
+                if let Some(value) = value {
+                    table.write(key, value)?;
+                }
+            }
+            table.finish()?;
+        }
+        Ok(())
+    }
 }
 
 /// The engine syncs what is in the directory of a tree, and never the one that has its name: a power cut could take the whole tree.
@@ -154,6 +169,20 @@ impl Engine for FjallEngine {
             }
         }
         write.commit().map_err(EngineError::fault)
+    }
+
+    /// Writes tables directly. Through the journal and the memtables, each row would reach the disk twice.
+    fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
+        let (mut rows, mut bytes) = (RawBatch::new(), 0);
+        for batch in batches {
+            bytes += batch.iter().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum::<usize>();
+            rows.extend(batch);
+            if bytes as u64 >= TABLE_BYTES {
+                self.write_tables(std::mem::take(&mut rows)).map_err(EngineError::fault)?;
+                bytes = 0;
+            }
+        }
+        self.write(rows)
     }
 
     /// The engine slows writes down by what it has still to merge, not by what it still holds in memory.
@@ -227,6 +256,24 @@ mod tests {
             engine.wait_for_room();
             assert!(engine.database.write_buffer_size() <= MEMTABLES_BYTES_MAX);
         }
+    }
+
+    /// Loaded rows lie below later writes, also when a start replays the journal.
+    #[test]
+    fn loaded_rows_are_all_there_and_later_writes_replace_them() {
+        let dir = tempfile::tempdir().unwrap();
+        let key = |kind: u8, n: u32| [&[kind][..], &n.to_be_bytes()].concat();
+        // Two rows at a time: one in order through three trees, and one as the parts of long rows come.
+        let rows = |n: u32| [key(0x30 + (n / 100) as u8, n), key(0x01, !n)].map(|key| (key, Some(vec![1; 2_000])));
+        let engine = FjallEngine::open(dir.path()).unwrap();
+        engine.load(&mut (0..3_300).map(|n| rows(n).to_vec())).unwrap();
+        engine.write(vec![(key(0x30, 0), Some(vec![2])), (key(0x30, 1), None)]).unwrap();
+        engine.sync().unwrap();
+        drop(engine);
+        let engine = FjallEngine::open(dir.path()).unwrap();
+        assert_eq!(visited(&engine, &[0], &[0xF0], Order::Ascending, usize::MAX).len(), 6_599);
+        assert_eq!([0, 1].map(|n| engine.get(&key(0x30, n)).unwrap()), [Some(vec![2]), None]);
+        assert!((2..3_300).flat_map(rows).all(|(key, value)| engine.get(&key).unwrap() == value));
     }
 
     /// Rows as they lay in one tree: the caller rebuilds them from its snapshot and log.

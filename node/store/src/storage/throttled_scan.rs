@@ -38,6 +38,10 @@ impl Frozen for ThrottledScan {
     fn is_pressed(&self) -> bool {
         self.view.is_pressed()
     }
+
+    fn report_mismatch(&self) {
+        self.view.report_mismatch();
+    }
 }
 
 #[cfg(test)]
@@ -66,6 +70,8 @@ mod tests {
         fn is_pressed(&self) -> bool {
             self.1 >= 3
         }
+
+        fn report_mismatch(&self) {}
     }
 
     #[test]

@@ -54,6 +54,16 @@ pub trait Engine: RawView {
     /// Writes all or nothing, also across a crash. Never called twice at once, nor beside `get` or `range`.
     fn write(&self, batch: RawBatch) -> Result<(), EngineError>;
 
+    /// Fills a new directory that nobody reads yet. No key comes twice, and nearly all come in order. A crash may leave any
+    /// part of the rows.
+    fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
+        for batch in batches {
+            self.write(batch)?;
+            self.wait_for_room();
+        }
+        Ok(())
+    }
+
     /// Called between writes: waits, for a second at most, until the engine has written out enough of what it holds in memory.
     /// Reads go on meanwhile.
     fn wait_for_room(&self) {}

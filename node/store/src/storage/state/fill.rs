@@ -1,18 +1,18 @@
-//! Operations on a whole engine directory: filling a new one and verifying an existing one. `rebuild` decides what to
-//! do about a bad one.
+//! Opens an engine directory, and fills a new one. `rebuild` decides what to do about a bad one.
 
+use super::checksum::Checksum;
 use super::engine::{Engine, EngineError, RawBatch, RawView, guarded};
-use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, Trust, digest, meta, rows};
+use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, digest, meta, rows};
 use crate::storage::fs::{FsError, create_dir_durably, sync_dir};
-use crate::storage::keyspaces::{self, DOMAIN_FROM, DOMAIN_TO, is_domain_key};
+use crate::storage::keyspaces::{self, is_domain_key};
 use crate::storage::row_seal::RowSeal;
-use plantao_client_core::work::is_inline;
-use plantao_domain::view::{Order, Row};
+use crate::storage::threads::Threads;
+use plantao_domain::view::Row;
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -20,10 +20,6 @@ use std::time::{Duration, Instant};
 /// moment, and an engine's last thread may outlive its handle by one.
 const BUSY_WAIT_MAX: Duration = Duration::from_secs(5);
 const BUSY_STEP: Duration = Duration::from_millis(20);
-/// Threads that read rows at a start.
-const SCANNERS_MAX: usize = 4;
-/// Rows after which one of them says how far it is.
-const SAID_ROWS: u64 = 1024;
 
 /// Opens the engine of a kind in a directory.
 pub type OpenEngine = Arc<dyn Fn(EngineKind, &Path) -> Result<Box<dyn Engine>, EngineError> + Send + Sync>;
@@ -42,11 +38,13 @@ pub fn engines() -> OpenEngine {
 pub(crate) struct Cell {
     engine: Option<Box<dyn Engine>>,
     dir: PathBuf,
+    /// Of the rows that the engine has. In a directory that a start has found, it holds once they are verified.
+    checksum: Mutex<Checksum>,
     retired: AtomicBool,
 }
 
 impl Cell {
-    pub(crate) fn open(open: &OpenEngine, kind: EngineKind, dir: PathBuf) -> Result<Self, Error> {
+    pub(crate) fn open(open: &OpenEngine, kind: EngineKind, dir: PathBuf, seal: &dyn RowSeal) -> Result<Self, Error> {
         let started = Instant::now();
         let engine = loop {
             match guarded("open", || open(kind, &dir)) {
@@ -54,7 +52,12 @@ impl Cell {
                 result => break result?,
             }
         };
-        Ok(Self { engine: Some(engine), dir, retired: AtomicBool::new(false) })
+        Ok(Self {
+            engine: Some(engine),
+            dir,
+            checksum: Mutex::new(Checksum::new(seal)),
+            retired: AtomicBool::new(false),
+        })
     }
 
     pub(crate) fn engine(&self) -> &dyn Engine {
@@ -63,6 +66,10 @@ impl Cell {
 
     pub(crate) fn dir(&self) -> &Path {
         &self.dir
+    }
+
+    pub(crate) fn checksum(&self) -> MutexGuard<'_, Checksum> {
+        self.checksum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The directory is removed when nobody reads it any more.
@@ -104,7 +111,13 @@ pub(crate) fn remove_set_aside(dir: &Path) -> Result<(), FsError> {
 }
 
 /// The rows that carry the meta.
-pub(crate) fn put_meta(batch: &mut RawBatch, seal: &dyn RowSeal, state: &StateMeta, with_membership: bool) {
+pub(crate) fn put_meta(
+    batch: &mut RawBatch,
+    seal: &dyn RowSeal,
+    (state, checksum): (&StateMeta, &Checksum),
+    with_membership: bool,
+) {
+    checksum.put(batch, seal, state);
     let key = keyspaces::META;
     batch.push((key.to_vec(), Some(seal.seal(key, &meta::encode(state)))));
     if with_membership {
@@ -142,13 +155,14 @@ pub(crate) fn fill(
     seal: &dyn RowSeal,
     state: &StateMeta,
     source: &mut dyn RowSource,
+    threads: Threads,
 ) -> Result<Cell, Error> {
     if dir.exists() {
         fs::remove_dir_all(&dir).map_err(|source| FsError::Io { operation: "remove", path: dir.clone(), source })?;
     }
     create_dir_durably(&dir)?;
-    let cell = Cell::open(open, kind, dir)?;
-    match fill_open(&cell, seal, state, source) {
+    let cell = Cell::open(open, kind, dir, seal)?;
+    match fill_open(&cell, seal, state, source, threads) {
         Ok(()) => Ok(cell),
         Err(error) => {
             cell.retire();
@@ -157,115 +171,60 @@ pub(crate) fn fill(
     }
 }
 
-fn fill_open(cell: &Cell, seal: &dyn RowSeal, state: &StateMeta, source: &mut dyn RowSource) -> Result<(), Error> {
-    let engine = cell.engine();
-    let mut count = 0_u64;
-    let mut content = digest::EMPTY;
-    let mut last: Option<Vec<u8>> = None;
-    loop {
-        let rows = source.next_rows()?;
-        if rows.is_empty() {
-            break;
-        }
-        let mut batch = RawBatch::new();
-        for (key, value) in &rows {
-            check_row(key, Some(value))?;
-            if last.as_ref().is_some_and(|last| last >= key) {
-                return Err(Error::SnapshotMismatch);
-            }
-            last = Some(key.clone());
-            count += 1;
-            digest::add(&mut content, key, value);
-            rows::put(&mut batch, seal, key, Some(value), None);
-        }
-        guarded("write", || engine.write(batch))?;
-        engine.wait_for_room();
-    }
-    if count != state.rows || content != state.content {
+/// The steps: read and count the rows, seal them, and give them to the engine.
+fn fill_open(
+    cell: &Cell,
+    seal: &dyn RowSeal,
+    state: &StateMeta,
+    source: &mut dyn RowSource,
+    threads: Threads,
+) -> Result<(), Error> {
+    let (engine, mut checksum, mut tally, mut read) = (cell.engine(), Checksum::new(seal), Tally::default(), Ok(()));
+    let parts = std::iter::from_fn(|| {
+        let rows = source.next_rows().and_then(|rows| tally.add(&rows).map(|()| rows));
+        rows.map_err(|error| read = Err(error)).ok().filter(|rows| !rows.is_empty())
+    });
+    let sealed = |part: Vec<Row>| {
+        let mut batch = RawBatch::with_capacity(part.len());
+        part.iter().for_each(|(key, value)| rows::put(&mut batch, seal, key, Some(value), None));
+        checksum.add_batch(&batch);
+        batch
+    };
+    let load = |batches: &mut dyn Iterator<Item = RawBatch>| guarded("write", || engine.load(batches));
+    threads.overlap(parts, |parts| threads.overlap(parts.map(sealed), load))?;
+    read?;
+    if tally.rows != state.rows || tally.content != state.content {
         return Err(Error::SnapshotMismatch);
     }
     let mut batch = RawBatch::new();
-    put_meta(&mut batch, seal, state, true);
+    put_meta(&mut batch, seal, (state, &checksum), true);
+    *cell.checksum() = checksum;
     guarded("write", || engine.write(batch))?;
     guarded("sync", || engine.sync())?;
     Ok(sync_dir(&cell.dir)?)
 }
 
-/// What a scan of all rows gave.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Scan {
-    pub(crate) rows: u64,
-    pub(crate) content: [u8; 32],
+/// The rows that a source has given so far.
+#[derive(Default)]
+struct Tally {
+    rows: u64,
+    content: [u8; 32],
+    last_key: Vec<u8>,
 }
 
-/// Reads everything once: each row with its parts, their count and digest. The caller compares with the meta. Rows of one kind
-/// after the other, and as many kinds at once as there are processors: opening the seals takes most of the time.
-pub(crate) fn scan(engine: &dyn Engine, seal: &dyn RowSeal, trust: &Trust) -> Result<Scan, Error> {
-    let next = AtomicUsize::new(0);
-    let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).collect();
-    let work = || {
-        let mut found = Scan::default();
-        while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
-            if let Err(error) = scan_kind(engine, seal, trust, *kind, &mut found) {
-                // The others need not go on.
-                next.store(kinds.len(), Ordering::Relaxed);
-                return Err(error);
+impl Tally {
+    fn add(&mut self, rows: &[Row]) -> Result<(), Error> {
+        for (key, value) in rows {
+            check_row(key, Some(value))?;
+            if self.last_key >= *key {
+                return Err(Error::SnapshotMismatch);
             }
+            self.last_key.clone_from(key);
+            self.rows += 1;
+            digest::add(&mut self.content, key, value);
         }
-        Ok(found)
-    };
-    let helpers = scanners().saturating_sub(1);
-    thread::scope(|scope| {
-        let helping: Vec<_> = (0..helpers).map(|_| scope.spawn(work)).collect();
-        let mut all = work()?;
-        for helper in helping {
-            let found = helper.join().map_err(|_| Error::Panicked { operation: "read" })??;
-            all.rows += found.rows;
-            digest::merge(&mut all.content, &found.content);
-        }
-        Ok(all)
-    })
-}
-
-fn scanners() -> usize {
-    if is_inline() { 1 } else { thread::available_parallelism().map_or(1, usize::from).min(SCANNERS_MAX) }
-}
-
-fn scan_kind(engine: &dyn Engine, seal: &dyn RowSeal, trust: &Trust, kind: u8, found: &mut Scan) -> Result<(), Error> {
-    let mut fault = None;
-    let mut last = vec![kind];
-    let mut unsaid = 0;
-    let mut is_first = true;
-    guarded("read", || {
-        engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
-            // A damaged engine has been seen to give one key twice, or keys out of order.
-            let follows = if is_first { key >= last.as_slice() } else { key > last.as_slice() };
-            if !follows || key.first() != Some(&kind) {
-                fault = Some(Error::Damaged { prefix: kind });
-                return false;
-            }
-            match rows::open(engine, seal, key, stored) {
-                Ok(value) => {
-                    found.rows += 1;
-                    digest::add(&mut found.content, key, &value);
-                    last.clear();
-                    last.extend_from_slice(key);
-                    is_first = false;
-                    unsaid += 1;
-                    if unsaid == SAID_ROWS {
-                        trust.note_read(std::mem::take(&mut unsaid));
-                    }
-                    true
-                }
-                Err(error) => {
-                    fault = Some(error);
-                    false
-                }
-            }
-        })
-    })?;
-    trust.note_read(unsaid);
-    fault.map_or(Ok(()), Err)
+        Ok(())
+    }
 }
 
 /// No rows.

@@ -36,6 +36,11 @@ fn parts_of(length: usize) -> u16 {
     u16::try_from(length.div_ceil(PART_BYTES)).expect("ROW_BYTES_MAX bounds the parts")
 }
 
+/// The keys under which an engine has a row whose value is so long.
+pub(super) fn stored_keys(key: &[u8], length: usize) -> impl Iterator<Item = Vec<u8>> {
+    std::iter::once(key.to_vec()).chain((0..parts_of(length)).map(|number| part_key(key, number)))
+}
+
 /// Adds the raw rows that store `value`. `old_length` is the length of the value that it replaces, so that parts which
 /// are not overwritten are deleted; with `None` for `value` all are.
 pub(crate) fn put(

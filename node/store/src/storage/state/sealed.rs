@@ -25,6 +25,7 @@ use super::{
 use crate::storage::checkpoint::{Checkpoint, Record};
 use crate::storage::fs::write_durably;
 use crate::storage::row_seal::RowSeal;
+use crate::storage::threads::Threads;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{is_put_once, owner_key};
 use plantao_domain::view::{Order, Row, range_over};
@@ -218,7 +219,11 @@ impl SealedState {
             if !live.waiting.is_due() {
                 return Ok(());
             }
-            live.waiting.sealed(&*self.seal, &live.meta)
+            self.poison.note(live.waiting.sealed(
+                live.cell.engine(),
+                &*self.seal,
+                (&live.meta, &mut live.cell.checksum()),
+            ))?
         };
         let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
         let Live { cell, waiting, .. } = &mut *live;
@@ -249,7 +254,7 @@ impl SealedState {
         }
         let (generation, dir) = self.next_generation();
         // Up to here a fault leaves the old rows untouched, so it does not poison them.
-        let cell = fill::fill(&self.open, self.kind, dir, &*self.seal, meta, source)?;
+        let cell = fill::fill(&self.open, self.kind, dir, &*self.seal, meta, source, Threads::Several)?;
         self.swap(generation, cell, meta)
     }
 
@@ -480,6 +485,10 @@ impl Frozen for FrozenState {
 
     fn is_pressed(&self) -> bool {
         self.past.lock().unwrap_or_else(PoisonError::into_inner).is_pressed()
+    }
+
+    fn report_mismatch(&self) {
+        let _ = self.poison.note::<()>(Err(Error::Damaged { prefix: 0 }));
     }
 }
 

@@ -54,6 +54,10 @@ impl RowSeal for TestSeal {
         }
         Ok(self.stream(row_key, nonce, text))
     }
+
+    fn checksum_key(&self) -> [u8; 16] {
+        [self.key[0]; 16]
+    }
 }
 
 pub fn batch(index: u64, changes: Changes) -> Batch {

@@ -84,6 +84,11 @@ impl Trust {
         self.0.read.fetch_add(rows, Ordering::Relaxed);
     }
 
+    /// All rows are read once more.
+    pub(crate) fn note_second_reading(&self) {
+        self.0.read.store(0, Ordering::Relaxed);
+    }
+
     /// Whether the rows may be read and written.
     pub fn is_given(&self) -> bool {
         self.0.is_given.load(Ordering::Acquire)

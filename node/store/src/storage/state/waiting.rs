@@ -10,6 +10,7 @@
 //! loses the whole buffer at once. The engine then holds the complete rows of an earlier index, and the log supplies
 //! the rest.
 
+use super::checksum::Checksum;
 use super::engine::{RawBatch, RawView, guarded};
 use super::{Error, StateMeta, fill, rows};
 use crate::storage::row_seal::RowSeal;
@@ -22,8 +23,8 @@ use std::collections::btree_map::Entry;
 #[derive(Default)]
 pub(super) struct WriteBuffer {
     rows: Changes,
-    /// Lengths of the engine's values that have parts, for rows that wait.
-    long: BTreeMap<Vec<u8>, usize>,
+    /// Lengths of the engine's values that the waiting rows replace.
+    replaced: BTreeMap<Vec<u8>, usize>,
     bytes: usize,
     /// Something was applied, perhaps without a row.
     is_due: bool,
@@ -64,10 +65,10 @@ impl WriteBuffer {
 
     /// Takes a change over; `old_length` is that of the value before, if there was one.
     pub(super) fn note(&mut self, key: Vec<u8>, value: Option<Vec<u8>>, old_length: Option<usize>) {
-        if let Some(length) = old_length.filter(|length| *length > rows::PART_BYTES)
+        if let Some(length) = old_length
             && !self.rows.contains_key(&key)
         {
-            self.long.insert(key.clone(), length);
+            self.replaced.insert(key.clone(), length);
         }
         let length = |value: &Option<Vec<u8>>| value.as_ref().map_or(0, Vec::len);
         let key_length = key.len();
@@ -93,14 +94,21 @@ impl WriteBuffer {
         self.is_due
     }
 
-    /// All of it, as the engine is to get it, with the meta that it leads to.
-    pub(super) fn sealed(&self, seal: &dyn RowSeal, meta: &StateMeta) -> RawBatch {
-        let mut writes = RawBatch::with_capacity(self.rows.len() + 2);
+    /// All of it, as the engine is to get it, with the meta and the checksum that it leads to.
+    pub(super) fn sealed(
+        &self,
+        raw: &dyn RawView,
+        seal: &dyn RowSeal,
+        (meta, checksum): (&StateMeta, &mut Checksum),
+    ) -> Result<RawBatch, Error> {
+        self.replaced.iter().try_for_each(|(key, length)| checksum.remove_row(raw, key, *length))?;
+        let mut writes = RawBatch::with_capacity(self.rows.len() + 3);
         for (key, value) in &self.rows {
-            rows::put(&mut writes, seal, key, value.as_deref(), self.long.get(key).copied());
+            rows::put(&mut writes, seal, key, value.as_deref(), self.replaced.get(key).copied());
         }
-        fill::put_meta(&mut writes, seal, meta, self.has_membership);
-        writes
+        checksum.add_batch(&writes);
+        fill::put_meta(&mut writes, seal, (meta, checksum), self.has_membership);
+        Ok(writes)
     }
 
     /// Learns where the engine's rows end, of the kinds of rows that wait, where that is not known yet. Before it gets them.
@@ -133,7 +141,7 @@ impl WriteBuffer {
             }
             last = self.given.range(..vec![first(key)]).next_back().map(|(key, _)| key);
         }
-        self.long.clear();
+        self.replaced.clear();
         (self.bytes, self.is_due, self.has_membership) = (0, false, false);
     }
 }
@@ -176,6 +184,7 @@ mod tests {
             let mut random = Random(seed);
             let seal = TestSeal::shared(1);
             let (mut raw, mut model, mut waiting) = (Raw::default(), MemView::default(), WriteBuffer::default());
+            let mut checksum = Checksum::new(&*seal);
             for round in 0..60_u32 {
                 let key = |random: &mut Random| {
                     let number =
@@ -192,7 +201,7 @@ mod tests {
                 }
                 // The first rounds are an engine's past, of which nothing is known.
                 if random.below(4) == 0 || round < 8 {
-                    let writes = waiting.sealed(&*seal, &StateMeta::default());
+                    let writes = waiting.sealed(&raw, &*seal, (&StateMeta::default(), &mut checksum)).unwrap();
                     waiting.find_ends(&raw).unwrap();
                     for (key, value) in writes {
                         match value {
@@ -224,7 +233,7 @@ mod tests {
             for key in model.rows().keys() {
                 waiting.note(key.clone(), None, model.get(key).unwrap().map(|value| value.len()));
             }
-            for (key, value) in waiting.sealed(&*seal, &StateMeta::default()) {
+            for (key, value) in waiting.sealed(&raw, &*seal, (&StateMeta::default(), &mut checksum)).unwrap() {
                 match value {
                     Some(value) => drop(raw.0.insert(key, value)),
                     None => drop(raw.0.remove(&key)),
@@ -232,6 +241,7 @@ mod tests {
             }
             let left: Vec<_> = raw.0.keys().filter(|key| key[0] != 0).collect();
             assert!(left.is_empty(), "seed {seed}: {left:?}");
+            assert!(checksum == Checksum::new(&*seal), "seed {seed}: the checksum is not that of no rows");
         }
         assert!(known > 1_000 && absent > 100, "{known}, {absent}");
     }

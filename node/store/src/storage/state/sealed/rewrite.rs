@@ -8,6 +8,7 @@ use super::{FrozenRows, SealedState};
 use crate::storage::state::engine::{RawBatch, guarded};
 use crate::storage::state::fill::{self, Cell};
 use crate::storage::state::{Error, RowSource, StateStore as _, rows};
+use crate::storage::threads::Threads;
 use crate::storage::throttled_scan::ThrottledScan;
 use plantao_domain::view::Row;
 use std::collections::BTreeSet;
@@ -36,7 +37,7 @@ impl SealedState {
             let frozen = self.freeze()?;
             let (meta, mut scan) = (frozen.meta().clone(), ThrottledScan::new(frozen, plantao_node_base::work::rest));
             let mut source = WhileWanted { rows: FrozenRows::new(&mut scan, PART_BYTES), is_wanted };
-            fill::fill(&self.open, self.kind, dir, &*self.seal, &meta, &mut source)?
+            fill::fill(&self.open, self.kind, dir, &*self.seal, &meta, &mut source, Threads::One)?
         };
         // A directory that stays behind after a fault goes with the next rewrite, or at the next start.
         for _ in 0..ROUNDS_MAX {
@@ -53,7 +54,7 @@ impl SealedState {
         self.flush_write_buffer()?;
         self.copy_changed(&cell)?;
         let (meta, mut batch) = (self.meta(), RawBatch::new());
-        fill::put_meta(&mut batch, &*self.seal, &meta, true);
+        fill::put_meta(&mut batch, &*self.seal, (&meta, &cell.checksum()), true);
         guarded("write", || cell.engine().write(batch))?;
         guarded("sync", || cell.engine().sync())?;
         self.swap(generation, cell, &meta)?;
@@ -71,9 +72,12 @@ impl SealedState {
                     self.poison.note(self.before(&self.live.read().unwrap_or_else(PoisonError::into_inner), key))?;
                 let old = rows::get(cell.engine(), &*self.seal, key)?;
                 if old != value {
-                    rows::put(&mut batch, &*self.seal, key, value.as_deref(), old.map(|old| old.len()));
+                    let old_length = old.map(|old| old.len());
+                    old_length.map(|length| cell.checksum().remove_row(cell.engine(), key, length)).transpose()?;
+                    rows::put(&mut batch, &*self.seal, key, value.as_deref(), old_length);
                 }
             }
+            cell.checksum().add_batch(&batch);
             guarded("write", || cell.engine().write(batch))?;
         }
         Ok(keys.len())

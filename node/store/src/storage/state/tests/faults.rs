@@ -243,7 +243,7 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
             model.write(&changes);
             store.apply(batch(7, changes)).unwrap();
             drop(store);
-            let cell = fill::Cell::open(&fill::engines(), kind, place.generation()).unwrap();
+            let cell = fill::Cell::open(&fill::engines(), kind, place.generation(), &*place.seal).unwrap();
             let engine = cell.engine();
             let mut raw = Vec::new();
             engine

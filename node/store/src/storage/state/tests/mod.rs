@@ -1,5 +1,6 @@
 //! The suites that both engines pass: the same functions, run for each.
 
+mod checksum;
 mod conformance;
 mod crash;
 mod damage;

@@ -170,6 +170,8 @@ fn a_damaged_snapshot_file_is_set_aside_and_the_one_before_it_taken() {
 struct Lying(Box<dyn Frozen>, Arc<StateMeta>);
 
 impl Frozen for Lying {
+    fn report_mismatch(&self) {}
+
     fn meta(&self) -> &Arc<StateMeta> {
         &self.1
     }

@@ -1,0 +1,84 @@
+//! The checksum of the bytes that an engine stores. It lets a start verify all rows without opening their seals, which
+//! takes most of the time (docs/decisions/state.md). It belongs to one directory: other nodes store other bytes.
+//!
+//! ```text
+//! checksum = the sum, over rows and their parts, of SipHash-1-3-128(secret, key length u32 LE | key | stored bytes)
+//! its row  = seal(content digest[32] | checksum u128 BE), in every write of the meta row
+//! ```
+//! It only ever confirms rows. If it is missing or differs, the start opens every row and judges by the content digest.
+
+use super::engine::{RawBatch, RawView, guarded};
+use super::{Error, StateMeta, rows};
+use crate::storage::keyspaces::CHECKSUM;
+use crate::storage::row_seal::RowSeal;
+use siphasher::sip128::{Hasher128 as _, SipHasher13};
+use std::hash::Hasher as _;
+
+/// A sum over stored rows. Without the node's secret, nobody can change rows so that it stays the same.
+#[derive(Clone, Copy)]
+pub(crate) struct Checksum {
+    keyed: SipHasher13,
+    sum: u128,
+}
+
+impl Checksum {
+    /// Of no rows.
+    pub(crate) fn new(seal: &dyn RowSeal) -> Self {
+        Self { keyed: SipHasher13::new_with_key(&seal.checksum_key()), sum: 0 }
+    }
+
+    fn of_row(&self, key: &[u8], stored: &[u8]) -> u128 {
+        let mut hasher = self.keyed;
+        hasher.write(&(key.len() as u32).to_le_bytes());
+        hasher.write(key);
+        hasher.write(stored);
+        hasher.finish128().as_u128()
+    }
+
+    pub(crate) fn add(&mut self, key: &[u8], stored: &[u8]) {
+        self.sum = self.sum.wrapping_add(self.of_row(key, stored));
+    }
+
+    /// Adds what a batch puts. The caller removes what it replaces.
+    pub(crate) fn add_batch(&mut self, batch: &RawBatch) {
+        for (key, stored) in batch {
+            if let Some(stored) = stored {
+                self.add(key, stored);
+            }
+        }
+    }
+
+    /// Takes away a domain row with its parts, as the engine has it now. `length` is that of its value.
+    pub(crate) fn remove_row(&mut self, raw: &dyn RawView, key: &[u8], length: usize) -> Result<(), Error> {
+        for key in rows::stored_keys(key, length) {
+            if let Some(stored) = guarded("read", || raw.get(&key))? {
+                self.sum = self.sum.wrapping_sub(self.of_row(&key, &stored));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds all rows of another sum.
+    pub(crate) fn merge(&mut self, other: &Self) {
+        self.sum = self.sum.wrapping_add(other.sum);
+    }
+
+    /// Adds its row. The content digest in it shows when a program without checksums has written since.
+    pub(crate) fn put(&self, batch: &mut RawBatch, seal: &dyn RowSeal, meta: &StateMeta) {
+        let value = [meta.content.as_slice(), &self.sum.to_be_bytes()].concat();
+        batch.push((CHECKSUM.to_vec(), Some(seal.seal(CHECKSUM, &value))));
+    }
+
+    /// The checksum that was written with `meta`, if the engine has it.
+    pub(crate) fn read(raw: &dyn RawView, seal: &dyn RowSeal, meta: &StateMeta) -> Result<Option<Self>, Error> {
+        let value = guarded("read", || raw.get(CHECKSUM))?.and_then(|sealed| seal.open(CHECKSUM, &sealed).ok());
+        let sum = value.and_then(|value| value.strip_prefix(&meta.content)?.try_into().ok());
+        Ok(sum.map(|sum| Self { sum: u128::from_be_bytes(sum), ..Self::new(seal) }))
+    }
+}
+
+impl PartialEq for Checksum {
+    fn eq(&self, other: &Self) -> bool {
+        self.sum == other.sum
+    }
+}

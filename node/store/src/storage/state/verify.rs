@@ -1,0 +1,123 @@
+//! Reads all rows of an engine directory at a start. `rebuild` judges what was found.
+//!
+//! ```text
+//! the stored bytes have the checksum that was written with them? ─┬ yes ─► verified
+//!                                                                 └ no ──► open every row, for count and content digest
+//! ```
+
+use super::checksum::Checksum;
+use super::engine::{Engine, guarded};
+use super::{Error, StateMeta, Trust, digest, rows};
+use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART};
+use crate::storage::row_seal::RowSeal;
+use plantao_client_core::work::is_inline;
+use plantao_domain::view::Order;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+/// Threads that read rows.
+const SCANNERS_MAX: usize = 4;
+/// Rows after which one of them says how far it is.
+const SAID_ROWS: u64 = 1024;
+
+/// What a scan of all rows gave.
+#[derive(Clone, Copy)]
+pub(crate) struct Scan {
+    pub(crate) rows: u64,
+    pub(crate) content: [u8; 32],
+    pub(crate) checksum: Checksum,
+}
+
+/// Reads every stored byte. The caller compares count and content digest with `meta`.
+pub(crate) fn scan(engine: &dyn Engine, seal: &dyn RowSeal, meta: &StateMeta, trust: &Trust) -> Result<Scan, Error> {
+    let scanner = |depth| Scanner { engine, seal, trust, depth };
+    if let Some(written) = Checksum::read(engine, seal, meta)? {
+        let found = scanner(Depth::StoredBytes).scan()?;
+        if found.checksum == written && found.rows == meta.rows {
+            return Ok(Scan { content: meta.content, ..found });
+        }
+        trust.note_second_reading();
+    }
+    scanner(Depth::Values).scan()
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Depth {
+    /// For count and checksum.
+    StoredBytes,
+    /// For the content digest too.
+    Values,
+}
+
+struct Scanner<'a> {
+    engine: &'a dyn Engine,
+    seal: &'a dyn RowSeal,
+    trust: &'a Trust,
+    depth: Depth,
+}
+
+impl Scanner<'_> {
+    /// Rows of one kind after the other, and as many kinds at once as there are processors.
+    fn scan(&self) -> Result<Scan, Error> {
+        let next = AtomicUsize::new(0);
+        let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART]).collect();
+        let work = || {
+            let mut found = Scan { rows: 0, content: digest::EMPTY, checksum: Checksum::new(self.seal) };
+            while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
+                if let Err(error) = self.scan_kind(*kind, &mut found) {
+                    // The others need not go on.
+                    next.store(kinds.len(), Ordering::Relaxed);
+                    return Err(error);
+                }
+            }
+            Ok(found)
+        };
+        let helpers = scanners().saturating_sub(1);
+        thread::scope(|scope| {
+            let helping: Vec<_> = (0..helpers).map(|_| scope.spawn(work)).collect();
+            let mut all = work()?;
+            for helper in helping {
+                let found = helper.join().map_err(|_| Error::Panicked { operation: "read" })??;
+                all.rows += found.rows;
+                digest::merge(&mut all.content, &found.content);
+                all.checksum.merge(&found.checksum);
+            }
+            Ok(all)
+        })
+    }
+
+    fn scan_kind(&self, kind: u8, found: &mut Scan) -> Result<(), Error> {
+        let (mut result, mut last, mut said) = (Ok(()), Vec::new(), found.rows);
+        guarded("read", || {
+            self.engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
+                // A damaged engine has been seen to give one key twice, or keys out of order.
+                let follows = key > last.as_slice() && key.first() == Some(&kind);
+                result = if follows { self.take(key, stored, found) } else { Err(Error::Damaged { prefix: kind }) };
+                key.clone_into(&mut last);
+                if found.rows - said == SAID_ROWS {
+                    self.trust.note_read(SAID_ROWS);
+                    said = found.rows;
+                }
+                result.is_ok()
+            })
+        })?;
+        self.trust.note_read(found.rows - said);
+        result
+    }
+
+    fn take(&self, key: &[u8], stored: &[u8], found: &mut Scan) -> Result<(), Error> {
+        found.checksum.add(key, stored);
+        if key.first() == Some(&PART) {
+            return Ok(());
+        }
+        found.rows += 1;
+        if self.depth == Depth::Values {
+            digest::add(&mut found.content, key, &rows::open(self.engine, self.seal, key, stored)?);
+        }
+        Ok(())
+    }
+}
+
+fn scanners() -> usize {
+    if is_inline() { 1 } else { thread::available_parallelism().map_or(1, usize::from).min(SCANNERS_MAX) }
+}
