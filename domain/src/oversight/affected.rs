@@ -59,6 +59,17 @@ impl Scope {
         }
     }
 
+    /// Whether `other` can have no patient that this one lacks.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Actors { ids, period }, Self::Actors { ids: theirs, period: within }) => {
+                theirs.iter().all(|id| ids.contains(id)) && period.start <= within.start && within.end <= period.end
+            }
+            (Self::Actors { .. }, Self::Lost { .. }) => false,
+            (Self::Lost { until, .. }, _) => other.end() <= *until,
+        }
+    }
+
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
         times(&[self.end()])?;
         match self {

@@ -80,6 +80,7 @@ pub enum Decision {
     AuthorityToldInPart,
     #[n(2)]
     SupplementSent,
+    /// A scope that may have further patients withdraws it.
     #[n(3)]
     PatientsTold,
     /// The officer finds no relevant risk. A later notice overrules it, and so does a scope that replaces another.
@@ -191,8 +192,14 @@ impl IncidentRow {
         match step {
             Step::Note(phase) => self.phase = *phase,
             Step::Scope(scope, affected) => {
-                if self.scope.replace((scope.clone(), *affected)).is_some() {
-                    self.decisions.retain(|(decision, _)| *decision != Decision::NoNotice);
+                if let Some((before, counted)) = self.scope.replace((scope.clone(), *affected)) {
+                    // The same scope has more patients once a unit that was cut off has reported its reads.
+                    let has_no_new_patient = before.covers(scope) && affected.patients <= counted.patients;
+                    self.decisions.retain(|(decision, _)| match decision {
+                        Decision::NoNotice => false,
+                        Decision::PatientsTold => has_no_new_patient,
+                        _ => true,
+                    });
                 }
             }
             Step::Known(known_at) => self.known_at = at.min(*known_at),

@@ -166,6 +166,30 @@ fn a_file_closes_only_when_nothing_is_owed_and_then_takes_only_notes() {
 }
 
 #[test]
+fn a_scope_with_further_patients_asks_for_their_notice() {
+    let scope = |ids: &[u8], until, patients| {
+        let scope = Scope::Actors { ids: ids.iter().map(|n| actor(*n)).collect(), period: hours(0, until) };
+        Step::Scope(scope, Affected { patients, ..Affected::default() })
+    };
+    for (next, is_owed) in [
+        (scope(&[1, 2], 5, 9), false),
+        (scope(&[2], 4, 3), false),
+        (scope(&[1, 2], 5, 10), true),
+        (scope(&[1, 2], 6, 9), true),
+        (scope(&[3], 5, 1), true),
+        (lost(), true),
+    ] {
+        let mut world = clinic();
+        let told = [Decision::AuthorityTold, Decision::PatientsTold].map(Step::Decide);
+        let steps = [scope(&[1, 2], 5, 9)].into_iter().chain(told).chain([next.clone()]);
+        done(&mut world, [open_incident(1, None)]);
+        (11..).zip(steps).for_each(|(n, step)| done(&mut world, [entry(n, step)]));
+        let closed = world.send(entry(20, Step::Decide(Decision::Closed)));
+        assert_eq!(closed == rejected(Rejection::IncidentIncomplete), is_owed, "{next:?}");
+    }
+}
+
+#[test]
 fn an_opened_agenda_affects_the_patients_that_it_showed_then() {
     let (mut world, reader) = (clinic(), signed_in(9, Role::Reception));
     let booked = |n, hour| book(n, n, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);

@@ -46,7 +46,7 @@ pub(crate) fn holiday(text: &str) -> Option<Holiday> {
 }
 
 /// Whole years on `day`; `None` without a date of birth before it.
-pub(crate) fn age(birth_date: &str, day: Date) -> Option<i16> {
+pub fn age(birth_date: &str, day: Date) -> Option<i16> {
     let born = birth_date.parse::<Date>().ok().filter(|born| *born <= day)?;
     Some(day.year() - born.year() - i16::from((day.month(), day.day()) < (born.month(), born.day())))
 }

@@ -12,6 +12,7 @@ pub(crate) mod places;
 pub(crate) mod statistics;
 mod tally;
 
+pub use calendar::age;
 pub use overseer::Overseer;
 
 use plantao_domain::{UnitId, View, ViewFault, rows};

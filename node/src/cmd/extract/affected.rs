@@ -8,12 +8,12 @@ use crate::cmd::console::Translated;
 use crate::requests::{DemographicsContent, Error, Plaintext};
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
-use jiff::civil::Date;
 use plantao_client::desk::sheets;
 use plantao_client::time::parse_in_zone;
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::oversight::{self, Scope};
 use plantao_domain::{ClusterTime, Interval, PatientId, rows};
+use plantao_node_services::oversight::age;
 use std::io::Write as _;
 use std::path::Path;
 
@@ -111,21 +111,4 @@ fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<Demograph
         }
     }
     Ok(person)
-}
-
-/// In whole years.
-fn age(birth_date: &str, day: Date) -> Option<i16> {
-    let born = birth_date.parse::<Date>().ok().filter(|born| *born <= day)?;
-    Some(day.year() - born.year() - i16::from((day.month(), day.day()) < (born.month(), born.day())))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_year_of_age_is_complete_on_the_birthday() {
-        let ages = ["2009-04-19", "2009-04-20", ""].map(|born| age(born, jiff::civil::date(2027, 4, 19)));
-        assert_eq!(ages, [Some(18), Some(17), None]);
-    }
 }
