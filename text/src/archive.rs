@@ -86,6 +86,7 @@ pub enum ArchiveSay<'a> {
     Preparing { node: &'a str },
     Attached { files: u64, bytes: u64 },
     MissingChunks(u64),
+    ImagesAwaited(u64),
     NotNoted { why: &'a str },
     DetachNext { place: &'a str },
     SafeToUnplug,
@@ -138,6 +139,16 @@ impl ArchiveSay<'_> {
                     "Blocos de imagens que nenhum nó entregou: {count}. Ligue os nós que estão fora do ar e repita."
                 ),
                 format!("Chunks of images that no node gave: {count}. Start the nodes that are down, and repeat."),
+            ),
+            Self::ImagesAwaited(count) => (
+                format!(
+                    "Blocos de imagens que a restauração ainda não trouxe: {count}.\n\
+                     Execute plantao archive restore-images com a cópia restaurada e repita."
+                ),
+                format!(
+                    "Chunks of images that the restore has not brought yet: {count}.\n\
+                     Run plantao archive restore-images with the restored copy, and repeat."
+                ),
             ),
             Self::NotNoted { why } => (
                 format!("A cópia pode ser restaurada, mas a rede não a registrou:\n{why}"),

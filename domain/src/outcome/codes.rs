@@ -122,7 +122,7 @@ impl Rejection {
             Self::LeaseOver => "renew the upload and commit again, or begin a new one",
             Self::ManifestIncomplete { .. } => "send the missing part, then commit again",
             Self::TooFewSites { .. } => "wait for a node on another site, then commit again",
-            Self::NoSecondSite => "bring a node on another site back, then try again",
+            Self::NoSecondSite => "start a node on another site, or add one with `plantao member add`, then try again",
             Self::StoreRefused => "make a new chunk directory on that node; an old one never comes back",
             Self::ReceiptRefused => "let that node verify its chunks again, and send the new receipt",
             Self::TooManyUploads => "send it again when other uploads have ended",

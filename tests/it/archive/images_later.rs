@@ -37,6 +37,7 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
     let sizes = Vec::from_iter(first.chunks.iter().map(|chunk| chunk.bytes / 1_000));
     assert_eq!((first.of_booked_patients, sizes), (true, vec![5]), "only the small image is of a booked patient");
 
+    clinic.says(3, "plantao archive attach novo --folder", "plantao archive restore-images");
     let empty = clinic.desk.run(world, "plantao archive restore-images vazio --accept-loss");
     assert!(!empty.status.success(), "{}", text(&empty));
     let damaged = &clinic.json(9, "plantao archive restore-images ferido")["images"];

@@ -202,7 +202,7 @@ async fn write(
     held.automatic = recorded.is_ok() && job.network.records_kinds && !held.volume.is_empty();
     super::bucket::warn(&place.protect(when::now_ms().min(catalog.head.until_ms)).await, session);
     let reader = Reader::of(session);
-    let mut report = holding.added_to(reader.attached(&held, progress), &reader);
+    let mut report = holding.added_to(reader.attached(&held, progress, job.network), &reader);
     report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(session.out.lang)));
     session.out.report(&report)?;
     let exit = if progress.missing_chunks == 0 { Exit::Done } else { Exit::Partial };

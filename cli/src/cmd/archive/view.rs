@@ -100,14 +100,16 @@ impl<'a> Reader<'a> {
         gaps.chain((bytes > 0).then(|| ArchiveSay::ImageBacklog { node, bytes, ms }.say(self.lang))).collect()
     }
 
-    pub(super) fn attached(&self, copy: &ArchiveCopy, progress: Progress) -> Report {
+    pub(super) fn attached(&self, copy: &ArchiveCopy, progress: Progress, network: &GetArchiveResponse) -> Report {
         let Progress { written_files: files, written_bytes: bytes, missing_chunks, .. } = progress;
         let outcome = if missing_chunks == 0 {
             ArchiveSay::Attached { files, bytes }
+        } else if network.awaits_images {
+            ArchiveSay::ImagesAwaited(missing_chunks)
         } else {
             ArchiveSay::MissingChunks(missing_chunks)
         };
-        let mut footer = vec![outcome.say(self.lang)];
+        let mut footer = Vec::from_iter(outcome.say(self.lang).lines().map(str::to_owned));
         footer.extend(self.folder_warning(copy));
         // The backup service unmounts its disk by itself.
         if medium(copy) == "disk" && copy.plugged_node_id == 0 {
@@ -284,7 +286,8 @@ pub(crate) mod samples {
         let (zone, histories) = (zone(), Histories::of([catalog()]));
         let reader = Reader { lang, zone: &zone };
         let progress = Progress { written_files: 312, written_bytes: 96_000_000, ..Progress::default() };
-        Holding::of(&histories, &histories.all()[0]).added_to(reader.attached(&disk(0), progress), &reader)
+        Holding::of(&histories, &histories.all()[0])
+            .added_to(reader.attached(&disk(0), progress, &GetArchiveResponse::default()), &reader)
     }
 
     pub(crate) fn forgotten(lang: Lang) -> Report {

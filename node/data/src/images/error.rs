@@ -152,7 +152,9 @@ impl Error {
             Self::NoStore => "ask another node; this one's log says what is wrong with its chunk directory",
             Self::Full => "free space on the disk of chunks.directory, or ask another node meanwhile",
             Self::Busy => "send it again after a short pause, or ask another node",
-            Self::NoCopy => "send it again in a moment; `plantao copies` shows where the copies are",
+            Self::NoCopy => {
+                "try again; `plantao copies` shows where the copies are; after a restore, run `plantao archive restore-images DIR`"
+            }
         }
     }
 
