@@ -4,7 +4,7 @@ use super::Clinic;
 use crate::gallery;
 use crate::world::{DAY, booking, id};
 use plantao_proto::admin::v1::ListMissingChunksRequest;
-use plantao_proto::public::v1::MediaType;
+use plantao_proto::public::v1::{ListAccessesRequest, MediaType};
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use std::time::SystemTime;
@@ -37,12 +37,22 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
     let sizes = Vec::from_iter(first.chunks.iter().map(|chunk| chunk.bytes / 1_000));
     assert_eq!((first.of_booked_patients, sizes), (true, vec![5]), "only the small image is of a booked patient");
 
+    let refused = gallery::get(&software, gallery::read_request(image.image_id)).await.unwrap_err();
+    assert!(format!("{refused:?}").contains("2405"), "{refused:?}");
     clinic.says(3, "plantao archive attach novo --folder", "plantao archive restore-images");
     let empty = clinic.desk.run(world, "plantao archive restore-images vazio --accept-loss");
     assert!(!empty.status.success(), "{}", text(&empty));
     let damaged = &clinic.json(9, "plantao archive restore-images ferido")["images"];
     assert!(damaged["chunks"] == 2 && damaged["missing_chunks"] == 2, "{damaged}");
     gallery::reads_back(world, image.image_id, &bytes, &["centro"]).await;
+    let officer = world.network.client("rede/dpo/encarregada", &["centro"]);
+    until("one read in the trail, and none for the refused try", || async {
+        let request = ListAccessesRequest { patient_id: tomorrow.to_wire(), ..Default::default() };
+        let entries = officer.accesses(request).await.unwrap().into_iter().filter_map(|access| access.entry);
+        let reads = entries.filter(|entry| entry.action == "read" && entry.object_kind == "image").count();
+        if reads == 1 { Ok(()) } else { Err(format!("{reads} reads")) }
+    })
+    .await;
     clinic.status_says("PLT-2339").await;
 
     let rest = &clinic.json(0, "plantao archive restore-images ferido disco")["images"];

@@ -76,6 +76,9 @@ pub enum Error {
     /// No node that has a part of the image answers with good bytes.
     #[error("no good copy of a part of the image can be reached")]
     NoCopy,
+    /// A restore has left a part of the image on the backup. Asking again does not help.
+    #[error("the file is still on the backup copy from which the network was restored")]
+    NotRestored,
     /// Reading it is blocked.
     #[error("{0}")]
     Blocked(Rejection),
@@ -104,6 +107,8 @@ pub enum Class {
     Unavailable,
     /// Ask this node again after a pause.
     Busy,
+    /// Do not ask again until an operator has acted.
+    NeedsOperator,
     /// Not allowed.
     Denied,
     /// There is none.
@@ -130,6 +135,7 @@ impl Error {
             Self::Full => 2402,
             Self::Busy => 2403,
             Self::NoCopy => 2404,
+            Self::NotRestored => 2405,
         }
     }
 
@@ -152,9 +158,8 @@ impl Error {
             Self::NoStore => "ask another node; this one's log says what is wrong with its chunk directory",
             Self::Full => "free space on the disk of chunks.directory, or ask another node meanwhile",
             Self::Busy => "send it again after a short pause, or ask another node",
-            Self::NoCopy => {
-                "try again; `plantao copies` shows where the copies are; after a restore, run `plantao archive restore-images DIR`"
-            }
+            Self::NoCopy => "send it again in a moment; `plantao copies` shows where the copies are",
+            Self::NotRestored => "an operator brings it with `plantao archive restore-images DIR`",
         }
     }
 
@@ -169,6 +174,7 @@ impl Error {
             | Self::OtherDigest
             | Self::OtherSize { .. } => Class::Invalid,
             Self::Gap { .. } | Self::Incomplete { .. } | Self::Superseded | Self::Refused(_) => Class::Resume,
+            Self::NotRestored => Class::NeedsOperator,
             Self::NoStore | Self::NoCopy => Class::Unavailable,
             Self::Full | Self::Busy => Class::Busy,
             Self::Blocked(_) => Class::Denied,

@@ -57,6 +57,8 @@ pub struct Reader {
     images: Images,
     source: Source,
     slices: Vec<Slice>,
+    /// The plaintext of the first slice's chunk.
+    first: Bytes,
     permit: OwnedSemaphorePermit,
 }
 
@@ -160,11 +162,29 @@ impl Images {
             return Err(requests::Error::Invalid { field: "offset", why: "lies beyond the end" }.into());
         }
         let end = if length == 0 { bytes } else { offset.saturating_add(length).min(bytes) };
+        let slices: Vec<Slice> = slices(bytes, offset..end).collect();
+        // Before the note: a client retries an unreachable image for a minute, and none of those tries is a read.
+        let first = match self.open_from(&source, row, slices.first().map_or(0, |slice| slice.chunk)).await {
+            Err(Error::NoCopy) if rows::awaits_images(&**self.requests().state())? => return Err(Error::NotRestored),
+            first => first?,
+        };
         self.requests().note_image(actor, id, row).await?;
         let content = self.describe(id, &opened)?;
         let content_type = if variant == Variant::Original { content_type(row.media_type) } else { ContentType::Jpeg };
-        let (length, images, slices) = (end - offset, self.clone(), slices(bytes, offset..end).collect());
-        Ok(Reader { row: opened.row, content, content_type, bytes, offset, length, images, source, slices, permit })
+        let (length, images) = (end - offset, self.clone());
+        Ok(Reader {
+            row: opened.row,
+            content,
+            content_type,
+            bytes,
+            offset,
+            length,
+            images,
+            source,
+            slices,
+            first,
+            permit,
+        })
     }
 
     /// With the size of the variant.
@@ -326,14 +346,17 @@ impl Images {
 impl Reader {
     /// The bytes, in order, at most 128 KiB each. An error ends it.
     pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, Error>> + Send + 'static {
-        let Self { row, images, source, slices, permit, .. } = self;
-        let shared = Arc::new((images, source, row));
+        let Self { row, images, source, slices, first, permit, .. } = self;
+        let (shared, mut first) = (Arc::new((images, source, row)), Some(first));
         stream::iter(slices)
             .map(move |slice| {
-                let shared = Arc::clone(&shared);
+                let (shared, first) = (Arc::clone(&shared), first.take());
                 async move {
                     let (images, source, row) = &*shared;
-                    let whole = images.open_from(source, row, slice.chunk).await?;
+                    let whole = match first {
+                        Some(whole) => whole,
+                        None => images.open_from(source, row, slice.chunk).await?,
+                    };
                     if slice.bytes.end > whole.len() {
                         return Err(requests::Error::Damaged.into());
                     }

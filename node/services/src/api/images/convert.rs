@@ -27,7 +27,7 @@ pub(crate) fn status(error: &Error) -> Status {
     let grpc = match (error, error.class()) {
         (Error::Request(error), _) => return crate::api::convert::status(error),
         (_, Some(Class::Invalid)) => Code::InvalidArgument,
-        (_, Some(Class::Resume)) => Code::FailedPrecondition,
+        (_, Some(Class::Resume | Class::NeedsOperator)) => Code::FailedPrecondition,
         (_, Some(Class::Unavailable) | None) => Code::Unavailable,
         (_, Some(Class::Busy)) => Code::ResourceExhausted,
         (_, Some(Class::Denied)) => Code::PermissionDenied,
