@@ -220,8 +220,8 @@ crate::sentences::sentences! {
         "Informe quais dados foram atingidos: plantao privacy incident scope {number} --help",
         "Say whose data is concerned: plantao privacy incident scope {number} --help";
     next_notices(day, number) =
-        "Comunique a ANPD e os pacientes até {day}. Minutas: plantao privacy incident draft {number}",
-        "Notify the ANPD and the patients by {day}. Drafts: plantao privacy incident draft {number}";
+        "Envie até {day} o que falta comunicar à ANPD e aos pacientes. Minutas: plantao privacy incident draft {number}",
+        "Send the missing notices to the ANPD and the patients by {day}. Drafts: plantao privacy incident draft {number}";
     next_decide(number) =
         "Registre cada comunicação, ou o motivo de não comunicar: plantao privacy incident decide {number} --help",
         "Record each notice, or the reason for sending none: plantao privacy incident decide {number} --help";

@@ -4,6 +4,7 @@ use super::affected::Scope;
 use super::alerts::{self, AlertRow};
 use super::matter::{Matter, Signed, check_id, known, next_number, right_on, saved};
 use super::prefix;
+use super::settings::{Settings, settings};
 use crate::bounds::{hold, times};
 use crate::id::MatterId;
 use crate::level::LEVEL_HISTORIES;
@@ -50,6 +51,9 @@ pub struct IncidentRow {
     /// How many there are.
     #[n(7)]
     pub entries: u32,
+    /// The settings when the file was closed. Later ones do not move its deadline.
+    #[n(8)]
+    pub closed_under: Option<Settings>,
 }
 
 /// The phases of a response, in their usual order.
@@ -193,13 +197,11 @@ impl IncidentRow {
             Step::Note(phase) => self.phase = *phase,
             Step::Scope(scope, affected) => {
                 if let Some((before, counted)) = self.scope.replace((scope.clone(), *affected)) {
+                    self.decisions.retain(|(decision, _)| *decision != Decision::NoNotice);
                     // The same scope has more patients once a unit that was cut off has reported its reads.
-                    let has_no_new_patient = before.covers(scope) && affected.patients <= counted.patients;
-                    self.decisions.retain(|(decision, _)| match decision {
-                        Decision::NoNotice => false,
-                        Decision::PatientsTold => has_no_new_patient,
-                        _ => true,
-                    });
+                    if !before.covers(scope) || affected.patients > counted.patients {
+                        self.reopen_notices();
+                    }
                 }
             }
             Step::Known(known_at) => self.known_at = at.min(*known_at),
@@ -209,6 +211,14 @@ impl IncidentRow {
         }
         self.entries += 1;
         Ok(())
+    }
+
+    /// The notices that were sent leave patients out: those must be told, and the authority needs a supplement.
+    fn reopen_notices(&mut self) {
+        self.decisions.retain(|(decision, _)| !matches!(decision, Decision::PatientsTold | Decision::SupplementSent));
+        for (decision, _) in self.decisions.iter_mut().filter(|(decision, _)| *decision == Decision::AuthorityTold) {
+            *decision = Decision::AuthorityToldInPart;
+        }
     }
 
     fn is_next(&self, decision: Decision) -> bool {
@@ -277,6 +287,7 @@ impl Rule for OpenIncident {
             scope: None,
             decisions: Vec::new(),
             entries: 0,
+            closed_under: None,
         });
         if let Some(alert) = self.alert {
             let row = known::<AlertRow>(case.view, alert)?;
@@ -336,6 +347,9 @@ impl Rule for AddEntry {
             return Ok(Done::unchanged(self.number));
         }
         row.take(&self.step, case.at)?;
+        if self.step == Step::Decide(Decision::Closed) {
+            row.closed_under = Some(settings(case.view)?);
+        }
         let (mut done, entry) = (saved(&row), EntryRow { entry: self.clone(), signed: Signed::of(case) });
         let place = key(prefix::INCIDENT_ENTRY, &[&self.number.to_be_bytes(), &row.entries.to_be_bytes()]);
         put(&mut done.changes, place, &entry);

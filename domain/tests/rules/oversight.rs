@@ -186,6 +186,9 @@ fn a_scope_with_further_patients_asks_for_their_notice() {
         (11..).zip(steps).for_each(|(n, step)| done(&mut world, [entry(n, step)]));
         let closed = world.send(entry(20, Step::Decide(Decision::Closed)));
         assert_eq!(closed == rejected(Rejection::IncidentIncomplete), is_owed, "{next:?}");
+        let row: IncidentRow = matter(&world.rows, 1).unwrap().unwrap();
+        let found = (row.owes_notices(), row.owes_supplement_since().is_some(), row.closed_under.is_none());
+        assert_eq!(found, (is_owed, is_owed, is_owed), "{next:?}");
     }
 }
 

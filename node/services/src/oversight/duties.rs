@@ -59,8 +59,9 @@ impl<'a> Deadlines<'a> {
     }
 
     pub(crate) fn of_notices(&self, row: &IncidentRow) -> Date {
-        let days = NOTICE_BUSINESS_DAYS * if self.settings.is_small_business { 2 } else { 1 };
-        business_days_after(self.day(row.known_at), days, &self.settings.holidays)
+        let settings = row.closed_under.as_ref().unwrap_or(&self.settings);
+        let days = NOTICE_BUSINESS_DAYS * if settings.is_small_business { 2 } else { 1 };
+        business_days_after(self.day(row.known_at), days, &settings.holidays)
     }
 
     pub(crate) fn of_supplement(&self, row: &IncidentRow) -> Option<Date> {

@@ -37,8 +37,8 @@ pub(super) struct AffectedArguments {
     /// When the misuse began, as 2026-12-22 or '2026-12-22 17:55'.
     #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time)]
     since: Option<ClusterTime>,
-    /// The first moment after the misuse, or the time of the loss. Default: now.
-    #[arg(long, value_name = "TIME", requires = "affected", value_parser = time)]
+    /// The end of the misuse, or the time of the loss. A day counts whole. Default: now.
+    #[arg(long, value_name = "TIME", requires = "affected", value_parser = end_time)]
     until: Option<ClusterTime>,
 }
 
@@ -46,6 +46,15 @@ fn time(text: &str) -> Result<ClusterTime, String> {
     let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
     let ms = parse_in_zone(text, &zone).ok_or("write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00")?;
     Ok(ClusterTime::saturating_from_millis(ms))
+}
+
+/// A day without a time lasts to its end, as in `plantao privacy incident scope`.
+fn end_time(text: &str) -> Result<ClusterTime, String> {
+    if text.contains(':') {
+        return time(text);
+    }
+    let last_second = time(&format!("{text} 23:59:59"))?;
+    Ok(ClusterTime::saturating_from_millis(last_second.millis() + 1_000))
 }
 
 /// `known_until` is the date of the disk.
@@ -111,4 +120,15 @@ fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<Demograph
         }
     }
     Ok(person)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_period_that_ends_with_a_day_includes_that_day() {
+        let ends = ["2026-12-22", "22/12/2026", "2026-12-23 00:00"].map(end_time);
+        assert!(ends.iter().all(|end| end.is_ok() && *end == time("2026-12-23")), "{ends:?}");
+    }
 }
