@@ -15,7 +15,7 @@ use std::ops::Deref;
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Condvar, Mutex};
+use std::sync::{Arc, Condvar, Mutex, OnceLock};
 use tokio::process::Command;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -26,7 +26,7 @@ struct Slow {
     /// Ranges wait for it.
     released: Mutex<bool>,
     changed: Condvar,
-    /// The next range that holds rows lacks one.
+    /// An engine loses the next row that a range finds, for good.
     loses_one: AtomicBool,
     written: AtomicUsize,
     opened: AtomicUsize,
@@ -42,7 +42,8 @@ impl Slow {
         let (slow, open) = (Arc::clone(self), engines());
         Arc::new(move |kind, directory| {
             slow.opened.fetch_add(1, Ordering::SeqCst);
-            Ok(Box::new(SlowEngine { engine: open(kind, directory)?, slow: Arc::clone(&slow) }) as Box<dyn Engine>)
+            let engine = SlowEngine { engine: open(kind, directory)?, slow: Arc::clone(&slow), lost: OnceLock::new() };
+            Ok(Box::new(engine) as Box<dyn Engine>)
         })
     }
 }
@@ -67,6 +68,8 @@ impl Drop for Held {
 struct SlowEngine {
     engine: Box<dyn Engine>,
     slow: Arc<Slow>,
+    /// The key of the row that no range of this engine gives any more.
+    lost: OnceLock<Vec<u8>>,
 }
 
 impl RawView for SlowEngine {
@@ -78,7 +81,10 @@ impl RawView for SlowEngine {
         let released = self.slow.released.lock().unwrap();
         drop(self.slow.changed.wait_while(released, |released| !*released).unwrap());
         self.engine.range(from, to, order, &mut |key, value| {
-            self.slow.loses_one.swap(false, Ordering::SeqCst) || visit(key, value)
+            if self.slow.loses_one.swap(false, Ordering::SeqCst) {
+                self.lost.set(key.to_vec()).unwrap();
+            }
+            self.lost.get().is_some_and(|lost| lost == key) || visit(key, value)
         })
     }
 }
