@@ -59,13 +59,14 @@ impl Scope {
         }
     }
 
-    /// Whether `other` can have no patient that this one lacks.
+    /// Whether `other` can have no patient that this one lacks, and lays no data open that this one calls safe.
     pub(super) fn covers(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Actors { ids, period }, Self::Actors { ids: theirs, period: within }) => {
                 theirs.iter().all(|id| ids.contains(id)) && period.start <= within.start && within.end <= period.end
             }
             (Self::Actors { .. }, Self::Lost { .. }) => false,
+            (Self::Lost { keys_lost: false, .. }, Self::Actors { .. } | Self::Lost { keys_lost: true, .. }) => false,
             (Self::Lost { until, .. }, _) => other.end() <= *until,
         }
     }

@@ -171,17 +171,24 @@ fn a_scope_with_further_patients_asks_for_their_notice() {
         let scope = Scope::Actors { ids: ids.iter().map(|n| actor(*n)).collect(), period: hours(0, until) };
         Step::Scope(scope, Affected { patients, ..Affected::default() })
     };
-    for (next, is_owed) in [
-        (scope(&[1, 2], 5, 9), false),
-        (scope(&[2], 4, 3), false),
-        (scope(&[1, 2], 5, 10), true),
-        (scope(&[1, 2], 6, 9), true),
-        (scope(&[3], 5, 1), true),
-        (lost(), true),
+    let misused = || scope(&[1, 2], 5, 9);
+    let locked = || {
+        Step::Scope(Scope::Lost { place: "cofre".into(), until: time(START), keys_lost: false }, Affected::default())
+    };
+    for (first, next, is_owed) in [
+        (misused(), misused(), false),
+        (misused(), scope(&[2], 4, 3), false),
+        (misused(), scope(&[1, 2], 5, 10), true),
+        (misused(), scope(&[1, 2], 6, 9), true),
+        (misused(), scope(&[3], 5, 1), true),
+        (misused(), lost(), true),
+        (lost(), locked(), false),
+        (locked(), locked(), false),
+        (locked(), lost(), true),
     ] {
         let mut world = clinic();
         let told = [Decision::AuthorityTold, Decision::PatientsTold].map(Step::Decide);
-        let steps = [scope(&[1, 2], 5, 9)].into_iter().chain(told).chain([next.clone()]);
+        let steps = [first].into_iter().chain(told).chain([next.clone()]);
         done(&mut world, [open_incident(1, None)]);
         (11..).zip(steps).for_each(|(n, step)| done(&mut world, [entry(n, step)]));
         let closed = world.send(entry(20, Step::Decide(Decision::Closed)));
