@@ -95,7 +95,7 @@ pub(crate) fn size(quick: usize, full: usize) -> usize {
     if std::env::var_os("PLANTAO_FULL_SIZE").is_some() { full } else { quick }
 }
 
-#[expect(clippy::print_stdout, reason = "docs/performance.md takes its figures from here")]
+#[expect(clippy::print_stdout, reason = "docs/performance-tasks.md takes its figures from here")]
 pub(crate) fn report(figure: &str) {
     println!("{figure}");
 }
