@@ -272,6 +272,7 @@ impl Core {
 
     /// Gives up the lead, as far as somebody is there to take it.
     pub(super) async fn hand_over(&self) {
+        self.consensus.stand_no_more();
         // By then the others have elected by themselves.
         let deadline = Instant::now() + self.consensus.timers().election_max() * 2;
         match self.consensus.step_down(deadline).await {

@@ -278,6 +278,7 @@ impl Consensus {
     /// Whether this node stands for election by itself when it hears no leader. It votes for others, and takes over when it
     /// is asked to, either way.
     pub fn set_elections(&self, enabled: bool) {
+        let enabled = enabled && !self.is_leaving();
         self.0.raft.runtime_config().elect(enabled);
         self.0.elections.store(enabled, Ordering::Relaxed);
     }
@@ -290,8 +291,11 @@ impl Consensus {
     /// Stands for election now, unless a majority would not vote for it: nothing changes then, not even the term.
     ///
     /// # Errors
-    /// Raft has stopped, or this node cannot lead yet.
+    /// This node is stopping, or cannot lead yet.
     pub async fn stand(&self) -> Result<(), TransferError> {
+        if self.is_leaving() {
+            return Err(TransferError::Stopped);
+        }
         if !self.is_verified() {
             return Err(TransferError::Verifying { node: self.node() });
         }

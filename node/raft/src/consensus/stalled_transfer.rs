@@ -9,9 +9,10 @@
 //! ```
 //! During a pause, a node starts an election only while the leadership is *open*, which means that no node can continue
 //! it. Each node finds that out by itself: from its vote, from the transfer request, which goes to every voter, or from
-//! the log, which announces a handover.
+//! the log, which announces a handover. A node that is stopping does not stand: it would take the open leadership, and
+//! end with it.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -33,6 +34,8 @@ pub(super) struct TransferState {
     open_in: AtomicU64,
     /// What happened lately to the lead of one term.
     ends: Mutex<LeadEndEvents>,
+    /// This node is stopping.
+    leaving: AtomicBool,
 }
 
 /// The ways in which this node saw a leadership end, with the latest event of each kind.
@@ -86,6 +89,16 @@ impl Consensus {
         // After a start openraft takes a leader's own vote back in memory only; its metrics show the one on the disk.
         let has_led = metrics.vote.leader_id.node_id == metrics.id && metrics.state != ServerState::Leader;
         has_led || is_open(&metrics.vote, self.0.transfers.open_in.load(Ordering::Relaxed))
+    }
+
+    /// This node is stopping, and stands in no further election. It still votes.
+    pub fn stand_no_more(&self) {
+        self.0.transfers.leaving.store(true, Ordering::Relaxed);
+        self.set_elections(false);
+    }
+
+    pub(super) fn is_leaving(&self) -> bool {
+        self.0.transfers.leaving.load(Ordering::Relaxed)
     }
 
     /// The leader of this term asks `to` to take over. It asks every voter, so that each knows.
@@ -166,7 +179,7 @@ impl Consensus {
         if given_up.await.is_ok() || !leads(&metrics.borrow_watched()) {
             return;
         }
-        tracing::warn!(node = to, term, "the node did not take over in time: this node stands for election again");
+        tracing::warn!(node = to, term, "the node did not take over in time: an election follows");
         // The vote that the other node would have had. It may still use it.
         if self.0.raft.vote(vote_for(to, term)).await.is_ok() {
             let _ = self.stand().await;

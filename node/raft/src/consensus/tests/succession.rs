@@ -111,3 +111,30 @@ async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by
     cluster.equal().await;
     cluster.stop_all().await;
 }
+
+/// Were it elected again, it would stop as a leader whom nobody replaces in a pause.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_stops_leaves_its_stalled_handover_to_the_others() {
+    let mut cluster = Cluster::start(&MIXED).await;
+    cluster.stop(1).await;
+    let link = cluster.put_proxy(1, 2).await;
+    cluster.restart(1).await;
+    cluster.lead(1).await;
+    settled(&cluster, 1).await;
+    cluster.nodes.values().for_each(|node| node.consensus.set_elections(false));
+    let leader = cluster.nodes[&1].consensus.clone();
+    leader.stand_no_more();
+    // As its leadership policy does, once the lead is open.
+    leader.set_elections(true);
+    link.cut();
+    let patience = leader.timers().election_max() * 4;
+    let ended = leader.transfer_lead(2, leader.status().term, Instant::now() + patience).await;
+    assert!(matches!(ended, Err(TransferError::TimedOut { node: 2 })), "{ended:?}");
+    eventually("a leader that has given way", || !leader.leads()).await;
+    eventually("a lead that the third node may take", || cluster.nodes[&3].consensus.is_lead_open()).await;
+    sleep(patience).await;
+    assert!(!leader.leads(), "it stood again");
+    drop(leader);
+    link.mend();
+    cluster.stop_all().await;
+}
