@@ -201,6 +201,7 @@ async fn nodes_with_many_rows_start() {
     starting::rows_that_are_found_damaged_late_are_rebuilt(&mut world).await;
     starting::a_node_that_starts_without_a_link_has_all_that_it_had(&mut world).await;
     starting::when_all_start_at_once_the_first_that_is_verified_leads(&mut world).await;
+    starting::a_node_that_still_indexes_sends_searches_on(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

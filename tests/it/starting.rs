@@ -3,6 +3,7 @@
 
 use crate::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
 use plantao_domain::view::Order;
+use plantao_domain::{PatientId, rows};
 use plantao_node::app::{App, Platform, Storage};
 use plantao_node::config::{Config, Sources, load};
 use plantao_node::consensus::Role;
@@ -16,6 +17,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock};
+use std::time::Duration;
 use tokio::process::Command;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -28,6 +30,8 @@ struct Slow {
     changed: Condvar,
     /// An engine loses the next row that a range finds, for good.
     loses_one: AtomicBool,
+    /// Each read of a patient's row takes a while.
+    dawdles: AtomicBool,
     written: AtomicUsize,
     opened: AtomicUsize,
 }
@@ -74,6 +78,10 @@ struct SlowEngine {
 
 impl RawView for SlowEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
+        let patient = rows::patient_key(PatientId::from_bytes([0; 16]));
+        if self.slow.dawdles.load(Ordering::SeqCst) && key.first() == patient.first() {
+            std::thread::sleep(Duration::from_millis(500));
+        }
         self.engine.get(key)
     }
 
@@ -203,6 +211,45 @@ pub(crate) async fn rows_that_are_found_damaged_late_are_rebuilt(world: &mut Wor
     app.stop().await;
     world.network.run_node("centro").await;
     world.network.digests_agree().await;
+}
+
+/// Slow rows stand for a large number of patients.
+pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut World) {
+    let jardins = world.through("jardins");
+    for number in 0..200 {
+        let demographics = wire::Demographics { name: format!("Zuleica Prado {number}"), ..Default::default() };
+        let request = wire::RegisterPatientRequest {
+            header: None,
+            patient_id: id().to_wire(),
+            unit_id: world.jardins.unit.to_wire(),
+            demographics: Some(demographics),
+        };
+        jardins.register_patient(request).await.unwrap();
+    }
+    world.network.digests_agree().await;
+    world.network.stop("centro").await;
+    let (slow, starting) = start(world, "centro");
+    slow.dawdles.store(true, Ordering::SeqCst);
+    slow.release();
+    let app = started(starting).await;
+    let by = wire::find_patients_request::By::Name("zuleica 199".to_owned());
+    let search = wire::FindPatientsRequest { read: None, by: Some(by) };
+
+    let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    assert_eq!(both.find_patients(search.clone()).await.unwrap().patients.len(), 1);
+    let centro = world.through("centro");
+    until("a refusal that names the index", || async {
+        match centro.find_patients(search.clone()).await {
+            Err(error) if error.code() == Some(2107) => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
+    })
+    .await;
+    slow.dawdles.store(false, Ordering::SeqCst);
+    let found = until("the complete index", || centro.find_patients(search.clone())).await;
+    assert_eq!(found.patients.len(), 1);
+    app.stop().await;
+    world.network.run_node("centro").await;
 }
 
 pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut World) {

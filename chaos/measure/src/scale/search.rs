@@ -10,10 +10,13 @@ use plantao_proto::public::v1::FindPatientsRequest;
 use plantao_proto::public::v1::find_patients_request::By;
 use serde_json::{Map, Value, json};
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Of each kind, for other patients each time.
 const SEARCHES: u32 = 41;
+/// PLT-2107.
+const STILL_INDEXING: u32 = 2107;
+const INDEXING_MAX: Duration = Duration::from_secs(600);
 
 /// The search for the patient with this number.
 type Query = fn(u32) -> By;
@@ -40,7 +43,7 @@ async fn among(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
     let mut context = network.context("sistema");
     context.endpoints = vec![network.nodes()[0].public()];
     let cluster = Cluster::open(&context, &ConnectOptions::default())?;
-    let first = search(&cluster, By::Phone(clinic::phone(0)), true).await?;
+    let first = first_search(&cluster).await?;
 
     let kinds: [(&str, Query, bool); 4] = [
         ("name", |number| By::Name(clinic::name(number)), true),
@@ -65,6 +68,16 @@ async fn among(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
         "patients": patients, "median_ms": medians, "first_after_start_ms": first,
         "memory_mebibytes": memory, "import_memory_mebibytes": filled,
     }))
+}
+
+/// The milliseconds until a node that has just started finds a patient.
+async fn first_search(cluster: &Cluster) -> anyhow::Result<f64> {
+    let began = Instant::now();
+    while let Err(error) = search(cluster, By::Phone(clinic::phone(0)), true).await {
+        let code = error.downcast_ref().and_then(plantao_client::Error::code);
+        ensure!(code == Some(STILL_INDEXING) && began.elapsed() < INDEXING_MAX, error);
+    }
+    Ok(began.elapsed().as_secs_f64() * 1_000.0)
 }
 
 /// Gives its milliseconds.

@@ -47,6 +47,9 @@ pub enum Error {
     /// Too much is under way; nothing was proposed.
     #[error("too many requests are under way")]
     Busy,
+    /// The index of names and telephones is not complete yet.
+    #[error("this node still prepares the search for patients after its start")]
+    Indexing,
     /// A majority of the voters has no room for more; nothing was proposed.
     #[error("the disks of {low} of {voters} nodes are nearly full: nothing is written until there is room")]
     DisksFull {
@@ -113,6 +116,7 @@ impl Error {
             Self::Busy => 2103,
             Self::Unknown => 2104,
             Self::DisksFull { .. } => 2105,
+            Self::Indexing => 2107,
             Self::NeedsMajority => 2110,
             Self::OutboxFull { .. } => 2111,
             Self::CutOffTooLong => 2112,
@@ -143,6 +147,7 @@ impl Error {
             }
             Self::TooStale { .. } => "allow more, ask another node, or read linearizable",
             Self::Busy => "send it again after a short pause",
+            Self::Indexing => "search again in a minute, or ask another node",
             Self::DisksFull { .. } => {
                 "free space on these nodes, or give them larger disks; writes go on by themselves. `plantao doctor` names them"
             }

@@ -58,7 +58,7 @@ pub(crate) fn status(error: &Error) -> Status {
         // Another node can do it, or knows better: clients ask each one once.
         Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,
         Error::NeedsMajority | Error::OutboxFull { .. } | Error::CutOffTooLong => Code::FailedPrecondition,
-        Error::Unavailable { .. } | Error::TooStale { .. } => Code::Unavailable,
+        Error::Unavailable { .. } | Error::TooStale { .. } | Error::Indexing => Code::Unavailable,
         Error::Busy | Error::Journal(plantao_node_store::journal::NoteError::Full) => Code::ResourceExhausted,
         Error::Unknown => Code::DeadlineExceeded,
         Error::Journal(_) | Error::State(_) => Code::Internal,

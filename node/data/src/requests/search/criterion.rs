@@ -97,6 +97,8 @@ pub(super) enum Spelling {
 pub(super) enum Criterion {
     /// Every word is in the civil or the social name.
     Words(Name<'static>, Spelling),
+    /// It is the whole civil or social name.
+    WholeName(Name<'static>),
     Phone(String),
     BirthDate(String),
     /// In lower case.
@@ -114,6 +116,7 @@ impl Criterion {
             Self::Words(typed, Spelling::OneTypo) => {
                 typed.words().all(|word| one.names().any(|name| name.nearly_has(word)))
             }
+            Self::WholeName(typed) => one.names().any(|name| name.is_same(typed)),
             Self::Phone(digits) => one.has_phone(digits),
             Self::BirthDate(date) => one.birth_date == date,
             Self::Email(address) => one.email == address,
@@ -127,6 +130,7 @@ impl Criterion {
         let whole = |text: &str| Filter::terms(Term::whole(text));
         match self {
             Self::Words(typed, spelling) => Filter::All(typed.words().map(|word| of_word(word, *spelling)).collect()),
+            Self::WholeName(typed) => Filter::terms(Term::pieces(typed.letters())),
             Self::Phone(digits) if digits.len() < LAST_DIGITS => Filter::All(Vec::new()),
             // The second is for stored numbers that are too short to have last digits.
             Self::Phone(digits) => Filter::Any(vec![whole(last_digits(digits)), whole(last_digits(""))]),
@@ -200,6 +204,7 @@ mod tests {
             criteria.extend([
                 words(Spelling::Exact),
                 words(Spelling::OneTypo),
+                Criterion::WholeName(Name::new(&typed.name)),
                 Criterion::All(vec![words(Spelling::OneTypo), Criterion::BirthDate(typed.birth_date.clone())]),
                 Criterion::Any(vec![Criterion::Email(typed.email.clone()), words(Spelling::Exact)]),
                 Criterion::Like(Traits::of(&typed)),

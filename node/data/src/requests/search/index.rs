@@ -5,6 +5,7 @@
 //! the audit trail ─► patients who have changed ─┴─► open the demographics ─► table
 //! ```
 //! A task does this in the background. A search first does whatever is left, so it never sees an older table than the rows.
+//! Only a long first listing makes it refuse, so that the client asks another node.
 
 use super::criterion::{Criterion, Traits};
 use super::table::Table;
@@ -14,17 +15,38 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::rows::{self, AuditFrom};
 use plantao_node_base::work;
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Mutex;
+use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
 /// Patients, or entries of the trail, in one step: a few milliseconds.
 const STEP: usize = 256;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Searches wait for the first listing until it has lasted this long, which is enough for about 100,000 patients.
+const LISTING_AWAITED_FOR: Duration = Duration::from_secs(4);
 
 #[derive(Default)]
-pub(in crate::requests) struct Index(Arc<Mutex<State>>);
+pub(in crate::requests) struct Index {
+    state: Arc<Mutex<State>>,
+    began: OnceLock<Instant>,
+    /// The first listing is complete, or has failed.
+    has_ended: AtomicBool,
+}
+
+impl Index {
+    /// When the first listing began; now, if it has not.
+    fn began(&self) -> Instant {
+        *self.began.get_or_init(Instant::now)
+    }
+
+    /// Until when a search may wait for the table; `None`: for as long as it takes.
+    fn awaited_until(&self) -> Option<Instant> {
+        (!self.has_ended.load(Ordering::Relaxed)).then(|| self.began() + LISTING_AWAITED_FOR)
+    }
+}
 
 #[derive(Default)]
 struct State {
@@ -95,17 +117,21 @@ impl Requests {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
+        self.0.index.began();
         let (index, mut read) = (self.consensus().progress().index, read);
-        loop {
-            let (mut state, requests) = (Arc::clone(&self.0.index.0).lock_owned().await, self.without_forecast());
+        let found = loop {
+            let (mut state, requests) = (Arc::clone(&self.0.index.state).lock_owned().await, self.without_forecast());
             let stepping = work::blocking(move || {
                 Ok::<_, Error>(if state.step(&requests, index)? { Ok(read(&state.table)) } else { Err(read) })
             });
-            match stepping.await.map_err(|_| Error::Damaged)?? {
-                Ok(found) => return Ok(found),
-                Err(unused) => read = unused,
+            match stepping.await.unwrap_or(Err(Error::Damaged)) {
+                Ok(Err(unused)) => read = unused,
+                Ok(Ok(found)) => break Ok(found),
+                Err(error) => break Err(error),
             }
-        }
+        };
+        self.0.index.has_ended.store(true, Ordering::Relaxed);
+        found
     }
 
     /// At most `limit` patients who fit, as this handle sees them.
@@ -115,19 +141,22 @@ impl Requests {
             found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
             tokio::task::consume_budget().await;
         }
-        self.with_table(move |table| {
+        let searching = self.with_table(move |table| {
             let filter = criterion.filter();
             let decided =
                 table.passing(&filter).filter(|(id, traits)| criterion.fits(traits) && !provisional.contains(id));
             found.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
-        })
-        .await
+        });
+        match self.0.index.awaited_until() {
+            Some(deadline) => timeout_at(deadline, searching).await.unwrap_or(Err(Error::Indexing)),
+            None => searching.await,
+        }
     }
 
     /// Returns once the table holds nothing of the patients who are erased by now.
     pub(in crate::requests) async fn drop_erased_names(&self) {
         if self.with_table(|_| ()).await.is_err() {
-            *self.0.index.0.lock().await = State::default();
+            *self.0.index.state.lock().await = State::default();
         }
     }
 }

@@ -30,7 +30,7 @@ pub enum Search {
     CpfOrPhone(String),
     /// Words of the civil or the social name, in any order.
     Name(String),
-    /// Words as in [`Search::Name`], in which a typo is forgiven if nobody has them, and a birth date. Either may be empty.
+    /// Words as in [`Search::Name`], in which a typo or a "de" is forgiven if nobody has them, and a birth date. Either may be empty.
     Typed { words: String, birth_date: String },
     /// Eight digits that may be either.
     BirthDateOrPhone { birth_date: String, digits: String },
@@ -93,13 +93,26 @@ impl Requests {
     }
 
     async fn with_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
-        let typed = Name::new(words);
+        let typed = || match spelling {
+            Spelling::Exact => Name::new(words),
+            Spelling::OneTypo => Name::new(words).without_particles(),
+        };
         // Punctuation alone would find everybody.
-        if typed.words().next().is_none() && born.is_empty() {
+        if typed().words().next().is_none() && born.is_empty() {
             return Ok(Vec::new());
         }
-        let born = (!born.is_empty()).then(|| Criterion::BirthDate(born.to_owned()));
-        self.find(Criterion::All(born.into_iter().chain([Criterion::Words(typed, spelling)]).collect())).await
+        let with_date = |name| {
+            let born = (!born.is_empty()).then(|| Criterion::BirthDate(born.to_owned()));
+            Criterion::All(born.into_iter().chain([name]).collect())
+        };
+        let mut found = self.find(with_date(Criterion::Words(typed(), spelling))).await?;
+        if found.len() <= FOUND_MAX {
+            return Ok(found);
+        }
+        // An Ana Lima has no further surname that would tell her from all the others.
+        let namesakes = self.find(with_date(Criterion::WholeName(typed()))).await?;
+        found.retain(|id| !namesakes.contains(id));
+        Ok([namesakes, found].concat())
     }
 
     fn with_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {

@@ -5,14 +5,21 @@ use std::borrow::Cow;
 
 /// Below this length, one letter more or less makes another name: Ana, Ani, Ian.
 pub(super) const TYPO_LETTERS_MIN: usize = 4;
+/// People add them to a name, and leave them out, as it sounds best.
+const PARTICLES: [&str; 6] = ["da", "das", "de", "do", "dos", "e"];
 
-/// A name in lower case without accents, with one blank wherever it had blanks, apostrophes, hyphens or dots.
+/// A name in lower case without accents, with one blank wherever it had blanks, apostrophes, hyphens, dots or commas.
 pub(super) struct Name<'a>(Cow<'a, str>);
 
 impl<'a> Name<'a> {
     pub(super) fn new(text: &str) -> Self {
-        let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.".contains(c);
+        let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.,".contains(c);
         Self(fold(text).split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ").into())
+    }
+
+    /// "Joana de Ávila" becomes "Joana Ávila".
+    pub(super) fn without_particles(&self) -> Name<'static> {
+        Name(self.words().filter(|word| !PARTICLES.contains(word)).collect::<Vec<_>>().join(" ").into())
     }
 
     /// Takes what [`Name::as_str`] gave.
