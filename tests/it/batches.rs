@@ -14,6 +14,8 @@ async fn a_batch_does_all_or_nothing_or_each_on_its_own() {
     let mut world = World::start(&[]).await;
     a_first_visit_goes_in_whole_or_not_at_all(&world).await;
     each_write_has_its_own_answer_and_its_own_right(&world).await;
+    a_write_does_not_outlive_the_refusal_of_its_base(&world).await;
+    a_short_name_is_found_among_many_longer_ones(&world).await;
     a_bad_batch_is_refused_and_changes_nothing(&world).await;
     two_batches_that_register_one_patient_leave_no_unreadable_record(&world).await;
     a_retry_through_another_leader_gets_the_first_answers(&mut world).await;
@@ -91,6 +93,39 @@ async fn each_write_has_its_own_answer_and_its_own_right(world: &World) {
     let book = |place: crate::world::Place| Write::Book(booking(world.patients[2], place.slot(1, START + 2 * DAY, 30)));
     let writes = [Write::AddRecord(world.record(id(), world.patients[2])), book(world.jardins), book(world.centro)];
     assert_eq!(codes(&reception.write_batch(batch(BatchMode::Each, writes)).await.unwrap()), [1001, 1001, 0]);
+}
+
+/// The later write has the right version by chance, and would change what its sender has never seen.
+async fn a_write_does_not_outlive_the_refusal_of_its_base(world: &World) {
+    let (software, record, other) = (world.through("centro"), id(), id());
+    let amend = |seen_version, text: &'static str| {
+        let (record_id, reason, document) = (record.to_wire(), "correção".to_owned(), text.as_bytes().into());
+        Write::AmendRecord(wire::AmendRecordRequest { header: None, record_id, seen_version, reason, document })
+    };
+    let send = async |writes| codes(&software.write_batch(batch(BatchMode::Each, writes)).await.unwrap());
+    let add = |record, patient: usize| Write::AddRecord(world.record(record, world.patients[patient]));
+    assert_eq!(send(vec![add(record, 0)]).await, [0]);
+    assert_eq!(send(vec![add(record, 1), amend(1, "de outra paciente"), add(other, 1)]).await, [1202, 1104, 0]);
+    assert_eq!(send(vec![amend(1, "da colega")]).await, [0]);
+    assert_eq!(send(vec![amend(1, "primeira"), amend(2, "segunda"), amend(3, "terceira")]).await, [1203, 1104, 1104]);
+    assert_eq!(document(&software, record).await.unwrap(), b"da colega");
+}
+
+async fn a_short_name_is_found_among_many_longer_ones(world: &World) {
+    let software = world.through("centro");
+    for round in 0..8 {
+        let writes = (0..50).map(|number| register(world, id(), &format!("Ana Campos Lima {round}{number}")));
+        software.write_batch(batch(BatchMode::AllOrNothing, writes)).await.unwrap();
+    }
+    assert_eq!(found(&software, "ana lima").await, 50);
+    software.write_batch(batch(BatchMode::Each, [register(world, id(), "Ana Lima")])).await.unwrap();
+    for (typed, is_approximate) in [("ana lima", false), ("Lima, Ana", false), ("ana de lima", true)] {
+        let request = wire::FindPatientsRequest { read: Some(LINEARIZABLE), by: Some(By::Text(typed.to_owned())) };
+        let answer = software.find_patients(request).await.unwrap();
+        let mut names = answer.patients.iter().filter_map(|one| one.demographics.as_ref()).map(|who| &who.name);
+        assert!(typed.contains(',') || names.any(|name| name == "Ana Lima"), "{typed}");
+        assert_eq!((answer.patients.len(), answer.more, answer.approximate), (50, true, is_approximate), "{typed}");
+    }
 }
 
 async fn a_bad_batch_is_refused_and_changes_nothing(world: &World) {

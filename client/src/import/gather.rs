@@ -13,7 +13,10 @@ use std::collections::VecDeque;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-/// `None`: the write must go alone, to learn whether it is the one that the node did not accept.
+/// PLT-1104: another write of the batch named the same object, and was refused.
+const BATCH_BROKEN: u32 = 1104;
+
+/// `None`: the write must go alone, because the node's refusal may be due to another write.
 type Answer = Option<Result<Written, Error>>;
 type Waiting = (Write, oneshot::Sender<Answer>);
 
@@ -79,7 +82,10 @@ async fn send(cluster: &Cluster, batch: Vec<Waiting>, bytes: usize) -> Result<Op
     match cluster.write_batch(WriteBatchRequest { header: None, mode: BatchMode::Each.into(), writes }).await {
         Ok(answers) => {
             let index = answers.iter().flatten().map(|written| written.index).max();
-            replies.into_iter().zip(answers).for_each(|(reply, answer)| drop(reply.send(Some(answer))));
+            for (reply, answer) in replies.into_iter().zip(answers) {
+                let is_own = !answer.as_ref().is_err_and(|error| error.code() == Some(BATCH_BROKEN));
+                drop(reply.send(is_own.then_some(answer)));
+            }
             Ok(index.map(|index| Answered { bytes, took: began.elapsed(), index }))
         }
         Err(Error::Invalid(_)) => {

@@ -2,6 +2,7 @@
 //!
 //! A write may need the key or the content that an earlier write of its batch brings. The node then foresees that earlier
 //! write, and seals against the result. The part names its base, and the rules refuse it if the base turns out otherwise.
+//! If the node foresees that the earlier write is refused, it refuses the later one itself.
 
 use super::imports::ImportDraft;
 use super::outbox::derived_request;
@@ -13,7 +14,7 @@ use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::Field;
 use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One validated write of a batch.
 #[derive(Clone)]
@@ -83,15 +84,15 @@ impl Requests {
             let mut outer = envelope(self.node(), header, tag, actor, empty);
             let mut answers = self.send_batch(&outer, grouping, drafts.iter().collect(), caller.import).await?;
 
-            // A rotation has ended the epoch of a new patient's key. What failed for that reason goes again, under an id
-            // that a retry of the caller finds too.
+            // A rotation has ended the epoch of a new patient's key. What failed goes again, under an id that a retry of
+            // the caller finds too. Other refusals go along, because they hold back the writes that build on them.
             let is = |answer: &Written, rejection| answer.outcome == Outcome::Rejected(rejection);
             let has_old_key = |at: &usize| {
                 matches!(drafts[*at], BatchDraft::Write(Draft::Patient { .. }))
                     && is(&answers[*at], Rejection::Invalid { field: Field::Content })
             };
             if (0..drafts.len()).any(|at| has_old_key(&at)) {
-                let again = (0..drafts.len()).filter(|at| has_old_key(at) || is(&answers[*at], Rejection::BatchBroken));
+                let again = (0..drafts.len()).filter(|at| matches!(answers[*at].outcome, Outcome::Rejected(_)));
                 let again = Vec::from_iter(again);
                 outer.request_id = derived_request("batch after a rotation", &[header.request_id.as_bytes()]);
                 let drafts = again.iter().map(|at| &drafts[*at]).collect();
@@ -115,10 +116,16 @@ impl Requests {
         let (sketch, mut parts) = (self.sketch(), Vec::with_capacity(drafts.len()));
         let needs = drafts.iter().enumerate().flat_map(|(at, draft)| draft.needs().map(move |object| (object, at)));
         let last_need = BTreeMap::from_iter(needs);
-        let mut bases = BTreeMap::<Object, u16>::new();
+        let (mut bases, mut refused) = (BTreeMap::<Object, u16>::new(), BTreeSet::new());
         for (at, draft) in (0_u16..).zip(drafts) {
-            let command = match sketch.seal_part(draft.clone(), import).await {
+            let sealed = if draft.needs().any(|object| refused.contains(&object)) {
+                Err(Error::Rejected(Rejection::BatchBroken, 0))
+            } else {
+                sketch.seal_part(draft.clone(), import).await
+            };
+            let command = match sealed {
                 Err(Error::Rejected(rejection, _)) => {
+                    refused.extend(draft.object());
                     parts.push(Part::Refused(rejection));
                     continue;
                 }
@@ -127,10 +134,12 @@ impl Requests {
             let mut alone = Envelope { command, proposed_at: self.consensus().time(), ..*outer };
             sketch.choose_role(&mut alone)?;
             let base = draft.needs().find_map(|object| bases.get(&object).copied());
-            if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at))
-                && sketch.add_to_sketch(&alone)?
-            {
-                bases.insert(object, at);
+            if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at)) {
+                match sketch.add_to_sketch(&alone)? {
+                    Outcome::Confirmed { changed: true, .. } => drop(bases.insert(object, at)),
+                    Outcome::Rejected(_) => drop(refused.insert(object)),
+                    _ => {}
+                }
             }
             parts.push(Part::write(alone, base));
         }

@@ -148,11 +148,13 @@ impl Requests {
         self.with_forecast(&self.empty_forecast())
     }
 
-    /// Lets a [`Self::sketch`] see what the envelope would write. Gives whether that changes its object.
-    pub(in crate::requests) fn add_to_sketch(&self, envelope: &Envelope) -> Result<bool, Error> {
+    /// Lets a [`Self::sketch`] see what the envelope would write. Gives the outcome that it foresees.
+    pub(in crate::requests) fn add_to_sketch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
         let (outcome, rows) = foresee(self.view(), envelope)?;
-        let sight = self.1.as_ref().filter(|_| matches!(outcome, Outcome::Confirmed { changed: true, .. }));
-        Ok(sight.map(|sight| sight.forecast.add_rows(rows)).is_some())
+        if let (Some(sight), Outcome::Confirmed { changed: true, .. }) = (&self.1, &outcome) {
+            sight.forecast.add_rows(rows);
+        }
+        Ok(outcome)
     }
 
     pub(super) fn empty_forecast(&self) -> Arc<Forecast> {
