@@ -51,6 +51,11 @@ pub(super) fn the_pages_work_as_written(site: &mut Site) {
     let job = nightly_job(site);
     let report = site.json(OFFICE, &format!("{job} --columns colunas.toml"));
     assert_eq!(report["import"]["patients"]["updated"], 1, "{report}");
+    // These tables have no record to read back, so the exit code is 3.
+    let check = "plantao --cert noturna/noturna.crt --key noturna/noturna.key import --unit centro --source antigo \
+                 --columns colunas.toml --read-back clinica -q -o json 2>/dev/null || test $? = 3";
+    let checked: serde_json::Value = serde_json::from_str(&site.run(OFFICE, check)).unwrap();
+    assert_eq!(checked["read_back"].as_array().unwrap().len(), 2, "the off-site node opens nothing: {checked}");
     let said = follow(site, afterwards);
     for part in
         ["antigo é esperada a cada 24 h", "não é mais esperada", "voltam a ser como eram", "Importação desfeita."]

@@ -120,6 +120,9 @@ crate::sentences::sentences! {
     undone_in_part(count) =
         "▲ Itens que não puderam ser desfeitos: {count} → repita com um perfil que possa alterá-los, ou corrija-os à mão",
         "▲ Items that could not be undone: {count} → repeat with a role that may change them, or correct them by hand";
+    interrupted_run_stays(count, command) =
+        "Uma execução anterior foi interrompida, e os itens dela ficam ({count}). Para desfazê-la depois desta: {command}",
+        "An earlier run was interrupted, and its items stay ({count}). To undo it after this one: {command}";
     undo_interrupted(command) =
         "Parte da importação pode já ter sido desfeita. Para continuar: {command}",
         "A part of the import may be undone already. To go on: {command}";

@@ -9,6 +9,7 @@ use plantao_client::import::intake::Export;
 use plantao_client::import::{
     ConflictReport, ImportOptions, ImportReport, Importer, Issue, OnProgress, ReadBackReport, submit_conflicting_of,
 };
+use plantao_proto::public::v1::GetConditionRequest;
 use std::sync::Arc;
 
 /// The results; empty where nothing was asked for.
@@ -37,6 +38,10 @@ impl Proofs {
         let addresses = if args.read_back { cluster.addresses() } else { Vec::new() };
         for address in addresses {
             let Some(one) = cluster.only(address) else { continue };
+            // The off-site node opens nothing. A node that does not answer shows in its report.
+            if one.get_condition(GetConditionRequest::default()).await.is_ok_and(|condition| !condition.unsealed) {
+                continue;
+            }
             let importer = Importer::new(&one).with(options.clone());
             let reports = Box::pin(importer.read_back(Arc::clone(export), calls.read(), on_progress)).await;
             let [records, images] = reports.map_err(|error| Failure::Work { why: chain(&error) })?;

@@ -5,7 +5,6 @@ use super::list::{self, IMPORTS_MAX};
 use super::progress::Meter;
 use super::typed::Typed;
 use super::view::count;
-use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::ids;
@@ -28,7 +27,12 @@ const FAILING: [UndoStep; 2] = [UndoStep::LeftTaken, UndoStep::LeftDenied];
 
 pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failure> {
     let (calls, out, lang) = (session.decided_cluster()?, &session.out, session.out.lang);
-    let (id, import) = choose(args.import.as_deref(), &calls).await?;
+    let imports = list::fetch(&calls, IMPORTS_MAX).await?.imports;
+    let (id, import) = choose(args.import.as_deref(), &imports)?;
+    for earlier in interrupted_before(&import, &imports) {
+        let command = format!("{} import undo {}", Typed::of_this_run().tool, ids::text(&earlier.id));
+        session.advise(&say::interrupted_run_stays(lang, earlier.created + earlier.changed, command));
+    }
     let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
     let plan = view(lang, &session.zone, &import, &planned, UndoMode::Count);
     let changing = total(&planned, &CHANGING);
@@ -64,9 +68,8 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
 
 /// Without a name it is the newest import that changed something, even an undone one. So a repeated `--last` continues an
 /// interrupted undo, and never reaches the import before it.
-async fn choose(named: Option<&str>, calls: &ClusterCalls) -> Result<(Id, Import), Failure> {
-    let imports = list::fetch(calls, IMPORTS_MAX).await?.imports.into_iter();
-    let imports = imports.filter_map(|import| Some((Id::from_wire(&import.id).ok()?, import)));
+fn choose(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import), Failure> {
+    let imports = imports.iter().filter_map(|import| Some((Id::from_wire(&import.id).ok()?, import.clone())));
     let Some(text) = named else {
         // The list follows the importing computers' clocks; the network's own clock is the better judge.
         let changing = imports.filter(|(_, import)| import.created + import.changed > 0);
@@ -79,6 +82,16 @@ async fn choose(named: Option<&str>, calls: &ClusterCalls) -> Result<(Id, Import
     let id = ids::pick(Word::Id, LabelKind::Record, text, &candidates)?;
     let found = imports.into_iter().find(|(known, _)| *known == id);
     found.ok_or_else(|| Failure::NotFound { what: Word::Id, text: text.to_owned() })
+}
+
+/// The runs of the same source that were interrupted just before this one, the newest first. They hold a part of the same files.
+fn interrupted_before<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Import> {
+    let mut earlier = Vec::from_iter(
+        imports.iter().filter(|other| other.source == import.source && other.begun_ms < import.begun_ms),
+    );
+    earlier.sort_by_key(|other| std::cmp::Reverse(other.begun_ms));
+    let interrupted = earlier.into_iter().take_while(|other| !other.is_finished);
+    interrupted.filter(|other| other.undone_ms == 0 && other.created + other.changed > 0).collect()
 }
 
 fn total(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
@@ -122,5 +135,27 @@ pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount
         ]),
         items: Items::Many("counts", items),
         table: Table { title: Some(title), footer, ..Table::new(columns, rows) },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_undo_names_the_interrupted_runs_since_the_last_whole_one() {
+        let run = |begun_ms, is_finished| Import { begun_ms, is_finished, created: 5, ..Import::default() };
+        let imports = [
+            run(1, false),
+            run(2, true),
+            run(3, false),
+            Import { undone_ms: 9, ..run(4, false) },
+            Import { source: "outra".to_owned(), ..run(5, true) },
+            run(6, false),
+            run(7, true),
+            run(8, false),
+        ];
+        let named = interrupted_before(&imports[6], &imports);
+        assert_eq!(Vec::from_iter(named.iter().map(|import| import.begun_ms)), [6, 3]);
     }
 }
