@@ -103,7 +103,12 @@ fn reports_are_as_in_their_files() {
     check("archive-status.txt", &every_format(cmd::archive::view::samples::status));
     check("archive-attach.txt", &every_format(cmd::archive::view::samples::attached));
     check("archive-forget.txt", &every_format(cmd::archive::view::samples::forgotten));
-    let returned = cmd::archive::restore_images::Returned { chunks: 4_210, bytes: 3_900_000_000, missing: 2 };
+    let returned = cmd::archive::restore_images::Returned {
+        chunks: 4_210,
+        bytes: 3_900_000_000,
+        missing: 2,
+        is_loss_accepted: false,
+    };
     let images = |lang| cmd::archive::restore_images::report(lang, "centro", "/media/backup", returned);
     check("archive-restore-images.txt", &every_format(images));
     check("archive-verify.txt", &every_format(cmd::archive::view::samples::damaged));

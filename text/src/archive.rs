@@ -97,6 +97,7 @@ pub enum ArchiveSay<'a> {
     ImagesReturned { chunks: u64, bytes: u64 },
     AllImagesHere { node: &'a str },
     ImagesNotOnCopy { chunks: u64, place: &'a str },
+    ImagesGivenUp { chunks: u64 },
     DrillBegun { number: u32, node: &'a str },
     DrillTitle { number: u32, scenario: &'a str, node: &'a str, verdict: ArchiveWord },
     Goals { rpo_ms: u64, rto_ms: u64 },
@@ -136,9 +137,15 @@ impl ArchiveSay<'_> {
             ),
             Self::MissingChunks(count) => (
                 format!(
-                    "Blocos de imagens que nenhum nó entregou: {count}. Ligue os nós que estão fora do ar e repita."
+                    "Blocos de imagens que nenhum nó entregou: {count}. Ligue os nós que estão fora do ar e repita.\n\
+                     Se todos estão ligados, a rede perdeu esses blocos. Traga-os de outra cópia: plantao archive restore-images DIR\n\
+                     Todo o resto está nesta cópia."
                 ),
-                format!("Chunks of images that no node gave: {count}. Start the nodes that are down, and repeat."),
+                format!(
+                    "Chunks of images that no node gave: {count}. Start the nodes that are down, and repeat.\n\
+                     If all are running, the network has lost these chunks. Bring them from another copy: plantao archive restore-images DIR\n\
+                     Everything else is in this copy."
+                ),
             ),
             Self::ImagesAwaited(count) => (
                 format!(
@@ -192,12 +199,22 @@ impl ArchiveSay<'_> {
             ),
             Self::ImagesNotOnCopy { chunks, place } => (
                 format!(
-                    "Blocos que faltam ou estão danificados nesta cópia: {chunks}. Repita o comando com outro disco ou bucket.\n\
+                    "Blocos que faltam ou estão danificados nesta cópia: {chunks}. Repita o comando com outro disco ou bucket, de preferência mais novo.\n\
                      Se não houver outra cópia, desista deles: plantao archive restore-images {place} --accept-loss"
                 ),
                 format!(
-                    "Chunks that are missing or damaged in this copy: {chunks}. Repeat the command with another disk or bucket.\n\
+                    "Chunks that are missing or damaged in this copy: {chunks}. Repeat the command with another disk or bucket, preferably a newer one.\n\
                      If there is no other copy, give them up: plantao archive restore-images {place} --accept-loss"
+                ),
+            ),
+            Self::ImagesGivenUp { chunks } => (
+                format!(
+                    "Blocos dados como perdidos: {chunks}. Para ver as imagens afetadas: plantao copies --module images\n\
+                     Se aparecer outra cópia, este comando ainda os traz de volta."
+                ),
+                format!(
+                    "Chunks that were given up: {chunks}. To see the affected images: plantao copies --module images\n\
+                     If another copy turns up, this command still brings them back."
                 ),
             ),
             Self::DrillBegun { number, node } => (

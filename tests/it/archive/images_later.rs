@@ -21,6 +21,9 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
 
     clinic.world.network.kill_all().await;
     clinic.output(0, "rm -r centro/data jardins/data cofre/data");
+    clinic.output(0, "cp -r disco furado && find furado/chunks -type f -size +1000k -delete");
+    let holed = clinic.json(0, &clinic.restore("ensaio", "--from furado --images-later"));
+    assert_eq!(holed["images_not_on_copy"], 1, "{holed}");
     clinic.says(
         0,
         &clinic.restore("centro/data", "--from disco --images-later"),
@@ -42,6 +45,13 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
     clinic.says(3, "plantao archive attach novo --folder", "plantao archive restore-images");
     let empty = clinic.desk.run(world, "plantao archive restore-images vazio --accept-loss");
     assert!(!empty.status.success(), "{}", text(&empty));
+    let mut stranger = Clinic::start(&[]).await;
+    stranger.output(0, "plantao archive attach disco");
+    stranger.world.network.kill_all().await;
+    let disk = text(&stranger.output(0, "echo $PWD/disco"));
+    let foreign = format!("plantao archive restore-images {} --accept-loss", disk.trim());
+    let foreign = clinic.desk.run(world, &foreign);
+    assert!(!foreign.status.success() && text(&foreign).contains("PLT-9082"), "{}", text(&foreign));
     let damaged = &clinic.json(9, "plantao archive restore-images ferido")["images"];
     assert!(damaged["chunks"] == 2 && damaged["missing_chunks"] == 2, "{damaged}");
     gallery::reads_back(world, image.image_id, &bytes, &["centro"]).await;

@@ -12,7 +12,7 @@ use crate::session::Session;
 use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::AdminNode;
-use plantao_client::archive::{Files as _, Place, chunk_path};
+use plantao_client::archive::{self, Files as _, Place, Survey, chunk_path};
 use plantao_proto::admin::v1::{ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
 use plantao_text::archive::ArchiveSay;
 use plantao_text::{Lang, Word};
@@ -43,6 +43,8 @@ pub(crate) struct Returned {
     pub(crate) bytes: u64,
     /// No copy has them intact.
     pub(crate) missing: u64,
+    /// The operator has given the missing ones up.
+    pub(crate) is_loss_accepted: bool,
 }
 
 pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Exit, Failure> {
@@ -51,17 +53,14 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
     nodes.sort_by_key(|(_, one)| (!one.unsealed, std::cmp::Reverse(one.image_backlog_bytes), one.node_id));
     let (node, about) = nodes.swap_remove(0);
     for place in &places {
-        // Refuses an empty mount point, which would look like a copy that has lost everything.
-        if place.list("archive").await?.is_empty() {
-            return Err(place.has_no_archive().into());
-        }
+        check(place, &about.first_network_key).await?;
     }
     let (chunks, booked) = missing(&node).await?;
     let bar = session
         .out
         .progress(chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum(), "{wide_bar} {bytes}/{total_bytes} {eta}");
     let mut sent = stream::iter(&chunks).map(|chunk| send(&node, &places, chunk)).buffered(CHUNKS_AT_ONCE);
-    let mut returned = Returned::default();
+    let mut returned = Returned { is_loss_accepted: args.accept_loss, ..Returned::default() };
     while let Some(bytes) = sent.next().await {
         match bytes? {
             Some(bytes) => (returned.chunks, returned.bytes) = (returned.chunks + 1, returned.bytes + bytes),
@@ -79,6 +78,19 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
     }
     session.out.report(&report(session.out.lang, &about.node_name, &args.places[0], returned))?;
     Ok(if is_done { Exit::Done } else { Exit::Integrity })
+}
+
+/// Refuses an empty mount point and another network's copy, which would look like a copy that has lost everything.
+async fn check(place: &Place, first_key: &str) -> Result<(), archive::Error> {
+    if place.list("archive").await?.is_empty() {
+        return Err(place.has_no_archive());
+    }
+    // A node that is still preparing its archive names no key.
+    let is_foreign = |key: String| !first_key.is_empty() && key != first_key;
+    if Survey::of(place).await?.catalogs.iter().any(|catalog| is_foreign(catalog.head.first_key().to_string())) {
+        return Err(archive::Error::Foreign { place: place.to_string() });
+    }
+    Ok(())
 }
 
 /// Each missing chunk once, the most urgent first, and how many of them belong to booked patients.
@@ -112,9 +124,10 @@ async fn send(node: &AdminNode, places: &[Place], chunk: &MissingChunk) -> Resul
 }
 
 pub(crate) fn report(lang: Lang, node: &str, place: &str, returned: Returned) -> Report {
-    let Returned { chunks, bytes, missing } = returned;
+    let Returned { chunks, bytes, missing, is_loss_accepted } = returned;
     let verdict = match missing {
         0 => ArchiveSay::AllImagesHere { node }.say(lang),
+        chunks if is_loss_accepted => ArchiveSay::ImagesGivenUp { chunks }.say(lang),
         chunks => ArchiveSay::ImagesNotOnCopy { chunks, place: &shell_word(place) }.say(lang),
     };
     let mut footer = vec![ArchiveSay::ImagesReturned { chunks, bytes }.say(lang)];

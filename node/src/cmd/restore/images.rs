@@ -37,7 +37,16 @@ pub(in crate::cmd) fn put_chunks(
     Ok(bytes)
 }
 
-/// The same for the backups of the clinic's other computers.
+/// How many images have a chunk whose file no source has. It reads no chunk.
+pub(super) fn count_absent(sources: &Sources, view: &dyn View) -> anyhow::Result<u64> {
+    let (listed, mut count) = (sources.listed_chunks()?, 0);
+    for image in scan::<ImageRow>(view, prefix::IMAGE) {
+        count += u64::from(chunks_of_image(view, &image?.1)?.iter().any(|chunk| !listed.contains(chunk)));
+    }
+    Ok(count)
+}
+
+/// As [`put_chunks`], for the backups of the clinic's other computers.
 pub(super) fn put_backups(config: &Config, sources: &Sources, view: &dyn View) -> anyhow::Result<()> {
     let directory = open_directory(config)?;
     let unfinished = repositories::each_chunk(sources, view, &mut |chunk| put_chunk(&directory, sources, chunk))?;

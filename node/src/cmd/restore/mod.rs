@@ -91,6 +91,7 @@ pub(super) fn restore(
         put_chunks(config, &sources, &node.state, |_| true)?;
         images::put_backups(config, &sources, &node.state)?;
     }
+    let absent = if choices.images == Images::Later { images::count_absent(&sources, &node.state)? } else { 0 };
     let revoked = sources.revoked_certificates()?;
     super::archived::warn_of_buckets(&sources);
     let lost = sources.check_loss()?;
@@ -111,7 +112,8 @@ pub(super) fn restore(
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
             "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
             "history": sources.history().id.to_string(), "people_to_review": people,
-            "images_later": choices.images == Images::Later, "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
+            "images_later": choices.images == Images::Later, "images_not_on_copy": absent,
+            "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
         });
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
@@ -156,6 +158,9 @@ pub(super) fn restore(
              plantao archive restore-images {}",
             archive.from.join(" ")
         )?;
+    }
+    if absent > 0 {
+        writeln!(out, "{absent} images are not whole on this copy: look for another disk or bucket")?;
     }
     if choices.mailing == Mailing::End {
         writeln!(out, "e-mail is off in the restored network")?;
