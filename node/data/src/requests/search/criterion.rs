@@ -230,5 +230,7 @@ mod tests {
         {
             assert!(table.passing(&criterion.filter()).count() < 100);
         }
+        let last = Criterion::Phone(format!("{:08}", 9_999 * 7_919));
+        assert!(table.passing(&last.filter()).any(|(id, _)| *id.as_bytes() == 9_999_u128.to_be_bytes()));
     }
 }

@@ -2,16 +2,24 @@
 //!
 //! Each term of a patient, such as three letters of a name, sets one of 512 bits. The same bit of 64 patients lies in one word,
 //! so one `and` tests a term for all of them. A search of 500,000 patients reads some 8,000 words for each term that it needs.
+//! The words of one term lie side by side for 1,024 patients, because fetching them costs more than testing them.
 //! Lists of patients for each term would need more memory, and an erasure would have to search them.
 
 use super::criterion::Traits;
 use plantao_domain::PatientId;
+use std::array;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 
 /// A patient has about 70 terms, so one term lets about an eighth of the others pass.
 const COLUMNS: usize = 512;
-const BLOCK_PATIENTS: usize = u64::BITS as usize;
+const BLOCK_WORDS: usize = 16;
+const WORD_PATIENTS: usize = u64::BITS as usize;
+const BLOCK_PATIENTS: usize = BLOCK_WORDS * WORD_PATIENTS;
+
+/// One bit for each patient of a block.
+type Bits = [u64; BLOCK_WORDS];
+const NOBODY: Bits = [0; BLOCK_WORDS];
 
 /// The column of something that a patient may have.
 #[derive(Clone, Copy)]
@@ -53,22 +61,41 @@ impl Filter {
         Self::All(terms.map(Self::Has).collect())
     }
 
-    /// Those of `patients` that pass, as bits.
-    fn keep(&self, columns: &[u64; COLUMNS], patients: u64) -> u64 {
+    /// Those of `patients` that pass.
+    fn keep(&self, columns: &[Bits; COLUMNS], patients: Bits) -> Bits {
         match self {
-            Self::Has(term) => patients & columns[usize::from(term.0)],
+            Self::Has(term) => array::from_fn(|word| patients[word] & columns[usize::from(term.0)][word]),
             Self::All(all) => all
                 .iter()
-                .try_fold(patients, |left, one| Some(one.keep(columns, left)).filter(|left| *left != 0))
-                .unwrap_or(0),
-            Self::Any(all) => all.iter().fold(0, |kept, one| kept | one.keep(columns, patients)),
+                .try_fold(patients, |left, one| Some(one.keep(columns, left)).filter(|left| *left != NOBODY))
+                .unwrap_or(NOBODY),
+            Self::Any(all) => all.iter().fold(NOBODY, |kept, one| {
+                let more = one.keep(columns, patients);
+                array::from_fn(|word| kept[word] | more[word])
+            }),
         }
     }
 }
 
 struct Block {
-    columns: Zeroizing<[u64; COLUMNS]>,
+    columns: Zeroizing<[Bits; COLUMNS]>,
     patients: [Option<(PatientId, Traits)>; BLOCK_PATIENTS],
+}
+
+/// The word and the bit of the patient at this place of a block.
+const fn bit_of(at: usize) -> (usize, u64) {
+    (at / WORD_PATIENTS, 1 << (at % WORD_PATIENTS))
+}
+
+/// The places in a block whose bits are set.
+fn places(bits: Bits) -> impl Iterator<Item = usize> {
+    bits.into_iter().enumerate().flat_map(|(word, mut left)| {
+        std::iter::from_fn(move || {
+            let bit = (left != 0).then(|| left.trailing_zeros())?;
+            left &= left - 1;
+            Some(word * WORD_PATIENTS + bit as usize)
+        })
+    })
 }
 
 #[derive(Default)]
@@ -84,7 +111,8 @@ impl Table {
     pub(super) fn set(&mut self, id: PatientId, traits: Option<Traits>) {
         if let Some(place) = self.places.remove(&id) {
             let (block, at) = self.block_of(place);
-            block.columns.iter_mut().for_each(|column| *column &= !(1 << at));
+            let (word, bit) = bit_of(at);
+            block.columns.iter_mut().for_each(|column| column[word] &= !bit);
             block.patients[at] = None;
             self.free.push(place);
         }
@@ -93,7 +121,8 @@ impl Table {
         let place = self.free.pop().unwrap_or(self.places.len() as u32);
         self.places.insert(id, place);
         let (block, at) = self.block_of(place);
-        traits.terms().into_iter().for_each(|term| block.columns[usize::from(term.0)] |= 1 << at);
+        let (word, bit) = bit_of(at);
+        traits.terms().into_iter().for_each(|term| block.columns[usize::from(term.0)][word] |= bit);
         block.patients[at] = Some((id, traits));
     }
 
@@ -101,19 +130,14 @@ impl Table {
         let (number, at) = (place as usize / BLOCK_PATIENTS, place as usize % BLOCK_PATIENTS);
         if number == self.blocks.len() {
             let patients = [const { None }; BLOCK_PATIENTS];
-            self.blocks.push(Box::new(Block { columns: Zeroizing::new([0; COLUMNS]), patients }));
+            self.blocks.push(Box::new(Block { columns: Zeroizing::new([NOBODY; COLUMNS]), patients }));
         }
         (&mut self.blocks[number], at)
     }
 
     pub(super) fn passing<'a>(&'a self, filter: &'a Filter) -> impl Iterator<Item = (PatientId, &'a Traits)> {
         self.blocks.iter().flat_map(|block| {
-            let mut left = filter.keep(&block.columns, u64::MAX);
-            let places = std::iter::from_fn(move || {
-                let at = (left != 0).then(|| left.trailing_zeros())?;
-                left &= left - 1;
-                Some(at as usize)
-            });
+            let places = places(filter.keep(&block.columns, [u64::MAX; BLOCK_WORDS]));
             places.filter_map(|at| block.patients[at].as_ref()).map(|(id, traits)| (*id, traits))
         })
     }
