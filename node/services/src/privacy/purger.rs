@@ -85,16 +85,21 @@ impl Purger {
         self.log.close_file().await?;
         let old_files = self.closed_log_files()?;
         // A file goes only when an entry behind it is purged.
-        let index = self.report(done).await?;
+        let mut index = self.report(done).await?;
         let has_it = |member: &plantao_node_raft::consensus::MemberStatus| {
             member.matched >= Some(index) || !links::answers(consensus, member.id)
         };
         self.until(FOLLOWERS_WAIT_MAX, || Ok(!consensus.leads() || consensus.status().members.iter().all(has_it)))
             .await?;
-        let began = Instant::now();
+        let (began, mut term) = (Instant::now(), consensus.status().term);
         while !consensus.shorten_log(index).await? {
             ensure!(began.elapsed() < PATIENCE, "the log is not shortened");
             sleep(LOOK_EVERY).await;
+            // openraft never runs a purge that it put off as the leader of an earlier term, and takes no index twice.
+            if consensus.status().term != term {
+                term = consensus.status().term;
+                index = self.report(done).await?;
+            }
         }
 
         let (snapshots, state, stopping) =
