@@ -180,11 +180,23 @@ pub(crate) async fn an_old_copy_makes_no_majority(world: &mut World) {
 
 /// Nobody who remembers more is there: `cofre` was away for all of it. Then the two go on without what `centro` has.
 pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: &mut World) {
-    world.network.stop("jardins").await;
-    let old = photograph(world, "jardins", "forgotten");
-    world.network.stop("cofre").await;
-    world.network.run_node("jardins").await;
-    let lost = records(world, "centro", 20).await;
+    let mut attempt = 0;
+    let (old, lost) = loop {
+        attempt += 1;
+        world.network.stop("jardins").await;
+        let old = photograph(world, "jardins", &format!("forgotten-{attempt}"));
+        world.network.stop("cofre").await;
+        let term = world.network.status("centro").await.unwrap().term;
+        world.network.run_node("jardins").await;
+        let lost = records(world, "centro", 20).await;
+        if world.network.status("centro").await.unwrap().term == term {
+            break (old, lost);
+        }
+        // On a busy machine jardins may be elected. Its old copy would win the same term again, and give other entries the same ids.
+        assert!(attempt < 10, "centro never kept the lead");
+        world.network.run_node("cofre").await;
+        world.network.digests_agree().await;
+    };
     world.network.kill("centro").await;
     world.network.kill("jardins").await;
     put_back(world, "jardins", &old);
