@@ -1,6 +1,6 @@
-//! The only file that names sled: the engine of the off-site node. Two things that it lacks are added here: a sync that
-//! reaches the disk (its flush never calls fsync), and room for small rows, which lie in bundles
-//! (docs/decisions/state.md). Sealing, counting and trust never live here.
+//! The only file that names sled: the engine of the off-site node. Three things that it lacks are added here: a sync that
+//! reaches the disk (its flush never calls fsync), room for small rows, which lie in bundles, and a way backwards that works
+//! for every key (docs/decisions/state.md). Sealing, counting and trust never live here.
 //!
 //! ```text
 //! SledEngine     rows, as the rails above know them
@@ -9,13 +9,16 @@
 //! ```
 
 use super::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
+use bundle::Keyed;
 use bundles::Bundles;
 use plantao_domain::view::Order;
+use signposts::Signposts;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
 mod bundle;
 mod bundles;
+mod signposts;
 
 /// Name of the tree. Before there were bundles, rows lay in sled's own tree, which has no name.
 const TREE: &str = "bundles";
@@ -29,6 +32,7 @@ const BUNDLES_PER_COLLECTION: usize = 32;
 pub(crate) struct SledEngine {
     database: sled::Db,
     tree: sled::Tree,
+    signposts: Signposts,
     dir: PathBuf,
 }
 
@@ -50,7 +54,16 @@ impl SledEngine {
             return Err(EngineError::EarlierLayout);
         }
         let tree = database.open_tree(TREE).map_err(EngineError::fault)?;
-        Ok(Self { database, tree, dir: dir.to_owned() })
+        Ok(Self { database, tree, signposts: Signposts::default(), dir: dir.to_owned() })
+    }
+
+    /// The bundles with `from <= key < to`. The type hides sled's backward walk, which panics on some keys.
+    fn walk(
+        &self,
+        from: &[u8],
+        to: &[u8],
+    ) -> impl Iterator<Item = Result<(sled::IVec, sled::IVec), EngineError>> + use<> {
+        self.tree.range(from..to).map(|bundle| bundle.map_err(EngineError::fault))
     }
 }
 
@@ -58,20 +71,19 @@ fn io_fault(source: std::io::Error) -> EngineError {
     EngineError::fault(source)
 }
 
-impl Bundles for sled::Tree {
-    fn visit(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
-        let mut bundles = self.range(from..to);
-        for walked in 0_usize.. {
-            let bundle = match order {
-                Order::Ascending => bundles.next(),
-                Order::Descending => bundles.next_back(),
-            };
-            let Some(bundle) = bundle else { return Ok(()) };
-            let (key, value) = bundle.map_err(EngineError::fault)?;
+impl Bundles for SledEngine {
+    fn last_below(&self, bound: &[u8]) -> Result<Option<Keyed>, EngineError> {
+        let found = self.signposts.last_below(bound, |from, to| self.walk(from, to))?;
+        Ok(found.map(|(key, bundle)| (key.to_vec(), bundle.to_vec())))
+    }
+
+    fn visit(&self, from: &[u8], to: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
+        for (walked, bundle) in self.walk(from, to).enumerate() {
+            let (key, value) = bundle?;
             // Pages leave the cache when one of its 256 lists of reads is full, which takes 64. A walk reads each page once, so that
             // 16,384 would stay, many times the cache, until somebody reads as much again.
             if walked >= SHORT_WALK {
-                self.get(&key).map_err(EngineError::fault)?;
+                self.tree.get(&key).map_err(EngineError::fault)?;
             }
             if !visit(&key, &value) {
                 return Ok(());
@@ -83,18 +95,18 @@ impl Bundles for sled::Tree {
 
 impl RawView for SledEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        self.tree.row(key)
+        self.row(key)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
-        self.tree.rows(from, to, order, visit)
+        self.rows(from, to, order, visit)
     }
 }
 
 impl Engine for SledEngine {
     fn write(&self, mut batch: RawBatch) -> Result<(), EngineError> {
         batch.sort_unstable_by(|(left, _), (right, _)| left.cmp(right));
-        let changes = self.tree.changed(&batch)?;
+        let changes = self.changed(&batch)?;
         let bundles = changes.len();
         let mut write = sled::Batch::default();
         for (key, value) in changes {

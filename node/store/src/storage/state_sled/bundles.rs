@@ -5,22 +5,17 @@ use super::super::state::engine::{EngineError, Visit};
 use super::bundle::{self, Change, Keyed};
 use plantao_domain::view::Order;
 
-/// Behind every key: those of rows begin with a smaller byte (`keyspaces`).
-const AFTER_ALL: &[u8] = &[0xFF];
-
 /// Ordered bundles under their keys.
 pub(super) trait Bundles {
-    /// Visits `from <= key < to` in the order asked for; `from` may be empty, and is at most `to`.
-    fn visit(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError>;
+    /// Visits `from <= key < to` in ascending order; `from` may be empty, and is at most `to`.
+    fn visit(&self, from: &[u8], to: &[u8], visit: Visit<'_>) -> Result<(), EngineError>;
+
+    /// The last bundle whose key is below `bound`, with its key.
+    fn last_below(&self, bound: &[u8]) -> Result<Option<Keyed>, EngineError>;
 
     /// The last bundle whose key is not above `key`, with its key.
     fn at(&self, key: &[u8]) -> Result<Option<Keyed>, EngineError> {
-        let mut found = None;
-        self.visit(&[], &[key, &[0]].concat(), Order::Descending, &mut |at, bundle| {
-            found = Some((at.to_vec(), bundle.to_vec()));
-            false
-        })?;
-        Ok(found)
+        self.last_below(&successor(key))
     }
 
     fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
@@ -29,37 +24,45 @@ pub(super) trait Bundles {
     }
 
     fn rows(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
-        let first = match order {
-            // Rows from `from` on may lie in a bundle that begins before it.
-            Order::Ascending => self.at(from)?.map_or_else(|| from.to_vec(), |(at, _)| at),
-            Order::Descending => Vec::new(),
-        };
-        let mut fault = None;
-        self.visit(&first, to, order, &mut |at, bundle| {
-            let rows = match bundle::rows(bundle).collect::<Result<Vec<_>, _>>() {
-                Ok(rows) => rows,
-                Err(error) => {
-                    fault = Some(error);
-                    return false;
-                }
-            };
+        let mut visit_rows = |bundle: &[u8]| {
+            let rows = bundle::rows(bundle).collect::<Result<Vec<_>, _>>()?;
             let mut inside = rows.into_iter().filter(|(key, _)| *key >= from && *key < to);
-            let goes_on = match order {
+            Ok(match order {
                 Order::Ascending => inside.all(|(key, value)| visit(key, value)),
                 Order::Descending => inside.rev().all(|(key, value)| visit(key, value)),
-            };
-            goes_on && (order == Order::Ascending || at > from)
-        })?;
-        fault.map_or(Ok(()), Err)
+            })
+        };
+        match order {
+            Order::Ascending => {
+                // Rows from `from` on may lie in a bundle that begins before it.
+                let first = self.at(from)?.map_or_else(|| from.to_vec(), |(at, _)| at);
+                let mut goes_on = Ok(true);
+                self.visit(&first, to, &mut |_, bundle| {
+                    goes_on = visit_rows(bundle);
+                    matches!(goes_on, Ok(true))
+                })?;
+                goes_on.map(drop)
+            }
+            Order::Descending => {
+                let mut bound = to.to_vec();
+                while from < bound.as_slice()
+                    && let Some((at, bundle)) = self.last_below(&bound)?
+                    && visit_rows(&bundle)?
+                {
+                    bound = at;
+                }
+                Ok(())
+            }
+        }
     }
 
     /// What changes of rows, in key order, make of the bundles: those that are put or deleted.
     fn changed(&self, mut changes: &[Change]) -> Result<Vec<Change>, EngineError> {
         let mut written = Vec::new();
-        while let Some((first, _)) = changes.first() {
+        while let (Some((first, _)), Some((last, _))) = (changes.first(), changes.last()) {
             let held = self.at(first)?;
             let mut until = changes.len();
-            self.visit(&[first.as_slice(), &[0]].concat(), AFTER_ALL, Order::Ascending, &mut |next, _| {
+            self.visit(&successor(first), &successor(last), &mut |next, _| {
                 until = changes.partition_point(|(key, _)| key.as_slice() < next);
                 false
             })?;
@@ -80,4 +83,9 @@ pub(super) trait Bundles {
         }
         Ok(written)
     }
+}
+
+/// The lowest key above `key`.
+fn successor(key: &[u8]) -> Vec<u8> {
+    [key, &[0]].concat()
 }

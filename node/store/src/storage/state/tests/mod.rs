@@ -5,6 +5,7 @@ mod conformance;
 mod crash;
 mod damage;
 mod faults;
+mod keys;
 mod rewriting;
 mod transfer;
 

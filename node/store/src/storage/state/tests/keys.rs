@@ -1,0 +1,93 @@
+//! Both engines find and order every key. Callers choose their own ids, and inverted counters end in runs of `0xff`.
+
+use super::Random;
+use crate::storage::state::engine::Engine;
+use crate::storage::state_fjall::FjallEngine;
+use crate::storage::state_sled::SledEngine;
+use plantao_domain::view::Order;
+use std::collections::BTreeMap;
+
+/// A row of this length fills one of sled's values, so that a dozen rows make a page.
+const LONG_ROW_BYTES: usize = 1_500;
+
+type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
+
+fn on_each_engine(test: impl Fn(&dyn Engine)) {
+    let dir = tempfile::tempdir().unwrap();
+    test(&SledEngine::open(&dir.path().join("sled")).unwrap());
+    test(&FjallEngine::open(&dir.path().join("fjall")).unwrap());
+}
+
+fn check_range(engine: &dyn Engine, rows: &Rows, from: &[u8], to: &[u8]) {
+    let mut expected: Vec<_> = rows.range(from.to_vec()..to.to_vec()).map(|(key, _)| key.clone()).collect();
+    for order in [Order::Ascending, Order::Descending] {
+        let mut seen = Vec::new();
+        let mut visit = |key: &[u8], value: &[u8]| {
+            assert_eq!(rows[key], value);
+            seen.push(key.to_vec());
+            true
+        };
+        engine.range(from, to, order, &mut visit).unwrap();
+        assert_eq!(seen, expected, "{from:x?}..{to:x?}, {order:?}");
+        expected.reverse();
+    }
+}
+
+/// One of a few prefixes, a run of `0xff` or `0x00`, and at most one more byte.
+fn key_with_a_run(random: &mut Random) -> Vec<u8> {
+    let mut key = vec![0xC3, random.below(12) as u8];
+    let run = [0xFF, 0xFF, 0x00][random.below(3)];
+    key.extend(vec![run; [0, 4, 7, 7, 16, 300][random.below(6)]]);
+    key.extend((random.below(8) > 0).then(|| random.next() as u8));
+    key
+}
+
+#[test]
+fn keys_with_long_runs_on_many_pages_equal_the_model() {
+    for seed in 1..=4 {
+        println!("seed {seed}");
+        on_each_engine(|engine| {
+            let (mut random, mut rows) = (Random(seed), Rows::new());
+            for _ in 0..12 {
+                // Deleting neighbours empties whole pages, and leaves borders that no key has.
+                let deleted = rows.range(key_with_a_run(&mut random)..).take(random.below(120));
+                let mut batch: BTreeMap<_, _> = deleted.map(|(key, _)| (key.clone(), None)).collect();
+                for _ in 0..200 {
+                    let length = if random.below(4) == 0 { random.below(100) } else { LONG_ROW_BYTES };
+                    batch.insert(key_with_a_run(&mut random), Some(vec![random.next() as u8; length]));
+                }
+                for (key, value) in &batch {
+                    match value {
+                        Some(value) => rows.insert(key.clone(), value.clone()),
+                        None => rows.remove(key),
+                    };
+                }
+                engine.write(batch.into_iter().collect()).unwrap();
+                for _ in 0..20 {
+                    let (from, to) = (key_with_a_run(&mut random), key_with_a_run(&mut random));
+                    assert_eq!(engine.get(&from).unwrap().as_ref(), rows.get(&from));
+                    if from < to {
+                        check_range(engine, &rows, &from, &to);
+                    }
+                }
+            }
+            check_range(engine, &rows, &[0xC3], &[0xC4]);
+        });
+    }
+}
+
+/// With 45 items in each stage, one of sled's pages ends exactly between the stages.
+#[test]
+fn the_inverted_counters_of_an_import_are_read_backwards() {
+    on_each_engine(|engine| {
+        let mut rows = Rows::new();
+        for stage in [1, 2] {
+            for item in (0..45_u64).rev() {
+                let (key, value) = ([&[0xC3, stage][..], &(!item).to_be_bytes()].concat(), vec![stage; LONG_ROW_BYTES]);
+                engine.write(vec![(key.clone(), Some(value.clone()))]).unwrap();
+                rows.insert(key, value);
+            }
+        }
+        check_range(engine, &rows, &[0xC3], &[0xC4]);
+    });
+}
