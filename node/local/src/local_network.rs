@@ -15,6 +15,7 @@
 pub mod checks;
 mod cutting;
 mod error;
+mod falls;
 mod layout;
 mod links;
 pub mod load;
@@ -105,6 +106,8 @@ pub struct LocalNetwork {
     hub: Option<usize>,
     /// Set once connections between nodes pass relays.
     links: Option<Arc<Links>>,
+    /// The position of the last node that ended by itself.
+    last_fall: tokio::sync::watch::Sender<usize>,
 }
 
 impl LocalNetwork {
@@ -150,7 +153,17 @@ impl LocalNetwork {
         });
         let nodes = nodes.collect();
         let cluster = description.cluster.parse().map_err(|_| Error::NotANetwork { path: directory.clone() })?;
-        Ok(Self { program, cluster, timers: description.timers, settings, nodes, directory, hub: None, links: None })
+        Ok(Self {
+            program,
+            cluster,
+            timers: description.timers,
+            settings,
+            nodes,
+            directory,
+            hub: None,
+            links: None,
+            last_fall: Default::default(),
+        })
     }
 
     /// Whether `directory` holds a finished network.
@@ -244,9 +257,10 @@ impl LocalNetwork {
     /// # Errors
     /// [`Error::Ended`] or [`Error::TimedOut`]; it does not run then.
     pub async fn ready(&mut self, at: usize) -> Result<Duration, Error> {
+        let last_fall = self.last_fall.clone();
         let node = self.node_mut(at)?;
         let Some(running) = &mut node.running else { return Err(Error::NoSuchNode) };
-        let ready = running.ready().await;
+        let ready = running.ready(move || last_fall.send_modify(|last| *last = at)).await;
         if ready.is_err() {
             node.running = None;
         }
@@ -302,18 +316,6 @@ impl LocalNetwork {
             running.kill().await?;
         }
         Ok(())
-    }
-
-    /// Positions of nodes whose process ended though nobody here stopped it; they count as stopped from now on.
-    pub fn fallen(&mut self) -> Vec<usize> {
-        let mut fallen = Vec::new();
-        for (at, node) in self.nodes.iter_mut().enumerate() {
-            if node.running.as_mut().is_some_and(|running| !running.runs()) {
-                node.running = None;
-                fallen.push(at);
-            }
-        }
-        fallen
     }
 
     /// The position of the node with this Raft number.

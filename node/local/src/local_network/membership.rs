@@ -25,6 +25,7 @@ impl LocalNetwork {
             cluster: options.cluster.clone(),
             hub: None,
             links: None,
+            last_fall: Default::default(),
             timers: options.timers,
             settings: options.settings.clone(),
             nodes: Vec::new(),

@@ -11,6 +11,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 /// Names the process that started a node. Programs that do not know the variable ignore it.
@@ -80,6 +81,8 @@ pub(super) struct Running {
     /// `None` once it was handed to the reader that keeps the pipe empty.
     lines: Option<Lines<BufReader<ChildStdout>>>,
     started: Instant,
+    /// Dropped before the process is told to end, so that the reader of its output does not report that end.
+    is_wanted: Option<oneshot::Receiver<()>>,
 }
 
 /// The program that runs a node.
@@ -132,7 +135,7 @@ impl Running {
         let started = Instant::now();
         let mut child = process.spawn().map_err(|source| Error::Spawn { program: program.path.clone(), source })?;
         let lines = child.stdout.take().map(|stdout| BufReader::new(stdout).lines());
-        Ok(Self { node: node.to_owned(), log: files.log.clone(), child, lines, started })
+        Ok(Self { node: node.to_owned(), log: files.log.clone(), child, lines, started, is_wanted: None })
     }
 
     pub(super) fn pid(&self) -> Option<u32> {
@@ -144,8 +147,8 @@ impl Running {
         matches!(self.child.try_wait(), Ok(None))
     }
 
-    /// Waits for the ready line; gives the time since the start.
-    pub(super) async fn ready(&mut self) -> Result<Duration, Error> {
+    /// Waits for the ready line; gives the time since the start. Calls `on_fall` if the process later ends by itself.
+    pub(super) async fn ready(&mut self, on_fall: impl FnOnce() + Send + 'static) -> Result<Duration, Error> {
         let Some(mut lines) = self.lines.take() else { return Ok(Duration::ZERO) };
         let left = NODE_TIME_MAX.saturating_sub(self.started.elapsed());
         let line = match timeout(left, lines.next_line()).await {
@@ -160,12 +163,19 @@ impl Running {
         if parse_ready(&line).is_none() {
             return Err(Error::Said { node: self.node.clone(), command: "run", line });
         }
+        let (wanted, is_wanted) = oneshot::channel();
+        self.is_wanted = Some(is_wanted);
         // Ends with the process. What it says later is in its log as well; an unread pipe would block it.
-        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
+        tokio::spawn(async move {
+            while let Ok(Some(_)) = lines.next_line().await {}
+            if !wanted.is_closed() {
+                on_fall();
+            }
+        });
         Ok(took)
     }
 
-    async fn ended(&mut self, command: &'static str) -> Error {
+    pub(super) async fn ended(&mut self, command: &'static str) -> Error {
         match timeout(NODE_TIME_MAX, self.child.wait()).await {
             Ok(Ok(status)) => Error::Ended { node: self.node.clone(), command, status, tail: tail(&self.log) },
             _ => Error::Said { node: self.node.clone(), command, line: String::new() },
@@ -198,7 +208,8 @@ impl Running {
     }
 
     /// To this process only. One that has ended and was waited for has no number any more.
-    fn signal(&self, signal: Signal) -> Result<(), Error> {
+    fn signal(&mut self, signal: Signal) -> Result<(), Error> {
+        self.is_wanted = None;
         let pid = self.child.id().and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
         let Some(pid) = pid else { return Ok(()) };
         kill_process(pid, signal).map_err(|source| Error::File {
@@ -211,6 +222,7 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
+        self.is_wanted = None;
         // One that has ended is not there to be killed.
         let _ = self.child.start_kill();
         let deadline = Instant::now() + DROP_TIME_MAX;
@@ -307,7 +319,7 @@ mod tests {
         let (mut program, files) = stand_in(dir.path(), &script);
         program.through = ["env", "PLACE=there", "sh"].map(ToOwned::to_owned).to_vec();
         let mut running = Running::spawn(&program, "centro", &files, &[]).unwrap();
-        running.ready().await.unwrap();
+        running.ready(|| ()).await.unwrap();
         running.stop().await.unwrap();
     }
 
@@ -318,7 +330,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let (program, files) = stand_in(dir.path(), "echo damaged >&2; exit 3");
         let mut running = Running::spawn(&program, "centro", &files, &[]).unwrap();
-        match running.ready().await {
+        match running.ready(|| ()).await {
             Err(Error::Ended { status, tail, .. }) => {
                 assert_eq!(status.code(), Some(3));
                 assert_eq!(tail, "damaged\n");
@@ -333,13 +345,13 @@ mod tests {
         let script = format!("trap 'exit 0' TERM; {READY}; while :; do sleep 0.05; done");
         let (program, files) = stand_in(dir.path(), &script);
         let mut running = Running::spawn(&program, "centro", &files, &[]).unwrap();
-        running.ready().await.unwrap();
+        running.ready(|| ()).await.unwrap();
         assert!(running.runs());
         assert!(resident_bytes(running.pid().unwrap()).unwrap() > 0);
         running.stop().await.unwrap();
 
         let mut running = Running::spawn(&program, "centro", &files, &[]).unwrap();
-        running.ready().await.unwrap();
+        running.ready(|| ()).await.unwrap();
         let pid = running.pid().unwrap();
         drop(running);
         let deadline = Instant::now() + Duration::from_secs(30);

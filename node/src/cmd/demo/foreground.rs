@@ -3,19 +3,21 @@
 
 use super::internet::Switches;
 use super::teller::{Teller, grouped, seconds};
-use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, name, open_or_create};
-use crate::local_network::{Error, LocalNetwork};
-use anyhow::Context;
+use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, ended_by_itself, name, profile_flag, start};
+use crate::local_network::{Error, LocalNetwork, NodeSpec};
 use futures_util::TryStreamExt;
 use plantao_client::import::Importer;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1;
+use rustix::process::Signal;
 use std::collections::BTreeMap;
+use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
+use tokio::process::Child;
 
 /// How long a node that was killed stays away: long enough to look at the network without it.
 const AWAY: Duration = Duration::from_secs(15);
@@ -24,18 +26,24 @@ const ELECTION: Duration = Duration::from_secs(5);
 /// Between two looks whether all nodes run.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// Makes or opens the network, imports, prints what to try, and keeps the nodes running. Ends only by an error: Ctrl-C is
-/// for the caller.
-pub(super) async fn stay(
+/// What a visitor uses beside the nodes.
+pub(super) struct Stage {
+    switches: Switches,
+    _pages: Vec<Child>,
+}
+
+/// Starts the network, imports, and prints what to try.
+pub(super) async fn prepare(
     options: &DemoOptions,
     directory: &Path,
-    network: &mut Option<LocalNetwork>,
+    network: &mut LocalNetwork,
+    missing: &[NodeSpec],
     teller: &Teller,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Stage> {
     let begun = Instant::now();
     teller.line("Plantão: uma rede de demonstração nesta máquina (centro, jardins e cofre, externo)");
-    let new = open_or_create(options, directory, network).await?;
-    let network = network.as_mut().context("the network is gone")?;
+    start(network, missing).await?;
+    let new = !missing.is_empty();
     let what = if new { "criada" } else { "religada" };
     teller.line(&format!("   {what} em {}", seconds(begun.elapsed())));
     let cluster = network.connect(&ConnectOptions::default())?;
@@ -56,14 +64,22 @@ pub(super) async fn stay(
     let day = if is_invented { None } else { first_day(&cluster).await };
     let welcome = super::people::invite(network, is_invented).await;
     let _pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
-    let mut switches = Switches::new(network)?;
+    let switches = Switches::new(network)?;
     teller.line(&what_to_try(network, day.as_deref(), &switches));
+    Ok(Stage { switches, _pages })
+}
+
+/// Keeps the nodes running. Ends only by an error: Ctrl-C is for the caller.
+pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &Teller) -> anyhow::Result<ExitCode> {
     let mut returns = BTreeMap::new();
     loop {
         tokio::time::sleep(LOOK).await;
-        switches.follow(network, teller)?;
-        for at in network.fallen() {
+        stage.switches.follow(network, teller)?;
+        for (at, reason) in network.fallen_with_reasons().await {
             let node = name(network, at)?;
+            if !is_by_a_visitor(&reason) {
+                return Err(ended_by_itself(&node, reason, teller));
+            }
             // Without a majority there is none; the nodes that come back make one.
             let leader = match tokio::time::timeout(ELECTION, network.leader()).await {
                 Ok(Ok(leader)) => name(network, leader)?,
@@ -78,6 +94,11 @@ pub(super) async fn stay(
             teller.line(&format!("{} de volta: pronto em {}.", name(network, at)?, seconds(took)));
         }
     }
+}
+
+/// Whether a node ended as it does after `kill` or `kill -9`.
+fn is_by_a_visitor(reason: &Error) -> bool {
+    matches!(reason, Error::Ended { status, .. } if status.success() || status.signal() == Some(Signal::KILL.as_raw()))
 }
 
 /// Stops the nodes in order; a second signal kills them.
@@ -121,7 +142,7 @@ fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
     let tool = match beside.filter(|tool| tool.is_file()) {
         Some(tool) => tool.display().to_string(),
-        None => "cargo run --release --bin plantao --".to_owned(),
+        None => format!("cargo run{} --bin plantao --", profile_flag()),
     };
     let plantao = format!("{tool} --config {}", network.contexts_file().display());
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();

@@ -21,7 +21,7 @@ mod story;
 mod teller;
 mod today;
 
-use crate::local_network::{Error, LocalNetwork, NetworkOptions, Timers};
+use crate::local_network::{Error, LocalNetwork, NetworkOptions, NodeSpec, Timers};
 use anyhow::Context;
 use plantao_client::synthetic::{self, SyntheticOptions};
 use std::path::{Path, PathBuf};
@@ -100,11 +100,34 @@ async fn show(
     network: &mut Option<LocalNetwork>,
     teller: &Teller,
 ) -> anyhow::Result<ExitCode> {
-    if options.once {
-        story::tell(options, directory, network, teller).await
+    let (opened, missing) = open(options, directory)?;
+    let network = network.insert(opened);
+    let fall = network.next_fall();
+    let fallen = if options.once {
+        tokio::select! {
+            biased;
+            at = fall => at,
+            told = story::tell(options, directory, network, &missing, teller) => return told,
+        }
     } else {
-        foreground::stay(options, directory, network, teller).await
-    }
+        tokio::select! {
+            biased;
+            at = fall => at,
+            stage = foreground::prepare(options, directory, network, &missing, teller) => {
+                return foreground::stay(network, stage?, teller).await;
+            }
+        }
+    };
+    let reason = network.reason_of_fall(fallen).await;
+    Err(ended_by_itself(&name(network, fallen)?, reason, teller))
+}
+
+/// A node that ends by itself ends the demonstration. Its reason is the error.
+fn ended_by_itself(node: &str, reason: Error, teller: &Teller) -> anyhow::Error {
+    teller.line(&format!(
+        "\nO nó {node} parou sozinho, e a demonstração termina aqui. Com --dir PASTA, o log inteiro fica guardado."
+    ));
+    reason.into()
 }
 
 /// Three nodes of one computer can only play that they have a disk each.
@@ -112,31 +135,36 @@ fn settings() -> Vec<String> {
     ["chunks.simulated_media=true", "privacy.confirm_handovers=false"].map(str::to_owned).into()
 }
 
-/// The network in `directory`, running: the one that is there, or a new one. Gives whether it is new.
-async fn open_or_create(
-    options: &DemoOptions,
-    directory: &Path,
-    network: &mut Option<LocalNetwork>,
-) -> anyhow::Result<bool> {
+/// The network in `directory`, not yet running: the one that is there, or an empty one and the nodes that it lacks.
+fn open(options: &DemoOptions, directory: &Path) -> anyhow::Result<(LocalNetwork, Vec<NodeSpec>)> {
     let program = std::env::current_exe().context("cannot find this program's own file")?;
     let cluster = CLUSTER.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let wanted = NetworkOptions { settings: settings(), ..NetworkOptions::clinic(program, cluster, options.timers) };
-    let is_new = !LocalNetwork::exists(directory);
-    let network = network.insert(match is_new {
-        true => LocalNetwork::begin(directory, &wanted)?,
-        false => LocalNetwork::open(directory, wanted.program.clone(), settings())?,
-    });
+    let (mut network, missing) = match LocalNetwork::exists(directory) {
+        true => (LocalNetwork::open(directory, wanted.program, settings())?, Vec::new()),
+        false => (LocalNetwork::begin(directory, &wanted)?, wanted.nodes),
+    };
     // A visitor may cut a unit off at any time.
     if !options.once {
         network.use_relays();
     }
-    if is_new {
-        network.populate(&wanted.nodes).await?;
-    } else {
+    Ok((network, missing))
+}
+
+/// Starts the nodes that are there, or makes the missing ones.
+async fn start(network: &mut LocalNetwork, missing: &[NodeSpec]) -> Result<(), Error> {
+    if missing.is_empty() {
         network.start_all().await?;
         network.settle().await?;
+    } else {
+        network.populate(missing).await?;
     }
-    Ok(is_new)
+    Ok(())
+}
+
+/// Cargo's flag for the profile that this program was built with, so that a suggested build reuses its dependencies.
+const fn profile_flag() -> &'static str {
+    if cfg!(debug_assertions) { "" } else { " --release" }
 }
 
 /// The files to import: those that were named, or a synthetic clinic.

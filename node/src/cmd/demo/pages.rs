@@ -16,7 +16,7 @@ pub(super) fn start(
     teller: &Teller,
 ) -> anyhow::Result<Vec<Child>> {
     let Some(program) = page_program() else {
-        teller.line("\nPara ver também a página: cargo build --release --bin plantao-web");
+        teller.line(&format!("\nPara ver também a página: cargo build{} --bin plantao-web", super::profile_flag()));
         return Ok(Vec::new());
     };
     let units: Vec<(usize, &Node)> = network.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed).collect();

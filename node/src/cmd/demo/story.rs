@@ -3,10 +3,10 @@
 
 use super::figures::{DigestFigures, Failover, Fault, Figures, LoadFigures, hexadecimal, millis};
 use super::teller::{Teller, grouped, mebibytes, seconds};
-use super::{DemoOptions, EXIT_NOT_HELD, clinic, images, name, open_or_create, proof};
+use super::{DemoOptions, EXIT_NOT_HELD, clinic, images, name, proof, start};
 use crate::local_network::checks::{look_for, overlaps};
 use crate::local_network::load::{Load, LoadOptions};
-use crate::local_network::{LocalNetwork, Timers};
+use crate::local_network::{LocalNetwork, NodeSpec, Timers};
 use anyhow::Context;
 use plantao_client::import::{
     ImportReport, Importer, Issue, OnProgress, Phase, Progress, read_back, submit_conflicting,
@@ -41,15 +41,15 @@ const ISSUES_SHOWN: usize = 10;
 pub(super) async fn tell(
     options: &DemoOptions,
     directory: &Path,
-    network: &mut Option<LocalNetwork>,
+    network: &mut LocalNetwork,
+    missing: &[NodeSpec],
     teller: &Teller,
 ) -> anyhow::Result<ExitCode> {
     let begun = Instant::now();
     let mut figures = Figures { timers: options.timers.as_str(), ..Figures::default() };
     teller.line("Plantão: a história inteira, com três processos reais nesta máquina");
     teller.step("A rede: centro e jardins (com chaves, fjall) e cofre (externo, sem chave, sled)");
-    open_or_create(options, directory, network).await?;
-    let network = network.as_mut().context("the network is gone")?;
+    start(network, missing).await?;
     figures.create_ms = millis(begun.elapsed());
     teller.line(&format!("   no ar em {}: autoridade nova, três votantes, TLS mútuo", seconds(begun.elapsed())));
     let files = clinic(options, directory).await?;
@@ -185,7 +185,7 @@ type Resident = BTreeMap<String, u64>;
 
 fn resident(network: &LocalNetwork) -> Resident {
     let nodes = network.nodes().iter();
-    nodes.map(|node| (node.name().to_owned(), node.resident_bytes().unwrap_or(u64::MAX))).collect()
+    nodes.filter_map(|node| Some((node.name().to_owned(), node.resident_bytes()?))).collect()
 }
 
 async fn import_once(
