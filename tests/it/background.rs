@@ -10,7 +10,7 @@ const ENDING: &[(&str, &str)] = &[
     ("node/src/cmd/run.rs", "waits for the end of the node, which ends with it"),
     ("node/raft/src/consensus/proposal_batch.rs", "catches the panic of each call by itself"),
     ("node/raft/src/consensus/read_index.rs", "catches the panic of each call by itself"),
-    ("node/raft/src/consensus/stalled_transfer.rs", "one handover of the lead, which is watched to its end"),
+    ("node/raft/src/consensus/leadership/stalled_transfer.rs", "one handover of the lead, which is watched to its end"),
     ("node/services/src/health/service.rs", "a caller's stream"),
     ("node/services/src/join/invitations.rs", "one call to an invited machine, which ends with its connection"),
     ("node/data/src/images/", "one upload, or one reader"),

@@ -27,12 +27,12 @@ use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::convert::{self, Affiliation};
 use super::handle::{Consensus, NotApplied, ProposeError, check};
-use super::open_call::{Method, OpenCalls};
-use super::programs::ask_programs;
 use super::proposal_batch::{Answers, Lost, ProposalBatcher};
 use super::read_index::{ReadError, ReadRounds};
 use super::state_machine::Progress;
 use super::types::Applied;
+use crate::consensus::links::open_call::{Method, OpenCalls};
+use crate::consensus::links::programs::ask_programs;
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::entropy::{SharedEntropy, random};
 

@@ -1,0 +1,138 @@
+//! Schedules checkpoints and snapshots. A checkpoint syncs the applied state, independently of snapshots, so that a
+//! node replays few entries after a power cut. A snapshot lets Raft purge the log. `storage::checkpoint` and
+//! `storage::snapshot` write them.
+
+use super::profile::{SNAPSHOT_TIMEOUT, snapshot_distance};
+use super::state_machine::Progress;
+use crate::consensus::handle::Consensus;
+use crate::consensus::leadership::disk_space::DiskSpace;
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::StateStore;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tracing::error;
+
+/// Entries after which the state is synced: about a second of applying them again at a start.
+const ENTRIES: u64 = 5_000;
+/// A batch is one entry with many writes, so new rows count as entries too. One write adds fewer rows than this.
+const ROWS_AS_ENTRY: u64 = 16;
+/// Between two checkpoints at least: a sync of the state is felt by the log on the same disk.
+const PAUSE: Duration = Duration::from_secs(1);
+/// Between two looks whether there is room for a snapshot that is due.
+const ROOM_EVERY: Duration = Duration::from_secs(1);
+
+/// Goes on until consensus ends or the store fails; a failed store stops the applies, and with them the node.
+pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiver<Progress>) {
+    let mut rows = store.count();
+    loop {
+        let durable = store.checkpointed().map_or(0, |entry| entry.index);
+        let is_due = |progress: &Progress| work(progress.index.saturating_sub(durable), rows, store.count()) >= ENTRIES;
+        if progress.wait_for(is_due).await.is_err() {
+            return;
+        }
+        rows = store.count();
+        let store = Arc::clone(&store);
+        match plantao_node_base::work::blocking(move || store.checkpoint()).await {
+            Ok(Ok(_)) => sleep(PAUSE).await,
+            Ok(Err(error)) => {
+                error!(%error, "the state cannot be made durable");
+                return;
+            }
+            // The runtime is going away.
+            Err(_) => return,
+        }
+    }
+}
+
+/// Asks for a snapshot whenever enough entries came since the last one; `entries` is `raft.snapshot_entries`. Goes on until
+/// consensus ends. A snapshot that cannot be made ends the node; that is not noticed here.
+pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: Arc<Snapshots>, entries: u64) {
+    let mut progress = consensus.watch_progress();
+    let distance = || snapshot_distance(entries, store.count(), consensus.node());
+    let mut asked = (0, 0);
+    loop {
+        // One that a leader sent counts too.
+        let made = kept.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
+        let (last, rows) = made.unwrap_or_default().max(asked);
+        let due = distance();
+        let is_due = |progress: &Progress| work(progress.index.saturating_sub(last), rows, store.count()) >= due;
+        let Ok(index) = progress.wait_for(is_due).await.map(|progress| progress.index) else { return };
+        // There are more rows now, and then it may not be due yet.
+        if work(index.saturating_sub(last), rows, store.count()) < distance() {
+            continue;
+        }
+        // It takes about as much as the rows do, and without room for it the node would end.
+        if consensus.disk_space().own() > DiskSpace::Enough {
+            sleep(ROOM_EVERY).await;
+            continue;
+        }
+        if consensus.make_snapshot().await.is_err() {
+            return;
+        }
+        asked = (index, store.count());
+        // openraft keeps a number of entries behind a snapshot. If they are batches, that may be the whole log.
+        let since = index.saturating_sub(last);
+        if since < entries / 4 {
+            let is_made = || consensus.status().snapshot_index >= index;
+            let waiting = async {
+                while !is_made() {
+                    sleep(ROOM_EVERY).await;
+                }
+            };
+            if timeout(SNAPSHOT_TIMEOUT, waiting).await.is_ok()
+                && consensus.shorten_log(index - since / 4).await.is_err()
+            {
+                return;
+            }
+        }
+    }
+}
+
+/// What came since a checkpoint or a snapshot that had `rows_then` rows, in entries.
+fn work(entries: u64, rows_then: u64, rows_now: u64) -> u64 {
+    entries.max(rows_now.saturating_sub(rows_then) / ROWS_AS_ENTRY)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_domain::{Changes, ClusterTime};
+    use plantao_node_store::storage::state::testing::{ENGINES, Place, batch};
+
+    #[test]
+    fn a_batch_counts_by_its_rows_and_a_single_write_as_one_entry() {
+        assert_eq!([work(100, 500, 1_700), work(100, 500, 32_500), work(100, 500, 0)], [100, 2_000, 100]);
+    }
+
+    #[tokio::test]
+    async fn the_state_is_durable_soon_after_many_entries_and_not_before() {
+        for engine in ENGINES {
+            let root = tempfile::tempdir().unwrap();
+            let (store, _) = Place::new(root.path(), engine).open();
+            let apply = |index: u64| {
+                let changes = Changes::from([(vec![0x10], Some(index.to_be_bytes().to_vec()))]);
+                store.apply(batch(index, changes)).unwrap();
+                Progress { index, time: ClusterTime::default() }
+            };
+            let before = store.checkpointed();
+            // It looks at what was told before it learns that nobody tells more: when it has ended, it has decided.
+            let (tell, progress) = watch::channel(apply(ENTRIES - 1));
+            drop(tell);
+            checkpoints(Arc::clone(&store), progress).await;
+            assert_eq!(store.checkpointed(), before, "too few entries for one");
+            let (tell, progress) = watch::channel(apply(ENTRIES));
+            let task = tokio::spawn(checkpoints(Arc::clone(&store), progress));
+            let done = timeout(Duration::from_secs(30), async {
+                while store.checkpointed().is_none_or(|entry| entry.index < ENTRIES) {
+                    sleep(Duration::from_millis(5)).await;
+                }
+            });
+            done.await.unwrap();
+            drop(tell);
+            task.await.unwrap();
+        }
+    }
+}

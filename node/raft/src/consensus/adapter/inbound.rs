@@ -1,0 +1,259 @@
+//! Passes the Raft calls that the peer plane has admitted to openraft, and returns its answers. It first checks that
+//! the caller speaks only for itself, that it is not an old copy, and that its entries do not conflict with those
+//! committed here.
+
+use std::sync::Arc;
+
+use openraft::async_runtime::WatchReceiver;
+use openraft::errors::{Infallible, RaftError};
+use openraft::raft::AppendEntriesResponse;
+use plantao_proto::peer::v1 as wire;
+
+use super::convert::{self, ConvertError};
+use super::log_store::entry_id;
+use super::state_machine::{ApplyError, snapshot_meta};
+use super::types::{LogId, Snapshot, TypeConfig, Vote};
+use crate::consensus::handle::Consensus;
+use crate::consensus::identity::peer_memory::Objection;
+use crate::consensus::identity::recognition::Suspended;
+use crate::consensus::leadership::disk_space::DiskSpace;
+use crate::consensus::{Bug, planted};
+use plantao_node_store::storage::snapshot::VerifiedSnapshot;
+use plantao_node_store::storage::wal::EntryId;
+
+/// Why a call has no answer.
+#[derive(Debug, thiserror::Error)]
+pub enum InboundError {
+    /// The message does not convert.
+    #[error("the message is malformed")]
+    Malformed(#[from] ConvertError),
+    /// The vote in it is another node's.
+    #[error("node {from} speaks in the name of node {claimed}")]
+    Impostor {
+        /// The caller.
+        from: u64,
+        /// Whose vote it carries.
+        claimed: u64,
+    },
+    /// The caller is an old copy of its node, or a second machine under its number.
+    #[error("nothing that node {from} says counts here")]
+    Objected {
+        /// The caller.
+        from: u64,
+        #[source]
+        objection: Objection,
+    },
+    /// This node takes no part.
+    #[error(transparent)]
+    Suspended(#[from] Suspended),
+    /// The caller's history is not this node's.
+    #[error("node {from} has other entries than those that are committed here")]
+    Contradicts {
+        /// The caller.
+        from: u64,
+    },
+    /// The snapshot's own account of its membership does not parse.
+    #[error("the snapshot cannot be used")]
+    Snapshot(#[source] ApplyError),
+    /// There is no room for the entries. They can be sent again.
+    #[error("the disk of this node is nearly full: it takes no entries")]
+    DiskFull,
+    /// This node verifies its rows after a start: it neither leads nor replaces them yet.
+    #[error("this node still verifies its data after a start")]
+    Verifying,
+    /// Raft has stopped.
+    #[error("replication has stopped")]
+    Stopped,
+}
+
+fn own(from: u64, vote: &Vote) -> Result<(), InboundError> {
+    let claimed = vote.leader_id.node_id;
+    if claimed == from { Ok(()) } else { Err(InboundError::Impostor { from, claimed }) }
+}
+
+fn stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T, InboundError> {
+    result.map_err(|_| InboundError::Stopped)
+}
+
+/// How far the caller says that it is.
+fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
+    header.and_then(|header| header.standing.clone())
+}
+
+impl Consensus {
+    async fn admit(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
+        let recognition = &self.0.recognition;
+        recognition.admit_call(from, standing).map_err(|objection| InboundError::Objected { from, objection })?;
+        recognition.save_start(from).await;
+        Ok(())
+    }
+
+    /// Refuses a candidate that committed other entries than this node. A vote for it would help to lose ours.
+    async fn admit_candidate(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
+        self.0.recognition.takes_part()?;
+        let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
+        if self.0.recognition.contradicts(self.0.recognition.committed(), held.into_iter()).await {
+            return Err(InboundError::Contradicts { from });
+        }
+        self.admit(from, standing).await
+    }
+
+    /// A leader whose vote this node must accept was elected by a majority. If its entries in `places` differ from
+    /// those committed here, that majority has lost ours.
+    async fn check_leader(
+        &self,
+        from: u64,
+        vote: &Vote,
+        places: impl Iterator<Item = EntryId>,
+    ) -> Result<(), InboundError> {
+        let (ours, committed) = {
+            let metrics = self.0.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            (metrics.vote, metrics.local_committed.as_ref().map(entry_id))
+        };
+        // While rows are verified, openraft does not know yet what this node had committed.
+        let committed = std::cmp::max_by_key(committed, self.0.recognition.committed(), |id| id.map(|id| id.index));
+        // An old leader's entries may be gone by right; openraft refuses it.
+        if *vote < ours || !self.0.recognition.contradicts(committed, places).await {
+            return Ok(());
+        }
+        self.0.recognition.outvoted().await;
+        Err(InboundError::Contradicts { from })
+    }
+
+    /// Entries or a heartbeat of node `from`.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_append(
+        &self,
+        from: u64,
+        request: wire::AppendRequest,
+    ) -> Result<wire::AppendResponse, InboundError> {
+        self.0.recognition.takes_part()?;
+        self.0.clocks.note_message(from, request.now_ms);
+        let (steady, told_ms, heard) = (self.0.clocks.steady(), request.network_ms, tokio::time::Instant::now());
+        let standing = caller_progress(request.header.as_ref());
+        let mut request = convert::append(request)?;
+        if planted(Bug::CommitOnArrival) {
+            request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
+        }
+        if !self.is_verified() {
+            // openraft would queue each step of it to be applied, and stop answering once that queue is full. Heartbeats tell it again.
+            request.leader_commit = None;
+        }
+        own(from, &request.vote)?;
+        let previous = request.prev_log_id.as_ref().into_iter();
+        let places = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
+        self.check_leader(from, &request.vote, places).await?;
+        self.admit(from, standing).await?;
+        // Heartbeats carry none: the leader is still heard, and still hears that this node is there.
+        if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
+            self.note_leader();
+            return Err(InboundError::DiskFull);
+        }
+        let response = stopped(self.0.raft.append_entries(request).await)?;
+        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+            self.note_leader();
+            steady.follow(heard, told_ms);
+        }
+        let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
+        let answer = convert::wire_appended(response, times);
+        Ok(wire::AppendResponse { standing: self.0.recognition.standing(), ..answer })
+    }
+
+    /// Node `from` asks for a vote.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
+        let standing = caller_progress(request.header.as_ref());
+        let mut request = convert::vote_request(request)?;
+        if planted(Bug::VoteForShorterLog) {
+            request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
+        }
+        own(from, &request.vote)?;
+        self.admit_candidate(from, standing).await?;
+        let answer = convert::wire_voted(&stopped(self.0.raft.vote(request).await)?);
+        Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..answer })
+    }
+
+    /// Node `from` asks whether it would get a vote.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
+        let standing = caller_progress(request.header.as_ref());
+        let mut request = convert::vote_request(request)?;
+        if planted(Bug::VoteForShorterLog) {
+            request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
+        }
+        own(from, &request.vote)?;
+        self.admit_candidate(from, standing).await?;
+        let offered = request.last_log_id;
+        let answer = stopped(self.0.raft.pre_vote(request).await)?;
+        self.note_pre_vote(offered, &answer);
+        Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..convert::wire_voted(&answer) })
+    }
+
+    /// Node `from`, the leader, hands over.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_transfer(
+        &self,
+        from: u64,
+        request: wire::TransferLeaderRequest,
+    ) -> Result<wire::TransferLeaderResponse, InboundError> {
+        let standing = caller_progress(request.header.as_ref());
+        let request = convert::transfer(request)?;
+        own(from, request.from_leader())?;
+        self.admit_candidate(from, standing).await?;
+        let (term, to) = (request.from_leader().leader_id.term, *request.to_node_id());
+        if to == self.node() && !self.is_verified() {
+            // Its lead is given away all the same.
+            self.note_handover(term);
+            return Err(InboundError::Verifying);
+        }
+        // Before openraft acts on it: the new term may be there sooner than the answer.
+        self.note_transfer(term, to);
+        let response = self.0.raft.handle_transfer_leader(request).await;
+        if !matches!(response, Ok(Ok(()))) {
+            self.forget_transfer();
+        }
+        Ok(convert::wire_transferred(response.map_err(|_| InboundError::Stopped)?))
+    }
+
+    /// Whose snapshot it is and what it ends with, before any part of it is taken.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn check_snapshot(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
+        self.0.recognition.takes_part()?;
+        let vote = convert::vote(header.vote, "vote")?;
+        own(from, &vote)?;
+        self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
+        self.admit(from, caller_progress(header.header.as_ref())).await?;
+        if !self.is_verified() {
+            return Err(InboundError::Verifying);
+        }
+        if self.disk_space().own() == DiskSpace::Full { Err(InboundError::DiskFull) } else { Ok(()) }
+    }
+
+    /// A snapshot of node `from` came whole and is verified.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_snapshot(
+        &self,
+        from: u64,
+        vote: Option<wire::VoteState>,
+        snapshot: Arc<VerifiedSnapshot>,
+    ) -> Result<wire::InstallSnapshotResponse, InboundError> {
+        let vote = convert::vote(vote, "vote")?;
+        own(from, &vote)?;
+        let meta = snapshot_meta(snapshot.meta()).map_err(InboundError::Snapshot)?;
+        let installed = self.0.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
+        Ok(convert::wire_installed(&installed.map_err(|_| InboundError::Stopped)?))
+    }
+}

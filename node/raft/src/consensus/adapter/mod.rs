@@ -1,0 +1,13 @@
+//! What openraft asks of an application: its types, settings, log, state machine and network.
+
+pub(super) mod checkpoints;
+pub mod convert;
+pub(super) mod heartbeats;
+pub(super) mod inbound;
+pub mod log_store;
+pub mod network;
+pub mod offline;
+pub mod pace;
+pub mod profile;
+pub mod state_machine;
+pub mod types;

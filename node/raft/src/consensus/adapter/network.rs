@@ -1,0 +1,438 @@
+//! Sends openraft's calls to one peer. `convert` builds the messages, and `inbound` handles them on the other side.
+//!
+//! ```text
+//! lane        carries                       ends after
+//! Heartbeat   heartbeats, votes, transfer   3/4 of the heartbeat interval: a late one is worth nothing
+//! Entries     log entries                   10 s, and carries what the link moves in about 200 ms, one entry at least
+//! Snapshot    parts of a snapshot           60 s without progress
+//! ```
+//! openraft would give entries the timeout of a heartbeat, and a slow link would then resend the same entries for ever.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures_util::Stream;
+use futures_util::future::BoxFuture;
+use futures_util::stream::BoxStream;
+use openraft::OptionalSend;
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::v2::RaftNetworkV2;
+use openraft::network::{RPCOption, RaftNetworkFactory, stream_append_sequential};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use plantao_client_core::transport::MESSAGE_BYTES_MAX;
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::raft_service_client::RaftServiceClient;
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Response, Status, Streaming};
+
+use super::convert::{self, Affiliation, ConvertError};
+use super::log_store::{READ_BYTES_MAX, ballot, entry_id};
+use super::pace::Pace;
+use super::types::{LogId, Member, Snapshot, TypeConfig, Vote};
+use crate::consensus::identity::recognition::{Recognition, RequestBaseline};
+use crate::consensus::links::open_call::{Method, OpenCalls};
+use crate::consensus::time::clocks::PeerClocks;
+use crate::transport::{Lane, PeerChannels};
+use plantao_node_base::work::blocking_future;
+use plantao_node_store::storage::snapshot::VerifiedSnapshot;
+
+/// How long a call with entries may take: far above any flush, below any patience.
+const ENTRIES_DEADLINE: Duration = Duration::from_secs(10);
+/// How much of a link's measured rate one call takes.
+const ENTRIES_SHARE: Duration = Duration::from_millis(200);
+/// Smaller calls measure the round trip, not the link.
+const MEASURED_BYTES_MIN: usize = 32 * 1024;
+/// What a link is taken for before it is measured.
+const FIRST_BYTES: usize = 256 * 1024;
+/// How long the other side may take for the next part of a snapshot, or to install it.
+const SNAPSHOT_STALL: Duration = Duration::from_secs(60);
+/// Parts that wait for the line.
+const PARTS_AHEAD: usize = 2;
+
+/// Makes a caller for each peer and lane.
+#[derive(Clone)]
+pub struct Network {
+    us: Affiliation,
+    channels: PeerChannels,
+    clocks: PeerClocks,
+    pace: Pace,
+    recognition: Recognition,
+}
+
+impl Network {
+    /// Calls made by `us`; the clocks of those who answer go into `clocks`, entries go at `pace`, and answers count where
+    /// `recognition` has no objection.
+    pub fn new(
+        us: Affiliation,
+        channels: PeerChannels,
+        clocks: PeerClocks,
+        pace: Pace,
+        recognition: Recognition,
+    ) -> Self {
+        Self { us, channels, clocks, pace, recognition }
+    }
+
+    fn peer(&self, target: u64, member: &Member, lane: Lane) -> Peer {
+        Peer { network: self.clone(), target, address: member.peer_address.clone(), lane, bytes_max: FIRST_BYTES }
+    }
+}
+
+impl RaftNetworkFactory<TypeConfig> for Network {
+    type Network = Peer;
+
+    async fn new_client(&mut self, target: u64, member: &Member) -> Peer {
+        self.peer(target, member, Lane::Entries)
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, member: &Member) -> Peer {
+        self.peer(target, member, Lane::Heartbeat)
+    }
+
+    async fn new_snapshot_client(&mut self, target: u64, member: &Member) -> Peer {
+        self.peer(target, member, Lane::Snapshot)
+    }
+}
+
+/// Calls one peer on one lane.
+pub struct Peer {
+    network: Network,
+    target: u64,
+    address: String,
+    lane: Lane,
+    /// What the next request with entries carries at most; one entry in any case.
+    bytes_max: usize,
+}
+
+type RaftClient = RaftServiceClient<Channel>;
+
+fn client(channel: Channel) -> RaftClient {
+    RaftServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX)
+}
+
+impl Method for RaftClient {
+    type Request = wire::AppendRequest;
+    type Answer = wire::AppendResponse;
+
+    async fn in_turn(
+        mut self,
+        requests: ReceiverStream<wire::AppendRequest>,
+    ) -> Result<Response<Streaming<wire::AppendResponse>>, Status> {
+        self.appends(requests).await
+    }
+
+    async fn once(mut self, request: wire::AppendRequest) -> Result<Response<wire::AppendResponse>, Status> {
+        self.append(request).await
+    }
+}
+
+/// Back off from a peer that is silent, refuses connections, or refuses us.
+fn unreachable<E: std::error::Error + 'static>(error: &E) -> RPCError<TypeConfig> {
+    RPCError::Unreachable(Unreachable::new(error))
+}
+
+fn malformed(error: &ConvertError) -> RPCError<TypeConfig> {
+    RPCError::Network(NetworkError::new(error))
+}
+
+async fn within<T>(
+    deadline: Duration,
+    call: impl Future<Output = Result<T, Status>>,
+) -> Result<T, RPCError<TypeConfig>> {
+    match tokio::time::timeout(deadline, call).await {
+        Err(elapsed) => Err(unreachable(&elapsed)),
+        Ok(Err(status)) => Err(unreachable(&status)),
+        Ok(Ok(answer)) => Ok(answer),
+    }
+}
+
+async fn answer<T>(
+    deadline: Duration,
+    call: impl Future<Output = Result<Response<T>, Status>>,
+) -> Result<T, RPCError<TypeConfig>> {
+    within(deadline, async { call.await.map(Response::into_inner) }).await
+}
+
+impl Peer {
+    /// Votes and transfers are small and urgent, whichever lane openraft made the caller for.
+    fn client(&self, lane: Lane) -> Result<RaftClient, RPCError<TypeConfig>> {
+        self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
+        let channel = self.network.channels.channel(self.target, &self.address, lane);
+        Ok(client(channel.map_err(|error| unreachable(&error))?))
+    }
+
+    fn header(&self) -> wire::PeerHeader {
+        wire::PeerHeader { standing: self.network.recognition.standing(), ..self.network.us.header(self.target) }
+    }
+
+    /// Before a question under `vote`.
+    fn before_asking(&self, vote: &Vote) -> RequestBaseline {
+        self.network.recognition.before_asking(self.target, Some(ballot(vote)))
+    }
+
+    /// Whether the answer of a node that stands so may count.
+    async fn admit(
+        &self,
+        asked: &RequestBaseline,
+        standing: Option<wire::Standing>,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        self.network.recognition.admit_answer(asked, standing).map_err(|objection| unreachable(&objection))?;
+        self.network.recognition.save_start(self.target).await;
+        Ok(())
+    }
+
+    /// Remembers up to where the follower acknowledged, and keeps an answer from openraft that takes it back.
+    fn check_answer(
+        &self,
+        asked: &RequestBaseline,
+        vote: &Vote,
+        previous: Option<&LogId>,
+        sent: Option<&LogId>,
+        answer: &AppendEntriesResponse<TypeConfig>,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        let (recognition, vote) = (&self.network.recognition, ballot(vote));
+        let matched = match answer {
+            AppendEntriesResponse::Success => sent.or(previous),
+            AppendEntriesResponse::PartialSuccess(matched) => matched.as_ref(),
+            AppendEntriesResponse::Conflict => {
+                let denied = recognition.check_denial(asked, vote, previous.map(entry_id));
+                return denied.map_err(|reverted| unreachable(&reverted));
+            }
+            AppendEntriesResponse::HigherVote(_) => None,
+        };
+        recognition.note_acknowledged(self.target, vote, matched.map(entry_id));
+        Ok(())
+    }
+
+    /// The leading entries that fit, and how many bytes they are.
+    fn cut(
+        &self,
+        request: &AppendEntriesRequest<TypeConfig>,
+    ) -> Result<(Vec<wire::Entry>, usize), RPCError<TypeConfig>> {
+        let mut entries = Vec::with_capacity(request.entries.len());
+        let mut bytes = 0;
+        for entry in &request.entries {
+            let entry = convert::wire_entry(entry).map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
+            if !entries.is_empty() && bytes + entry.payload.len() > self.bytes_max {
+                break;
+            }
+            bytes += entry.payload.len();
+            entries.push(entry);
+        }
+        Ok((entries, bytes))
+    }
+
+    /// Learns from a call with that many bytes how much the next one may carry.
+    fn measure(&mut self, bytes: usize, took: Option<Duration>) {
+        let Some(took) = took else {
+            self.bytes_max = (self.bytes_max / 2).max(1);
+            return;
+        };
+        if bytes >= MEASURED_BYTES_MIN.min(self.bytes_max) {
+            let micros = took.as_micros().max(1);
+            let share = bytes as u128 * ENTRIES_SHARE.as_micros() / micros;
+            let share = usize::try_from(share).unwrap_or(READ_BYTES_MAX);
+            // Halfway towards it: one lucky or unlucky call decides nothing.
+            self.bytes_max = self.bytes_max.midpoint(share).clamp(1, READ_BYTES_MAX);
+        }
+    }
+}
+
+impl RaftNetworkV2<TypeConfig> for Peer {
+    type SnapshotData = Arc<VerifiedSnapshot>;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let deadline = match self.lane {
+            Lane::Heartbeat => option.soft_ttl(),
+            _ => ENTRIES_DEADLINE,
+        };
+        self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
+        let (entries, bytes) = self.cut(&request)?;
+        let count = entries.len();
+        let steady = self.network.clocks.steady().clone();
+        let times = (self.network.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
+        let message = convert::wire_append(&request, self.header(), entries, times);
+        // Asked for each time, because another certificate or address makes another channel.
+        let channel =
+            self.network.channels.channel_keeping::<OpenCalls<RaftClient>>(self.target, &self.address, self.lane);
+        let (channel, calls) = channel.map_err(|error| unreachable(&error))?;
+        let (sent, asked) = (Instant::now(), self.before_asking(&request.vote));
+        let response = within(deadline, calls.ask(client(channel), message)).await;
+        if count > 0 {
+            self.measure(bytes, response.is_ok().then(|| sent.elapsed()));
+        }
+        let mut response = response?;
+        if count == 0 {
+            // With entries, the other side's flush would count as travel.
+            self.network.clocks.note_answer(self.target, response.now_ms, sent);
+        }
+        self.admit(&asked, response.standing.take()).await?;
+        steady.recall(tokio::time::Instant::now(), response.network_ms);
+        let answered = convert::appended(response).map_err(|error| malformed(&error))?;
+        let sent = request.entries.get(..count).and_then(|sent| sent.last()).map(|last| &last.log_id);
+        self.check_answer(&asked, &request.vote, request.prev_log_id.as_ref(), sent, &answered)?;
+        Ok(match (answered, request.entries.get(..count)) {
+            (AppendEntriesResponse::Success, Some([.., last])) if count < request.entries.len() => {
+                AppendEntriesResponse::PartialSuccess(Some(last.log_id))
+            }
+            (answered, _) => answered,
+        })
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<
+        's,
+        Result<BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>, RPCError<TypeConfig>>,
+    >
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
+    {
+        let (learners, now) = (&self.network.pace.learners, tokio::time::Instant::now());
+        // The time limit of a heartbeat is its interval. No answer is no acknowledgement.
+        if self.lane == Lane::Heartbeat && !learners.take_turn(self.target, option.hard_ttl(), now) {
+            return Box::pin(async { Ok(Box::pin(futures_util::stream::empty()) as BoxStream<'s, _>) });
+        }
+        let paced = self.network.pace.of(input);
+        stream_append_sequential(self, paced, option)
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let message = convert::wire_vote_request(&request, self.header());
+        let mut client = self.client(Lane::Heartbeat)?;
+        let asked = self.before_asking(&request.vote);
+        let mut response = answer(option.soft_ttl(), client.vote(message)).await?;
+        self.admit(&asked, response.standing.take()).await?;
+        convert::voted(response).map_err(|error| malformed(&error))
+    }
+
+    /// Not optional: openraft's own answer, without it, grants every pre-vote.
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let message = convert::wire_vote_request(&request, self.header());
+        let mut client = self.client(Lane::Heartbeat)?;
+        let asked = self.before_asking(&request.vote);
+        let mut response = answer(option.soft_ttl(), client.pre_vote(message)).await?;
+        self.admit(&asked, response.standing.take()).await?;
+        convert::voted(response).map_err(|error| malformed(&error))
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let message = convert::wire_transfer(&request, self.header());
+        let mut client = self.client(Lane::Heartbeat)?;
+        let response = answer(option.soft_ttl(), client.transfer_leader(message)).await?;
+        convert::transferred(response).map_err(|error| malformed(&error))
+    }
+
+    /// Goes on where an earlier attempt, of this leader or of another, stopped: parts are the same from every node.
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot<Arc<VerifiedSnapshot>>,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        let send = self.send_snapshot(vote, snapshot.snapshot, snapshot.meta.last_log_id);
+        tokio::select! {
+            biased;
+            closed = cancel => Err(StreamingError::Closed(closed)),
+            sent = tokio::time::timeout(option.soft_ttl(), send) => match sent {
+                Ok(sent) => sent.map_err(StreamingError::from),
+                Err(elapsed) => Err(StreamingError::from(unreachable(&elapsed))),
+            },
+        }
+    }
+}
+
+impl Peer {
+    async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: Arc<VerifiedSnapshot>,
+        last: Option<LogId>,
+    ) -> Result<SnapshotResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let mut client = self.client(Lane::Snapshot)?;
+        let description = Bytes::copy_from_slice(snapshot.id());
+        let question = wire::SnapshotProgressRequest { header: Some(self.header()), description: description.clone() };
+        let progress = answer(ENTRIES_DEADLINE, client.snapshot_progress(question)).await?;
+        let first_part = progress.next_part.min(u64::from(snapshot.parts()));
+        let header = wire::SnapshotHeader {
+            header: Some(self.header()),
+            vote: Some(convert::wire_vote(&vote)),
+            last: last.as_ref().map(convert::wire_log_id),
+            membership_id: None,
+            membership: Bytes::new(),
+            description,
+            first_part,
+        };
+        let (parts, queue) = mpsc::channel(PARTS_AHEAD);
+        let reading = blocking_future(async move { send_parts(&snapshot, header, &parts).await });
+        let installed = client.install_snapshot(ReceiverStream::new(queue)).await;
+        // Ended already: the call took the queue with it, and a closed queue ends the reader.
+        let read = reading.await;
+        match (installed, read) {
+            (Ok(response), _) => {
+                let installed = convert::installed(response.into_inner()).map_err(|error| malformed(&error))?;
+                if installed.vote == vote {
+                    self.network.recognition.note_acknowledged(self.target, ballot(&vote), last.as_ref().map(entry_id));
+                }
+                Ok(installed)
+            }
+            // Why it was not sent says more than that the other side saw no end.
+            (Err(_), Ok(Err(unsent))) => Err(unreachable(&unsent)),
+            (Err(status), _) => Err(unreachable(&status)),
+        }
+    }
+}
+
+/// Why a snapshot was not sent to its end.
+#[derive(Debug, thiserror::Error)]
+enum SendError {
+    #[error("the peer takes no more parts of the snapshot")]
+    Stalled,
+    #[error("the snapshot cannot be read")]
+    Read(#[source] plantao_node_store::storage::snapshot::Error),
+}
+
+/// Reads part after part from disk and waits for the line between them; runs on a thread that may block.
+async fn send_parts(
+    snapshot: &Arc<VerifiedSnapshot>,
+    header: wire::SnapshotHeader,
+    parts: &mpsc::Sender<wire::SnapshotPart>,
+) -> Result<(), SendError> {
+    use wire::snapshot_part::Part;
+    let send = async |part| {
+        let part = wire::SnapshotPart { part: Some(part) };
+        parts.send_timeout(part, SNAPSHOT_STALL).await.map_err(|_| SendError::Stalled)
+    };
+    let first = u32::try_from(header.first_part).unwrap_or(u32::MAX);
+    let end = wire::SnapshotEnd { parts: u64::from(snapshot.parts()), digest: header.description.clone() };
+    send(Part::Header(header)).await?;
+    let mut reader = snapshot.reader(first).map_err(SendError::Read)?;
+    while let Some((number, rows)) = reader.next_part().map_err(SendError::Read)? {
+        send(Part::Data(wire::SnapshotData { part: u64::from(number), rows: rows.into() })).await?;
+    }
+    send(Part::End(end)).await
+}

@@ -1,0 +1,117 @@
+//! Delays the message that tells followers the commit index, so that the index can travel with the next entries
+//! instead.
+//!
+//! ```text
+//! entries ─► their answer ─► more entries, somebody who waits for it, or HELD_MAX later ─► next request
+//! ```
+//! openraft would send that message at once. With one client writing at a time, these are half of all messages, and the
+//! followers' work on them, mostly applying rows, takes CPU time from the leader's answer. Raft itself is unchanged:
+//! the node only polls for its next request a little later.
+
+use std::time::Duration;
+
+use futures_util::{Stream, StreamExt, stream};
+use openraft::raft::AppendEntriesRequest;
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use super::heartbeats::LearnerHeartbeats;
+use super::types::TypeConfig;
+
+/// How much later than without this a follower may apply what nobody waits for.
+const HELD_MAX: Duration = Duration::from_millis(5);
+
+#[derive(Clone, Copy, Default, Debug)]
+struct State {
+    /// The index after the last entry of the log.
+    next_index: u64,
+    /// How often somebody wanted followers to know.
+    hurries: u64,
+}
+
+/// Paces the replication requests of one node. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct Pace {
+    state: watch::Sender<State>,
+    pub(in crate::consensus) learners: LearnerHeartbeats,
+}
+
+impl Pace {
+    /// The log has entries up to the one before `next_index`.
+    pub(in crate::consensus) fn appended(&self, next_index: u64) {
+        self.state.send_modify(|state| state.next_index = next_index);
+    }
+
+    /// A follower waits for what is committed.
+    pub(in crate::consensus) fn hurry(&self) {
+        self.state.send_modify(|state| state.hurries += 1);
+    }
+
+    /// The same requests, and after one with entries the next is not asked for before it is due.
+    pub(in crate::consensus) fn of<S>(
+        &self,
+        requests: S,
+    ) -> impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + use<S>
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
+    {
+        let state = (requests, self.state.subscribe(), None::<State>);
+        Box::pin(stream::unfold(state, |(mut requests, mut pace, sent)| async move {
+            if let Some(sent) = sent {
+                let due = |now: &State| now.next_index > sent.next_index || now.hurries != sent.hurries;
+                // Late, or the log is gone: either way it is due.
+                let _ = timeout(HELD_MAX, pace.wait_for(due)).await;
+            }
+            let request = requests.next().await?;
+            let hurries = pace.borrow().hurries;
+            let sent = request.entries.last().map(|last| State { next_index: last.log_id.index + 1, hurries });
+            Some((request, (requests, pace, sent)))
+        }))
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::consensus::adapter::types::{Entry, EntryPayload, LeaderId, LogId, Vote};
+    use futures_util::FutureExt;
+    use tokio::time::Instant;
+
+    fn request(entries: &[u64]) -> AppendEntriesRequest<TypeConfig> {
+        let leader_id = LeaderId { term: 1, node_id: 1 };
+        let entry = |index: &u64| Entry { log_id: LogId { leader_id, index: *index }, payload: EntryPayload::Blank };
+        AppendEntriesRequest {
+            vote: Vote { leader_id, committed: true },
+            prev_log_id: None,
+            entries: entries.iter().map(entry).collect(),
+            leader_commit: None,
+        }
+    }
+
+    #[tokio::test]
+    async fn what_is_committed_waits_for_entries_for_a_reader_or_for_its_time() {
+        let pace = Pace::default();
+        pace.appended(3);
+        let requests = [request(&[1, 2]), request(&[]), request(&[3]), request(&[]), request(&[4])];
+        let mut paced = pace.of(stream::iter(requests));
+        assert_eq!(paced.next().await.unwrap().entries.len(), 2);
+
+        // Nothing more comes.
+        let before = Instant::now();
+        assert_eq!(paced.next().await.unwrap().entries.len(), 0);
+        assert!(before.elapsed() >= HELD_MAX);
+
+        // After a message without entries nothing is held.
+        assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);
+        pace.appended(4);
+        assert!(paced.next().now_or_never().is_none());
+        pace.hurry();
+        assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 0);
+
+        assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);
+        assert!(paced.next().now_or_never().is_none());
+        pace.appended(6);
+        assert!(paced.next().now_or_never().unwrap().is_none());
+    }
+}

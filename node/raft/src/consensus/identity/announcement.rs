@@ -1,0 +1,232 @@
+//! The Hellos with which a node begins and ends. Only a peer that has a node's latest start on its disk can recognise an
+//! old copy of that node, and any peer may stop at any moment (docs/decisions/old-copies.md).
+//!
+//! ```text
+//! start ─► Hello to every member ─► again, until each running voter has saved this start ─► save theirs ─► Raft
+//! stop  ─► no more entries ─► Hello to every member ─► save how far they are
+//! ```
+//! A voter that is off is not waited for. It asks for the others' starts itself when it returns.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use plantao_proto::peer::v1::{HelloResponse, LinkReport};
+use tokio::time::{Instant, sleep};
+
+use super::incarnations::incarnation_in;
+use super::recognition::{Greeting, Recognition};
+use super::suspension::Suspension;
+use crate::consensus::adapter::convert::{self, Affiliation};
+use crate::consensus::handle::Consensus;
+use crate::consensus::links::detours::Surveyor;
+use crate::consensus::links::hello::{self, HelloPayload};
+use crate::consensus::links::link_probe::callees;
+use crate::consensus::links::reachability::Reachability;
+use crate::transport::{Lane, Map, PeerChannels};
+
+/// How long one round waits for members that are slow or gone. Those that start at the same moment do not answer yet.
+const ROUND_TIME_MAX: Duration = Duration::from_secs(1);
+const ROUND_PAUSE: Duration = Duration::from_millis(50);
+/// A peer takes up to 3 s to notice that the previous start ended, and a voter that this node cannot call hears of the
+/// new one from the leader a second later. After that, waiting does not help.
+const START_TIME_MAX: Duration = Duration::from_secs(5);
+/// A stop waits less, because an operator waits with it.
+const STOP_TIME_MAX: Duration = Duration::from_millis(500);
+
+/// This node, and the members that it greets.
+pub struct Announcement<'a> {
+    /// Their numbers and addresses. This node may be among them.
+    pub members: &'a [(u64, String)],
+    /// This node.
+    pub us: Affiliation,
+    /// The newest format level that this node reads.
+    pub newest_level: u32,
+    /// Learns what the members say of themselves and of this node.
+    pub recognition: &'a Recognition,
+    /// The connections to them.
+    pub channels: &'a PeerChannels,
+}
+
+/// What one round of Hellos showed.
+#[derive(Default, Debug)]
+struct Round {
+    /// The newest incarnation that a member told, if it is newer than ours.
+    newer_incarnation: Option<u32>,
+    /// The members that answered, and whether each one still has to save this start.
+    owes: BTreeMap<u64, bool>,
+    /// The nodes that a member with a leader reaches. The network works without this node, so it can afford to wait for them.
+    reached: BTreeSet<u64>,
+    /// What the members that answered know about links.
+    reports: Vec<LinkReport>,
+}
+
+impl Announcement<'_> {
+    /// Tells the members of this start before Raft begins, and waits until the `voters` that run have it on their disks.
+    /// That takes one round trip and one disk write, unless a member is silent or disputes the start.
+    /// Gives the newest incarnation that a member told, if it is newer than ours.
+    pub async fn start(&self, voters: &BTreeSet<u64>) -> Option<u32> {
+        let (deadline, mut settled) = (Instant::now() + START_TIME_MAX, BTreeSet::from([self.us.node]));
+        loop {
+            let round = self.round(false, ROUND_TIME_MAX).await;
+            if round.newer_incarnation.is_some() {
+                return round.newer_incarnation;
+            }
+            let awaited = round.awaited(voters, &mut settled);
+            self.find_relays(round);
+            match self.recognition.suspension() {
+                None if awaited.is_empty() => break,
+                Some(Suspension::OldCopy(_) | Suspension::Outvoted) => break,
+                // A peer that has not noticed the end of the previous start takes this one for another machine.
+                None | Some(Suspension::Twice { .. }) => {}
+            }
+            if Instant::now() + ROUND_PAUSE >= deadline {
+                tracing::warn!(voters = ?awaited, "not every voter confirmed this start; the leader passes it on");
+                break;
+            }
+            sleep(ROUND_PAUSE).await;
+        }
+        self.recognition.save_peers().await;
+        None
+    }
+
+    /// Lets the next round reach the members that cannot be called, through those that answered this one.
+    fn find_relays(&self, round: Round) {
+        let (links, now) = (Reachability::new(self.us.node), std::time::Instant::now());
+        links.learn(convert::links(round.reports), now);
+        for member in round.owes.into_keys() {
+            links.note_way(member, Some(self.channels.way(member, Lane::Forward)), now);
+        }
+        let members = self.members.iter().cloned().collect();
+        let map = Surveyor::new(self.us.node).map(&members, &links.links(&[], now), Instant::now());
+        // The node accepts no calls yet, so a control connection would only keep its callers waiting.
+        self.channels.tunnels().follow(Map { listens_at: BTreeSet::new(), ..map });
+    }
+
+    /// `is_led`: this node hears a leader.
+    async fn round(&self, is_led: bool, time_max: Duration) -> Round {
+        let Self { members, us, newest_level, recognition, channels } = *self;
+        let mut greetings: BTreeMap<u64, Greeting> =
+            members.iter().map(|(id, _)| (*id, recognition.greet(*id, is_led))).collect();
+        let tell = |id| {
+            greetings.get(&id).map_or_else(HelloPayload::default, |greeting| HelloPayload::of(greeting, Vec::new()))
+        };
+        let answers = hello::ask_all(members.to_vec(), us, newest_level, tell, channels, time_max).await;
+        let mut round = Round::default();
+        for (by, answer) in answers {
+            match (answer, greetings.remove(&by)) {
+                (Ok(mut answer), Some(greeting)) => {
+                    round.note(by, greeting.standing.as_ref().is_some_and(|ours| ours.suspended), &answer);
+                    recognition.answered(greeting, &mut answer, is_led).await;
+                }
+                (Err(refusal), _) => {
+                    let newer = incarnation_in(&refusal).filter(|told| *told > us.incarnation);
+                    round.newer_incarnation = round.newer_incarnation.max(newer);
+                }
+                (Ok(_), None) => {}
+            }
+        }
+        round
+    }
+}
+
+impl Round {
+    /// Member `by` answered. `was_suspended`: this node said so in its question, and a peer learns nothing from such a one.
+    fn note(&mut self, by: u64, was_suspended: bool, answer: &HelloResponse) {
+        self.reports.extend(answer.links.iter().filter(|report| report.node_id == by).cloned());
+        // A member that takes no part, or whose program tells no starts, remembers none.
+        let witness = answer.standing.as_ref().filter(|theirs| !theirs.suspended);
+        self.owes
+            .insert(by, witness.is_some() && (was_suspended || answer.objection.is_some() || answer.start_unsaved));
+        if witness.is_some_and(|theirs| theirs.led) {
+            let links = answer.links.iter().filter(|report| report.node_id == by).flat_map(|report| &report.peers);
+            self.reached.extend(links.filter(|peer| peer.reachable).map(|peer| peer.node_id));
+        }
+    }
+
+    /// The voters that run and have not saved this start. `settled` keeps the members that owe nothing, from round to round.
+    fn awaited(&self, voters: &BTreeSet<u64>, settled: &mut BTreeSet<u64>) -> Vec<u64> {
+        settled.retain(|member| !self.owes.contains_key(member));
+        settled.extend(self.owes.iter().filter(|(_, owes)| !**owes).map(|(member, _)| *member));
+        let runs = |voter: &u64| self.owes.contains_key(voter) || self.reached.contains(voter);
+        voters.difference(settled).copied().filter(runs).collect()
+    }
+}
+
+/// Saves how far the other nodes are, when this one stops. It then recognises every copy that lacks something of theirs
+/// from before its stop.
+pub async fn take_leave(consensus: &Consensus, us: Affiliation, channels: &PeerChannels) {
+    let (status, recognition) = (consensus.status(), consensus.recognition());
+    let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
+    let members: Vec<(u64, String)> = callees(&status).into_iter().filter_map(address).collect();
+    let newest_level = consensus.levels().newest();
+    let announcement = Announcement { members: &members, us, newest_level, recognition, channels };
+    announcement.round(status.leader.is_some(), STOP_TIME_MAX).await;
+    recognition.save_peers().await;
+}
+
+/// The released form of [`Announcement::start`], which takes every member for a voter.
+#[doc(hidden)]
+pub async fn ask(
+    members: &[(u64, String)],
+    us: Affiliation,
+    newest_level: u32,
+    recognition: &Recognition,
+    channels: &PeerChannels,
+) -> Option<u32> {
+    let voters = members.iter().map(|(id, _)| *id).collect();
+    Announcement { members, us, newest_level, recognition, channels }.start(&voters).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_proto::peer::v1::{LinkReport, Objection, Standing, link_report};
+
+    /// Of a member that has saved the start, hears a leader, and reaches these nodes.
+    fn answer(by: u64, reaches: &[u64]) -> HelloResponse {
+        let peer = |node_id| link_report::Peer { node_id, reachable: reaches.contains(&node_id), ..Default::default() };
+        let links = vec![LinkReport { node_id: by, peers: (1..=6).map(peer).collect(), ..LinkReport::default() }];
+        HelloResponse { standing: Some(Standing { led: true, ..Standing::default() }), links, ..Default::default() }
+    }
+
+    /// Node 2 starts. Nodes 1 to 5 vote, and node 6 does not.
+    fn awaited(rounds: &[&[(u64, HelloResponse)]]) -> Vec<u64> {
+        let (mut settled, mut awaited) = (BTreeSet::from([2]), Vec::new());
+        for answers in rounds {
+            let mut round = Round::default();
+            for (by, answer) in *answers {
+                round.note(*by, false, answer);
+            }
+            awaited = round.awaited(&(1..=5).collect(), &mut settled);
+        }
+        awaited
+    }
+
+    #[test]
+    fn a_start_waits_for_each_voter_that_answers_and_has_not_saved_it() {
+        let disputes = |by| (by, HelloResponse { objection: Some(Objection::default()), ..answer(by, &[]) });
+        let writes = |by| (by, HelloResponse { start_unsaved: true, ..answer(by, &[]) });
+        let saved = |by| (by, answer(by, &[]));
+        assert_eq!(awaited(&[&[saved(1), disputes(3), writes(4), saved(5), writes(6)]]), [3, 4]);
+        assert_eq!(awaited(&[&[saved(1), writes(3)], &[disputes(1), saved(3)]]), [1], "the last answer counts");
+        assert!(awaited(&[&[writes(3)], &[saved(3)]]).is_empty());
+        let suspended = Some(Standing { suspended: true, ..Standing::default() });
+        for standing in [suspended, None] {
+            assert!(awaited(&[&[(3, HelloResponse { standing, ..writes(3).1 })]]).is_empty(), "it is no witness");
+        }
+        // A released program has no field for it, and learns nothing from a caller that takes no part.
+        let mut round = Round::default();
+        round.note(3, true, &answer(3, &[]));
+        assert_eq!(round.awaited(&BTreeSet::from([3]), &mut BTreeSet::new()), [3]);
+    }
+
+    #[test]
+    fn a_start_waits_for_a_silent_voter_only_while_a_working_network_reaches_it() {
+        let leader = || (1, answer(1, &[2, 3, 4, 6]));
+        assert_eq!(awaited(&[&[leader(), (4, answer(4, &[]))]]), [3], "node 5 is off");
+        assert_eq!(awaited(&[&[leader(), (3, answer(3, &[]))], &[leader()]]), [4], "node 3 has saved it already");
+        let leaderless = HelloResponse { standing: Some(Standing::default()), ..leader().1 };
+        assert!(awaited(&[&[(1, leaderless)]]).is_empty(), "the network needs this node");
+        assert!(awaited(&[&[]]).is_empty());
+    }
+}

@@ -1,0 +1,89 @@
+//! Detects that the network continued without this node after a quorum recovery. The node learns of a newer incarnation
+//! from peers that refuse it or that call it. The application then marks the directory and ends the process
+//! (docs/decisions/members-and-recovery.md).
+//!
+//! ```text
+//! start ─► `announcement`: Hello to every known member ─► one refuses for a newer incarnation: no Raft, no services
+//! later ─► Hello of every second; every call that comes in
+//! ```
+//! The first check runs before Raft starts, because two old members could otherwise elect each other before they ask
+//! the third. Old members that cannot reach the recovered network do not learn of it.
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+use tonic::Status;
+use tonic::metadata::MetadataValue;
+
+#[doc(hidden)]
+pub use super::announcement::ask;
+
+/// Metadata of a refusal: the incarnation of the node that refuses.
+const KEY: &str = "plantao-incarnation";
+
+/// The newest incarnation that was heard of. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Incarnations(Arc<watch::Sender<u32>>);
+
+impl Incarnations {
+    /// Nothing was heard yet.
+    pub fn new() -> Self {
+        Self(Arc::new(watch::Sender::new(0)))
+    }
+
+    /// A node of our network, by its certificate and its header, is at this incarnation.
+    pub fn note(&self, incarnation: u32) {
+        self.0.send_if_modified(|known| {
+            let news = incarnation > *known;
+            *known = incarnation.max(*known);
+            news
+        });
+    }
+
+    /// A peer did not serve a call of ours: perhaps because it is at a newer incarnation.
+    pub fn learn(&self, refusal: &Status) {
+        if let Some(incarnation) = incarnation_in(refusal) {
+            self.note(incarnation);
+        }
+    }
+
+    /// The newest; 0 before anything was heard.
+    pub fn watch(&self) -> watch::Receiver<u32> {
+        self.0.subscribe()
+    }
+}
+
+impl Default for Incarnations {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+/// Says in a refusal at which incarnation the refusing node is.
+pub fn tell(refusal: &mut Status, incarnation: u32) {
+    refusal.metadata_mut().insert(KEY, MetadataValue::from(incarnation));
+}
+
+pub(in crate::consensus) fn incarnation_in(refusal: &Status) -> Option<u32> {
+    refusal.metadata().get(KEY)?.to_str().ok()?.parse().ok()
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_tells_its_incarnation_and_the_newest_stays() {
+        let heard = Incarnations::new();
+        let mut refusal = Status::failed_precondition("older");
+        heard.learn(&refusal);
+        assert_eq!(*heard.watch().borrow(), 0);
+        tell(&mut refusal, 3);
+        heard.learn(&refusal);
+        heard.note(2);
+        assert_eq!(*heard.watch().borrow(), 3);
+        refusal.metadata_mut().insert(KEY, MetadataValue::from_static("-4"));
+        assert_eq!(incarnation_in(&refusal), None);
+    }
+}

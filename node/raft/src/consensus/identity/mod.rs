@@ -1,0 +1,10 @@
+//! Whether a node is the member that it claims to be, and no clone, old copy or removed member.
+
+pub(super) mod announcement;
+pub mod incarnations;
+pub(super) mod log_conflict;
+pub mod peer_memory;
+pub(super) mod peer_progress;
+pub mod recognition;
+pub(super) mod removed;
+pub(super) mod suspension;

@@ -1,0 +1,602 @@
+//! Remembers each peer's last start, last committed entry and vote. A peer that comes back with less is an old copy,
+//! and this node ignores what it says. The check asks nobody and never waits: a peer that this node has never heard
+//! always passes.
+//!
+//! ```text
+//! what is told                            the last start is connected     it is not
+//! the start that is known                 an answer: compared             the same
+//! a later one, which follows it           two machines                    a restart: compared, then remembered
+//! one that does not follow it             two machines                    perhaps an old copy, if it lacks something for certain
+//! ```
+//! Messages can be reordered, and a frozen node reads old ones, so the comparison does not use time. This node compares
+//! a response with what it knew before it sent the request. It compares a new start, which has read its disk first,
+//! with everything that earlier starts reported.
+//!
+//! If two machines run as one node, a peer that has just started may hear the wrong one first. The leader therefore
+//! announces which start it works with, and that start replaces the known one. The remembered entries and vote stay, so
+//! a machine that lacks them is still refused.
+//!
+//! A start that is only in memory exposes no old copy once this node has restarted. So each start is saved before it counts.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::sync::{OwnedMutexGuard, watch};
+use tokio::time::{Instant, sleep};
+
+use super::peer_progress::{NodeStart, PeerProgress};
+use crate::consensus::adapter::convert::Affiliation;
+use plantao_node_store::storage::double::DoubleFile;
+use plantao_node_store::storage::fs::FsError;
+use plantao_node_store::storage::starts::Lacks;
+use plantao_node_store::storage::wal::{Ballot, EntryId};
+
+/// Nodes that are remembered: far above any network, so that forged numbers cannot fill the memory.
+const PEERS_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
+/// A node says something every second. One that is silent for longer is not connected, whatever its connections look like.
+const CONNECTED_MAX: Duration = Duration::from_secs(3);
+/// How long a start counts as connected without a connection of Hello: the leader works with it, or it said that it hears one. Both
+/// are asked every second. It is short, because the end of such a start is not seen.
+const WORKS_MAX: Duration = Duration::from_secs(2);
+/// How long a refused machine counts as running after it was last heard.
+const REFUSED_MAX: Duration = Duration::from_secs(5);
+/// A message of a process that ended may still arrive: a machine runs if it was heard over a longer time.
+const REFUSED_MIN: Duration = Duration::from_secs(1);
+/// Between two writes of the file, unless somebody started or voted. It is the pace of Hello, so a node that is killed has
+/// lost little of what it heard. Nothing is written while nothing changes.
+const WRITE_EVERY: Duration = Duration::from_secs(1);
+
+/// Why this node ignores a peer's messages.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum Objection {
+    /// Its directory is an old copy.
+    #[error("its data directory is an old copy: {0}")]
+    OldCopy(Lacks),
+    /// Another machine runs under its number.
+    #[error("another machine runs under its number, at {address}")]
+    Twice {
+        /// Where that one is.
+        address: String,
+    },
+}
+
+impl Objection {
+    /// Whether the machine lacks entries or a vote. Otherwise it may still be the right one: another one was heard before it.
+    pub(in crate::consensus) fn is_certain(&self) -> bool {
+        matches!(self, Self::OldCopy(lacks) if lacks.is_certain())
+    }
+}
+
+/// The connection of a caller.
+#[derive(Clone)]
+pub struct Connection {
+    /// Where it calls from.
+    pub from: String,
+    /// Whether the connection is still open.
+    pub is_open: Arc<dyn Fn() -> bool + Send + Sync>,
+}
+
+/// A running machine that this node refuses, as it is reported to operators.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Refused {
+    /// The number that it claims.
+    pub node: u64,
+    pub address: String,
+    pub objection: Objection,
+}
+
+/// The last start, committed entry and vote that one peer has reported.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(in crate::consensus) struct PeerHistory {
+    starts: u64,
+    start_id: u32,
+    held: Option<EntryId>,
+    vote: Option<Ballot>,
+}
+
+impl PeerHistory {
+    /// What a node lacks that had all this.
+    fn lacked_by(&self, told: &PeerProgress) -> Option<Lacks> {
+        let last = told.progress.last;
+        if let Some(held) = self.held
+            && last.is_none_or(|last| last < held || last.index < held.index)
+        {
+            return Some(Lacks::Entries { had: held.index, has: last.map_or(0, |last| last.index) });
+        }
+        (told.progress.vote < self.vote).then_some(Lacks::Vote)
+    }
+
+    fn start_of(&self, told: &PeerProgress) -> Start {
+        let Some(since) = told.starts.checked_sub(self.starts) else { return Start::Other };
+        let then = usize::try_from(since).ok().and_then(|since| told.start_ids.get(since));
+        match (since, then) {
+            (0, Some(id)) if *id == self.start_id => Start::Same,
+            // Away for more starts than are told: entries and votes decide.
+            (1.., None) => Start::Later,
+            (1.., Some(id)) if *id == self.start_id => Start::Later,
+            _ => Start::Other,
+        }
+    }
+
+    fn learn(&mut self, told: &PeerProgress) {
+        self.starts = told.starts;
+        self.start_id = told.start_id();
+        self.held = self.held.max(told.progress.held);
+        self.vote = self.vote.max(told.progress.vote);
+    }
+}
+
+/// How a reported start relates to the remembered one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Start {
+    Same,
+    Later,
+    Other,
+}
+
+/// Whether the start that counts is in the file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+enum Saving {
+    #[default]
+    Due,
+    Done,
+    /// The disk refused. The start counts all the same, because a majority must not depend on this file.
+    Failed,
+}
+
+#[derive(Default)]
+struct PeerState {
+    remembered: PeerHistory,
+    saving: Saving,
+    /// Since when this start counts.
+    since: Option<Instant>,
+    /// The start that counts was heard.
+    heard: Option<Instant>,
+    /// When a majority was last known to work with it.
+    worked: Option<Instant>,
+    connection: Option<Connection>,
+    address: String,
+    /// A start that answered with less than it had told before it was asked.
+    reverted: Option<(u32, Lacks)>,
+    refused: Option<RefusedStart>,
+}
+
+struct RefusedStart {
+    start_id: u32,
+    since: Instant,
+    last: Instant,
+    address: String,
+    objection: Objection,
+}
+
+impl PeerState {
+    fn is_connected(&self, now: Instant) -> bool {
+        match &self.connection {
+            Some(connection) => is_young(self.heard, CONNECTED_MAX, now) && (connection.is_open)(),
+            None => self.works(now),
+        }
+    }
+
+    /// Whether a majority works with the start that counts.
+    fn works(&self, now: Instant) -> bool {
+        is_young(self.worked, WORKS_MAX, now)
+    }
+
+    /// `asked` is what was known before the question was sent that this answers.
+    fn judge(&mut self, told: &PeerProgress, asked: Option<&PeerHistory>, now: Instant) -> Result<(), Objection> {
+        if let Some((start_id, lacks)) = self.reverted
+            && told.start_ids.contains(&start_id)
+        {
+            return Err(Objection::OldCopy(lacks));
+        }
+        let start = self.remembered.start_of(told);
+        if start != Start::Same && self.is_connected(now) {
+            let address = if self.address.is_empty() { "?" } else { &self.address };
+            return Err(Objection::Twice { address: address.to_owned() });
+        }
+        let lacks = match start {
+            Start::Same => asked.and_then(|asked| asked.lacked_by(told)),
+            Start::Later => self.remembered.lacked_by(told),
+            // A call may be late, and tell less than the machine has.
+            Start::Other => Some(asked.and_then(|asked| asked.lacked_by(told)).unwrap_or(Lacks::Start)),
+        };
+        let Some(lacks) = lacks else { return Ok(()) };
+        if start == Start::Same {
+            // A machine that was put back with its memory goes on as the same process.
+            self.reverted = Some((told.start_id(), lacks));
+        }
+        Err(Objection::OldCopy(lacks))
+    }
+
+    fn learn(&mut self, told: &PeerProgress, connection: Option<&Connection>, now: Instant) {
+        // What was held against this start no longer is.
+        self.refused.take_if(|refused| refused.start_id == told.start_id());
+        if self.remembered.start_id != told.start_id() {
+            self.begin();
+        }
+        self.since.get_or_insert(now);
+        self.remembered.learn(told);
+        self.heard = Some(now);
+        if told.led {
+            self.worked = Some(now);
+        }
+        if let Some(connection) = connection {
+            self.address = place(told, connection);
+            self.connection = Some(connection.clone());
+        } else {
+            // The start has outlived the connection of its last Hello, so that connection's end was not its own.
+            self.connection.take_if(|connection| !(connection.is_open)());
+            if self.address.is_empty() {
+                self.address.clone_from(&told.peer_address);
+            }
+        }
+    }
+
+    /// Another start counts from now on: nothing is known of its machine.
+    fn begin(&mut self) {
+        (self.since, self.heard, self.worked, self.connection) = (None, None, None, None);
+        self.saving = Saving::Due;
+        self.address.clear();
+    }
+
+    /// Whether `start` came before the one that counts, and may simply have ended. The leader then names it only because
+    /// it has not noticed that yet, and going back to it would forget a start that this node has confirmed.
+    fn may_have_ended(&self, start: NodeStart, asked: Instant) -> bool {
+        let Some(since) = self.since.filter(|_| start.starts < self.remembered.starts) else { return false };
+        let refused = self.refused.as_ref();
+        let is_heard = refused.is_some_and(|refused| refused.start_id == start.start_id && refused.last >= since);
+        !is_heard && is_young(Some(since), CONNECTED_MAX, asked)
+    }
+
+    /// The leader, which was asked at `asked`, works with this start; gives whether another one had counted here.
+    fn follow(&mut self, start: NodeStart, asked: Instant, now: Instant) -> bool {
+        let is_other = self.remembered.start_id != start.start_id;
+        if is_other {
+            if self.since.is_some_and(|since| since > asked) || self.may_have_ended(start, asked) {
+                // The node may have started again since: the next answer tells.
+                return false;
+            }
+            self.begin();
+            self.since = Some(now);
+            self.refused.take_if(|refused| refused.start_id == start.start_id);
+            (self.remembered.starts, self.remembered.start_id) = (start.starts, start.start_id);
+        }
+        self.worked = Some(now);
+        is_other
+    }
+
+    fn refuse(&mut self, told: &PeerProgress, connection: Option<&Connection>, objection: Objection, now: Instant) {
+        let start_id = told.start_id();
+        let address = connection.map(|connection| place(told, connection));
+        match &mut self.refused {
+            Some(refused) if refused.start_id == start_id => {
+                refused.last = now;
+                // What is certain stays so when a call shows less.
+                if !refused.objection.is_certain() || objection != Objection::OldCopy(Lacks::Start) {
+                    refused.objection = objection;
+                }
+                refused.address = address.unwrap_or_else(|| std::mem::take(&mut refused.address));
+            }
+            refused => {
+                let address = address.unwrap_or_default();
+                *refused = Some(RefusedStart { start_id, since: now, last: now, address, objection });
+            }
+        }
+    }
+}
+
+fn is_young(at: Option<Instant>, age_max: Duration, now: Instant) -> bool {
+    at.is_some_and(|at| now.saturating_duration_since(at) <= age_max)
+}
+
+/// Where a machine is: what it tells others, and where it calls from, because a clone may tell what it was copied with.
+fn place(told: &PeerProgress, connection: &Connection) -> String {
+    if told.peer_address.is_empty() {
+        connection.from.clone()
+    } else {
+        format!("{} (calls from {})", told.peer_address, connection.from)
+    }
+}
+
+/// What this node remembers of all its peers. Cheap to clone.
+#[derive(Clone)]
+pub struct PeerMemory {
+    us: Affiliation,
+    peers: Arc<Mutex<BTreeMap<u64, PeerState>>>,
+    /// Counts starts and votes that were learned: they are written at once.
+    urgent: Arc<watch::Sender<u64>>,
+}
+
+impl PeerMemory {
+    /// Remembers nothing yet.
+    pub fn new(us: Affiliation) -> Self {
+        Self { us, peers: Arc::default(), urgent: Arc::new(watch::Sender::new(0)) }
+    }
+
+    /// Whose memory this is.
+    pub(in crate::consensus) fn node(&self) -> u64 {
+        self.us.node
+    }
+
+    /// What is known of a node, for [`Self::hear`] once it has answered.
+    pub(in crate::consensus) fn known(&self, node: u64) -> PeerHistory {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        peers.get(&node).map(|known| known.remembered).unwrap_or_default()
+    }
+
+    /// What node `from` says of itself: in an answer, with what was known before it was asked, or in a call over `connection`. Learns
+    /// from it, unless there is an objection.
+    ///
+    /// # Errors
+    /// The objection: nothing that this machine says may count.
+    pub(in crate::consensus) fn hear(
+        &self,
+        from: u64,
+        told: &PeerProgress,
+        asked: Option<&PeerHistory>,
+        connection: Option<&Connection>,
+        now: Instant,
+    ) -> Result<(), Objection> {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_new = !peers.contains_key(&from);
+        if is_new {
+            if told.suspended {
+                return Ok(());
+            }
+            if peers.len() >= PEERS_MAX {
+                let oldest = peers.iter().min_by_key(|(_, known)| known.heard).map(|(node, _)| *node);
+                if let Some(oldest) = oldest {
+                    peers.remove(&oldest);
+                }
+            }
+        }
+        let known = peers.entry(from).or_insert_with(|| {
+            let mut known = PeerState::default();
+            known.remembered.learn(told);
+            known
+        });
+        if let Err(objection) = known.judge(told, asked, now) {
+            known.refuse(told, connection, objection.clone(), now);
+            return Err(objection);
+        }
+        if told.suspended {
+            return Ok(());
+        }
+        let (start_id, vote) = (known.remembered.start_id, known.remembered.vote);
+        known.learn(told, connection, now);
+        if is_new || (start_id, vote) != (known.remembered.start_id, known.remembered.vote) {
+            self.urgent.send_modify(|count| *count += 1);
+        }
+        Ok(())
+    }
+
+    /// With which start of each other node this one works.
+    pub(in crate::consensus) fn connected(&self, now: Instant) -> Vec<NodeStart> {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let connected = peers.iter().filter(|(_, known)| known.is_connected(now));
+        let start = |(node, PeerState { remembered, .. }): (&u64, &PeerState)| NodeStart {
+            node: *node,
+            starts: remembered.starts,
+            start_id: remembered.start_id,
+        };
+        connected.map(start).collect()
+    }
+
+    /// The leader, which was asked at `asked`, works with these starts: no others count here.
+    pub(in crate::consensus) fn follow(&self, works_with: &[NodeStart], asked: Instant, now: Instant) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut changed = false;
+        for start in works_with.iter().filter(|start| start.node != self.us.node) {
+            if peers.len() < PEERS_MAX || peers.contains_key(&start.node) {
+                changed |= peers.entry(start.node).or_default().follow(*start, asked, now);
+            }
+        }
+        if changed {
+            self.urgent.send_modify(|count| *count += 1);
+        }
+    }
+
+    /// A majority works with this start of node `from`, and it lacks nothing that this node has: what came before does not matter any
+    /// more, unless a majority works with that, too.
+    pub(in crate::consensus) fn accept(&self, from: u64, told: &PeerProgress, now: Instant) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = peers.get_mut(&from).filter(|known| !known.is_connected(now) || !known.works(now)) {
+            *known = PeerState::default();
+            known.learn(told, None, now);
+            self.urgent.send_modify(|count| *count += 1);
+        }
+    }
+
+    /// Node `from` denies an entry that it had acknowledged to this leader.
+    pub(in crate::consensus) fn note_reverted(&self, from: u64, lacks: Lacks) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = peers.get_mut(&from) {
+            known.reverted = Some((known.remembered.start_id, lacks));
+        }
+    }
+
+    /// What is held against a start of `node` that was heard lately, and which start that is.
+    pub fn objection(&self, node: u64, now: Instant) -> Option<(u32, Objection)> {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let refused = peers.get(&node)?.refused.as_ref()?;
+        let lately = now.saturating_duration_since(refused.last) <= REFUSED_MAX;
+        lately.then(|| (refused.start_id, refused.objection.clone()))
+    }
+
+    /// The machines that run and are refused.
+    pub fn refused(&self, now: Instant) -> Vec<Refused> {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let running = peers.iter().filter_map(|(node, known)| {
+            let refused = known.refused.as_ref()?;
+            let lately = now.saturating_duration_since(refused.last) <= REFUSED_MAX;
+            let lasting = refused.last.saturating_duration_since(refused.since) >= REFUSED_MIN;
+            (lately && lasting).then(|| Refused {
+                node: *node,
+                address: refused.address.clone(),
+                objection: refused.objection.clone(),
+            })
+        });
+        running.collect()
+    }
+
+    /// Reads what an earlier start had remembered. A file that is damaged, or of another incarnation, says nothing.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn load(&self, path: &Path) -> Result<PeersFile, FsError> {
+        let file = DoubleFile::<Record>::open(path)?;
+        if file.is_damaged() {
+            tracing::warn!("what this node remembers of the others is damaged: it begins anew");
+        }
+        let record = file.content().filter(|record| record.is_of(self.us));
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
+            let known = PeerState { remembered: peer.remembered(), saving: Saving::Done, ..PeerState::default() };
+            peers.insert(peer.node, known);
+        }
+        drop(peers);
+        Ok(PeersFile(Arc::new(tokio::sync::Mutex::new(OpenFile { file, is_failing: false }))))
+    }
+
+    /// Keeps the file up to date for as long as the node runs.
+    pub async fn keep(self, file: PeersFile) {
+        let mut urgent = self.urgent.subscribe();
+        loop {
+            urgent.mark_unchanged();
+            self.save(&file).await;
+            tokio::select! {
+                // An error cannot come: this task has a sender.
+                _ = urgent.changed() => {}
+                () = sleep(WRITE_EVERY) => {}
+            }
+        }
+    }
+
+    /// Brings the file up to date. Cancel safe.
+    pub(in crate::consensus) async fn save(&self, file: &PeersFile) {
+        self.write(Arc::clone(&file.0).lock_owned().await).await;
+    }
+
+    /// The same, unless the start of `node` was written already, or that was tried.
+    pub(in crate::consensus) async fn save_start(&self, node: u64, file: &PeersFile) {
+        let is_due = || {
+            let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+            peers.get(&node).is_some_and(|known| known.saving == Saving::Due)
+        };
+        if is_due() {
+            let open = Arc::clone(&file.0).lock_owned().await;
+            if is_due() {
+                self.write(open).await;
+            }
+        }
+    }
+
+    /// The random number of the start of `node` that counts, if it is in the file.
+    pub(in crate::consensus) fn saved_start(&self, node: u64) -> Option<u32> {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        peers.get(&node).filter(|known| known.saving == Saving::Done).map(|known| known.remembered.start_id)
+    }
+
+    /// The lock goes with the write, so a disk that hangs takes one thread, however many callers give up.
+    async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
+        let (memory, record) = (self.clone(), self.record());
+        if !open.is_failing && open.file.content() == Some(&record) {
+            return self.note_saving(&record, Saving::Done);
+        }
+        let writing = plantao_node_base::work::blocking(move || {
+            let written = open.file.write(record.clone());
+            if let (Err(error), false) = (&written, open.is_failing) {
+                tracing::warn!(%error, "what this node remembers of the others cannot be written");
+            }
+            open.is_failing = written.is_err();
+            memory.note_saving(&record, if written.is_ok() { Saving::Done } else { Saving::Failed });
+        });
+        // An error means that the runtime ends.
+        let _ = writing.await;
+    }
+
+    fn note_saving(&self, record: &Record, saving: Saving) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        for peer in &record.peers {
+            let known = peers.get_mut(&peer.node).filter(|known| known.remembered.start_id == peer.start_id);
+            if let Some(known) = known.filter(|known| known.saving != Saving::Done) {
+                known.saving = saving;
+            }
+        }
+    }
+
+    fn record(&self) -> Record {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        Record {
+            cluster: self.us.cluster.to_string(),
+            node: self.us.node,
+            incarnation: self.us.incarnation,
+            peers: peers.iter().map(|(node, known)| Peer::of(*node, &known.remembered)).collect(),
+        }
+    }
+}
+
+/// The open file `peers`.
+#[derive(Clone, Debug)]
+pub struct PeersFile(Arc<tokio::sync::Mutex<OpenFile>>);
+
+#[derive(Debug)]
+struct OpenFile {
+    file: DoubleFile<Record>,
+    /// The last write failed, and the log has said so.
+    is_failing: bool,
+}
+
+/// The content of the file `peers`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Record {
+    cluster: String,
+    /// Who remembers.
+    node: u64,
+    incarnation: u32,
+    peers: Vec<Peer>,
+}
+
+impl Record {
+    fn is_of(&self, us: Affiliation) -> bool {
+        self.cluster == us.cluster.to_string() && self.node == us.node && self.incarnation == us.incarnation
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Peer {
+    node: u64,
+    starts: u64,
+    start_id: u32,
+    /// Term, leader, index.
+    held: Option<(u64, u64, u64)>,
+    /// Term, candidate, whether a quorum granted it.
+    vote: Option<(u64, u64, bool)>,
+}
+
+impl Peer {
+    fn of(node: u64, remembered: &PeerHistory) -> Self {
+        let PeerHistory { starts, start_id, held, vote } = *remembered;
+        let held = held.map(|id| (id.term, id.node, id.index));
+        Self { node, starts, start_id, held, vote: vote.map(|vote| (vote.term, vote.node, vote.committed)) }
+    }
+
+    fn remembered(&self) -> PeerHistory {
+        PeerHistory {
+            starts: self.starts,
+            start_id: self.start_id,
+            held: self.held.map(|(term, node, index)| EntryId { term, node, index }),
+            vote: self.vote.map(|(term, node, committed)| Ballot { term, node, committed }),
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+#[path = "peer_memory_tests.rs"]
+mod tests;

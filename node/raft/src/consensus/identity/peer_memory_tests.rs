@@ -1,0 +1,350 @@
+use super::*;
+use crate::consensus::identity::peer_progress::DiskProgress;
+use plantao_domain::ClusterId;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+const US: Affiliation = Affiliation { cluster: ClusterId::from_bytes([7; 16]), incarnation: 1, node: 1 };
+
+/// Small numbers from a seed.
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, end: u64) -> u64 {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) % end
+    }
+}
+
+/// The directory of node 2.
+#[derive(Clone, Default)]
+struct Disk {
+    starts: u64,
+    start_ids: Vec<u32>,
+    progress: DiskProgress,
+}
+
+impl Disk {
+    fn start(&mut self, id: u32) {
+        self.starts += 1;
+        self.start_ids.insert(0, id);
+        self.start_ids.truncate(8);
+    }
+
+    fn write(&mut self, entries: u64) {
+        let vote = self.progress.vote.unwrap_or(Ballot { term: 1, node: 1, committed: true });
+        let index = self.progress.held.map_or(0, |held| held.index) + entries;
+        self.progress = DiskProgress {
+            last: Some(EntryId { term: vote.term, node: vote.node, index: index + 2 }),
+            held: Some(EntryId { term: vote.term, node: vote.node, index }),
+            vote: Some(vote),
+        };
+    }
+
+    fn vote(&mut self, node: u64) {
+        let term = self.progress.vote.map_or(0, |vote| vote.term) + 1;
+        self.progress.vote = Some(Ballot { term, node, committed: true });
+    }
+
+    fn progress(&self) -> PeerProgress {
+        let Self { starts, start_ids, progress } = self.clone();
+        let peer_address = "b:7402".to_owned();
+        PeerProgress { starts, start_ids, progress, suspended: false, disputed: false, led: false, peer_address }
+    }
+}
+
+/// Node 2 calls.
+fn hear(
+    memory: &PeerMemory,
+    told: &PeerProgress,
+    connection: Option<&Connection>,
+    now: Instant,
+) -> Result<(), Objection> {
+    memory.hear(2, told, None, connection, now)
+}
+
+fn at(start: Instant, millis: u64) -> Instant {
+    start + Duration::from_millis(millis)
+}
+
+fn connection(from: &str) -> (Connection, Arc<AtomicBool>) {
+    let open = Arc::new(AtomicBool::new(true));
+    let is_open = Arc::clone(&open);
+    (Connection { from: from.to_owned(), is_open: Arc::new(move || is_open.load(Ordering::Relaxed)) }, open)
+}
+
+fn disk() -> Disk {
+    let mut disk = Disk::default();
+    disk.start(11);
+    disk.write(10);
+    disk
+}
+
+/// Calls arrive in any order and up to a minute late, as after a freeze; answers come after their question.
+#[test]
+fn a_node_that_restarts_and_whose_messages_overtake_each_other_is_never_refused() {
+    for seed in 0..200 {
+        let (memory, mut random, begin) = (PeerMemory::new(US), Random(seed), Instant::now());
+        let (mut disk, mut now, mut on_the_way) = (disk(), 0, Vec::new());
+        for _ in 0..300 {
+            now += random.below(2_000);
+            let asked = memory.known(2);
+            match random.below(10) {
+                0 => {
+                    // The process ended, and nothing of it is on its way for long.
+                    on_the_way.clear();
+                    disk.start(random.below(u64::from(u32::MAX)) as u32);
+                }
+                1 => disk.vote(random.below(3) + 1),
+                _ => disk.write(random.below(50)),
+            }
+            on_the_way.push((now + random.below(60_000), disk.progress()));
+            on_the_way.sort_by_key(|(arrives, _)| *arrives);
+            while on_the_way.first().is_some_and(|(arrives, _)| *arrives <= now) {
+                let (_, told) = on_the_way.remove(0);
+                assert_eq!(hear(&memory, &told, None, at(begin, now)), Ok(()), "seed {seed}");
+            }
+            let answer = memory.hear(2, &disk.progress(), Some(&asked), None, at(begin, now));
+            assert_eq!(answer, Ok(()), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_copy_that_lacks_anything_that_was_told_is_refused_and_so_is_each_later_start_of_it() {
+    for seed in 0..500 {
+        let (memory, mut random, now) = (PeerMemory::new(US), Random(seed), Instant::now());
+        let mut disk = disk();
+        hear(&memory, &disk.progress(), None, now).unwrap();
+        let mut copy = disk.clone();
+        let change = random.below(3);
+        match change {
+            0 => disk.start(12),
+            1 => disk.vote(3),
+            _ => disk.write(random.below(50) + 3),
+        }
+        hear(&memory, &disk.progress(), None, now).unwrap();
+        for start in 0..random.below(6) as u32 + 1 {
+            copy.start(100 + start);
+            let refused = hear(&memory, &copy.progress(), None, now);
+            let expected = match change {
+                0 => matches!(refused, Err(Objection::OldCopy(Lacks::Start))),
+                1 => matches!(refused, Err(Objection::OldCopy(Lacks::Vote))),
+                _ => matches!(refused, Err(Objection::OldCopy(Lacks::Entries { .. }))),
+            };
+            assert!(expected, "seed {seed}, start {start}: {refused:?}");
+        }
+        disk.start(13);
+        assert_eq!(hear(&memory, &disk.progress(), None, now), Ok(()), "the node itself is still welcome");
+    }
+}
+
+/// A virtual machine that is put back with its memory goes on as the same process.
+#[test]
+fn a_process_that_was_put_back_is_refused_with_its_first_answer_and_from_then_on() {
+    let (memory, now) = (PeerMemory::new(US), Instant::now());
+    let mut disk = disk();
+    let mut before = disk.clone();
+    disk.write(5);
+    hear(&memory, &disk.progress(), None, now).unwrap();
+    assert_eq!(hear(&memory, &before.progress(), None, now), Ok(()), "a call may have been on its way for long");
+    let refused = memory.hear(2, &before.progress(), Some(&memory.known(2)), None, now);
+    assert!(matches!(refused, Err(Objection::OldCopy(Lacks::Entries { .. }))), "{refused:?}");
+    before.write(50);
+    assert!(hear(&memory, &before.progress(), None, now).is_err());
+    before.start(40);
+    assert!(hear(&memory, &before.progress(), None, now).is_err());
+}
+
+#[test]
+fn what_a_majority_works_with_is_accepted_unless_one_works_with_the_connected_machine() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (connection, is_open) = connection("10.0.0.2");
+    let mut disk = disk();
+    let mut copy = disk.clone();
+    disk.start(12);
+    hear(&memory, &PeerProgress { led: true, ..disk.progress() }, Some(&connection), begin).unwrap();
+    copy.start(13);
+    memory.accept(2, &copy.progress(), begin);
+    assert!(hear(&memory, &copy.progress(), None, begin).is_err());
+    is_open.store(false, Ordering::Relaxed);
+    memory.accept(2, &copy.progress(), begin);
+    assert_eq!(hear(&memory, &copy.progress(), None, begin), Ok(()));
+    assert!(hear(&memory, &disk.progress(), None, begin).is_err());
+}
+
+/// This node was just started, and heard the clone first.
+#[test]
+fn the_start_that_the_leader_works_with_replaces_the_one_that_was_heard_first() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (connection, _open) = connection("10.0.0.9");
+    let original = disk();
+    let mut clone = original.clone();
+    clone.start(21);
+    hear(&memory, &clone.progress(), Some(&connection), at(begin, 1_000)).unwrap();
+    let words = [NodeStart { node: 2, starts: 1, start_id: 11 }];
+    memory.follow(&words, at(begin, 900), at(begin, 1_100));
+    assert!(hear(&memory, &original.progress(), None, at(begin, 1_100)).is_err(), "it may have started again since");
+    memory.follow(&words, at(begin, 1_200), at(begin, 1_300));
+    assert_eq!(hear(&memory, &original.progress(), None, at(begin, 1_300)), Ok(()));
+    let refused = hear(&memory, &clone.progress(), Some(&connection), at(begin, 1_400));
+    assert!(matches!(refused, Err(Objection::Twice { .. })), "{refused:?}");
+    let connected = memory.connected(at(begin, 1_400));
+    assert_eq!(connected, words);
+    // It ends before it has called.
+    let mut next = original.clone();
+    next.start(12);
+    assert_eq!(hear(&memory, &next.progress(), None, at(begin, 3_301)), Ok(()));
+}
+
+#[test]
+fn a_machine_that_lacks_something_is_refused_also_where_the_leader_works_with_it() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let mut disk = disk();
+    let mut copy = disk.clone();
+    disk.start(12);
+    disk.write(20);
+    hear(&memory, &disk.progress(), None, begin).unwrap();
+    copy.start(13);
+    memory.follow(&[NodeStart { node: 2, starts: 2, start_id: 13 }], at(begin, 100), at(begin, 200));
+    let answer = memory.hear(2, &copy.progress(), Some(&memory.known(2)), None, at(begin, 300));
+    assert!(matches!(answer, Err(Objection::OldCopy(Lacks::Entries { .. }))), "{answer:?}");
+}
+
+#[test]
+fn of_two_machines_the_connected_one_stays_and_the_other_is_named_while_both_run() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (first, is_open) = connection("10.0.0.2");
+    let (second, _) = connection("10.0.0.9");
+    let disk = disk();
+    // One copied while it ran, and one copied while it was stopped.
+    for (id, mut clone) in [(21, disk.clone()), (22, Disk { starts: 0, start_ids: Vec::new(), ..disk.clone() })] {
+        clone.start(id);
+        for second_of in 0..4 {
+            let now = at(begin, second_of * 1_000);
+            assert_eq!(hear(&memory, &disk.progress(), Some(&first), now), Ok(()));
+            let refused = hear(&memory, &clone.progress(), Some(&second), now);
+            assert_eq!(refused, Err(Objection::Twice { address: "b:7402 (calls from 10.0.0.2)".to_owned() }));
+        }
+        let refused = memory.refused(at(begin, 3_000));
+        assert_eq!(refused.len(), 1);
+        assert_eq!((refused[0].node, refused[0].address.as_str()), (2, "b:7402 (calls from 10.0.0.9)"));
+        assert_eq!(memory.objection(2, at(begin, 3_000)).map(|(start, _)| start), Some(id));
+        assert_eq!(memory.refused(at(begin, 9_000)), [], "nobody runs any more");
+    }
+    // A restart: the former process ended, and its connections with it.
+    let mut next = disk.clone();
+    next.start(23);
+    is_open.store(false, Ordering::Relaxed);
+    assert_eq!(hear(&memory, &next.progress(), Some(&second), at(begin, 3_010)), Ok(()));
+    assert!(hear(&memory, &disk.progress(), None, at(begin, 3_020)).is_err(), "a late message of the former process");
+    assert_eq!(memory.refused(at(begin, 3_030)), [], "which is no second machine");
+}
+
+#[test]
+fn a_machine_without_power_is_not_waited_for() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (connection, _open) = connection("10.0.0.2");
+    let mut disk = disk();
+    hear(&memory, &disk.progress(), Some(&connection), begin).unwrap();
+    disk.start(12);
+    assert!(hear(&memory, &disk.progress(), None, at(begin, 2_900)).is_err());
+    assert_eq!(hear(&memory, &disk.progress(), None, at(begin, 3_001)), Ok(()));
+}
+
+#[test]
+fn whoever_denies_what_it_acknowledged_is_refused_with_all_later_starts() {
+    let (memory, now) = (PeerMemory::new(US), Instant::now());
+    let mut disk = disk();
+    hear(&memory, &disk.progress(), None, now).unwrap();
+    let lacks = Lacks::Entries { had: 9, has: 3 };
+    memory.note_reverted(2, lacks);
+    for id in [12, 13] {
+        assert_eq!(hear(&memory, &disk.progress(), None, now), Err(Objection::OldCopy(lacks)));
+        disk.start(id);
+    }
+}
+
+#[tokio::test]
+async fn a_restart_remembers_and_another_incarnation_does_not() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("peers");
+    let (memory, now) = (PeerMemory::new(US), Instant::now());
+    let file = memory.load(&path).unwrap();
+    let copy = disk();
+    let mut disk = copy.clone();
+    disk.start(12);
+    disk.write(20);
+    hear(&memory, &disk.progress(), None, now).unwrap();
+    let keeping = tokio::spawn(memory.clone().keep(file));
+    while memory.saved_start(2) != Some(12) {
+        tokio::task::yield_now().await;
+    }
+    keeping.abort();
+    let restarted = PeerMemory::new(US);
+    restarted.load(&path).unwrap();
+    let mut put_back = copy.clone();
+    put_back.start(13);
+    assert_eq!(hear(&restarted, &put_back.progress(), None, now), Err(Objection::OldCopy(Lacks::Start)));
+    let recovered = PeerMemory::new(Affiliation { incarnation: 2, ..US });
+    recovered.load(&path).unwrap();
+    assert_eq!(hear(&recovered, &put_back.progress(), None, now), Ok(()));
+}
+
+#[tokio::test]
+async fn a_disk_that_refuses_confirms_no_start_and_holds_nobody_up() {
+    let directory = tempfile::tempdir().unwrap();
+    let (memory, folder) = (PeerMemory::new(US), directory.path().join("data"));
+    let file = memory.load(&folder.join("peers")).unwrap();
+    hear(&memory, &disk().progress(), None, Instant::now()).unwrap();
+    memory.save_start(2, &file).await;
+    assert_eq!(memory.saved_start(2), None);
+    let busy = file.0.lock().await;
+    assert!(futures_util::FutureExt::now_or_never(memory.save_start(2, &file)).is_some(), "only one message tries");
+    drop(busy);
+    std::fs::create_dir(&folder).unwrap();
+    memory.save(&file).await;
+    assert_eq!(memory.saved_start(2), Some(11));
+}
+
+/// The connection of the previous start still looks open to the leader.
+#[test]
+fn a_leader_that_has_not_noticed_a_restart_makes_nobody_forget_it() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let mut disk = disk();
+    hear(&memory, &disk.progress(), None, begin).unwrap();
+    disk.start(12);
+    hear(&memory, &disk.progress(), None, at(begin, 100)).unwrap();
+    let previous = [NodeStart { node: 2, starts: 1, start_id: 11 }];
+    memory.follow(&previous, at(begin, 200), at(begin, 300));
+    assert_eq!(memory.known(2).start_id, 12);
+    memory.follow(&previous, at(begin, 3_200), at(begin, 3_300));
+    assert_eq!(memory.known(2).start_id, 11, "the leader still hears it, so the later one is a clone");
+}
+
+#[test]
+fn forged_numbers_fill_no_memory() {
+    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    for node in 2..1_000 {
+        memory.hear(node, &disk().progress(), None, None, at(begin, node)).unwrap();
+    }
+    assert_eq!(memory.record().peers.len(), PEERS_MAX);
+}
+
+/// Hello and Raft have connections of their own, and a Hello that looks for a node at another address closes its one at once.
+#[test]
+fn a_machine_that_is_still_heard_stays_after_the_connection_of_its_hello_has_closed() {
+    for is_still_heard in [true, false] {
+        let (memory, begin, original) = (PeerMemory::new(US), Instant::now(), disk());
+        let (hello, is_open) = connection("b");
+        hear(&memory, &PeerProgress { led: true, ..original.progress() }, Some(&hello), begin).unwrap();
+        is_open.store(false, Ordering::Relaxed);
+        if is_still_heard {
+            hear(&memory, &original.progress(), None, at(begin, 500)).unwrap();
+        }
+        let mut later = original.clone();
+        later.start(12);
+        let verdict = hear(&memory, &later.progress(), Some(&connection("c").0), at(begin, 550));
+        assert_eq!(matches!(verdict, Err(Objection::Twice { .. })), is_still_heard, "{verdict:?}");
+        assert_eq!(hear(&memory, &later.progress(), None, at(begin, 2_100)), Ok(()), "the original is silent");
+    }
+}

@@ -1,0 +1,115 @@
+//! The progress that a node reports in its calls and responses. `peer_memory` checks these reports.
+
+use std::sync::{Mutex, OnceLock, PoisonError};
+
+use crate::consensus::adapter::log_store::{ballot, entry_id};
+use crate::consensus::adapter::state_machine::StateMachine;
+use crate::consensus::adapter::types::Raft;
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::wal::{Ballot, EntryId, WalState};
+
+/// The progress that a node reports. All of it is on the node's disk, so a power cut takes none of it back.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(in crate::consensus) struct PeerProgress {
+    /// How often its directory was started.
+    pub(in crate::consensus) starts: u64,
+    /// A random number for each start, the newest first.
+    pub(in crate::consensus) start_ids: Vec<u32>,
+    /// How far its disk is.
+    pub(in crate::consensus) progress: DiskProgress,
+    /// It takes no part, and says so.
+    pub(in crate::consensus) suspended: bool,
+    /// It does so only until the leader works with it.
+    pub(in crate::consensus) disputed: bool,
+    /// It hears a leader, so a majority is with it; only told in Hello.
+    pub(in crate::consensus) led: bool,
+    /// Where others are to call it; only told in Hello.
+    pub(in crate::consensus) peer_address: String,
+}
+
+impl PeerProgress {
+    /// The random number of the running start.
+    pub(in crate::consensus) fn start_id(&self) -> u32 {
+        self.start_ids.first().copied().unwrap_or(0)
+    }
+}
+
+/// Identifies one start of one node. It distinguishes two machines that run under the same number.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::consensus) struct NodeStart {
+    pub(in crate::consensus) node: u64,
+    /// How often its directory had been started then.
+    pub(in crate::consensus) starts: u64,
+    /// The random number of this start.
+    pub(in crate::consensus) start_id: u32,
+}
+
+/// The last entry, last committed entry and vote on a node's disk.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(in crate::consensus) struct DiskProgress {
+    /// The last entry of the log; never before `held`.
+    pub(in crate::consensus) last: Option<EntryId>,
+    /// The last entry that is known to be committed: it is never truncated.
+    pub(in crate::consensus) held: Option<EntryId>,
+    /// Whom it voted for. Whether a quorum did too is left out: openraft may learn that before it is written.
+    pub(in crate::consensus) vote: Option<Ballot>,
+}
+
+/// What Raft has put on the disk since the start: the last entry, the vote, and the last entry that is committed here.
+type Watched = Box<dyn Fn() -> (Option<EntryId>, Option<Ballot>, Option<EntryId>) + Send + Sync>;
+
+impl DiskProgress {
+    /// What a start finds: the log, and rows that may be further, because a snapshot was installed just before the end.
+    pub(in crate::consensus) fn found(log: &Log, applied: Option<EntryId>) -> Self {
+        let WalState { vote, last, committed, .. } = log.state();
+        Self { last: last.max(applied), held: committed.max(applied), vote }
+    }
+}
+
+/// Reads this node's current [`DiskProgress`].
+pub(in crate::consensus) struct OwnProgress {
+    log: Log,
+    /// As the start found it.
+    found: DiskProgress,
+    raft: OnceLock<Watched>,
+    held: Mutex<Option<EntryId>>,
+}
+
+impl OwnProgress {
+    pub(in crate::consensus) fn new(log: Log, found: DiskProgress) -> Self {
+        Self { log, found, raft: OnceLock::new(), held: Mutex::new(found.held) }
+    }
+
+    /// From now on Raft says what is on disk.
+    pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>) {
+        let (log, vote, committed) =
+            (raft.watch_log_progress(), raft.watch_vote_progress(), raft.watch_commit_progress());
+        let watched = move || {
+            let synced = log.get().and_then(|flushed| flushed.last_log_id);
+            (synced.as_ref().map(entry_id), vote.get().as_ref().map(ballot), committed.get().as_ref().map(entry_id))
+        };
+        let _ = self.raft.set(Box::new(watched));
+    }
+
+    pub(in crate::consensus) fn log(&self) -> &Log {
+        &self.log
+    }
+
+    /// The last entry that is committed here, on disk or not.
+    pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
+        self.raft.get().and_then(|watched| watched().2).max(self.found.held)
+    }
+
+    pub(in crate::consensus) fn now(&self) -> DiskProgress {
+        let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |watched| watched());
+        let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
+        // A leader commits what a majority has on disk, and that majority may not include itself. A node that has an
+        // entry on disk also has every committed entry of an earlier leader or index.
+        if committed <= synced.or(self.found.last) {
+            *held = committed.max(*held);
+        }
+        // After a snapshot the log follows a moment later.
+        let vote = vote.max(self.found.vote).map(|vote| Ballot { committed: false, ..vote });
+        DiskProgress { last: self.log.state().last.max(*held), held: *held, vote }
+    }
+}

@@ -1,0 +1,512 @@
+//! Detects old copies and clones of a node, among the callers and in this node itself. An old copy of a data directory
+//! has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised since
+//! (docs/decisions/old-copies.md).
+//!
+//! ```text
+//! our calls, our answers ─► how far this node is                       calls, answers ─► `peer_memory` ─► do they count?
+//! start ─► `announcement` to every member ─► an objection? ─► `suspension`: no votes, no acknowledgements, no lead
+//! ```
+//! If two machines run under one number, each peer accepts the one that it hears first, so peers may disagree. The
+//! leader decides: its Hello says which start of each node it works with.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use plantao_proto::peer::v1 as wire;
+use tokio::time::{Instant, timeout};
+
+use super::log_conflict::{contradicts, entry_at};
+use super::peer_memory::{Connection, Objection, PeerHistory, PeerMemory, PeersFile, Refused};
+use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
+use super::suspension::{PeerVerdict, Suspension, Suspensions};
+use crate::consensus::adapter::convert::{self, Affiliation};
+use crate::consensus::adapter::state_machine::StateMachine;
+use crate::consensus::adapter::types::Raft;
+use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_store::storage::fs::{DataDir, FsError};
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::starts::{Lacks, Starts};
+use plantao_node_store::storage::state;
+use plantao_node_store::storage::wal::{Ballot, EntryId};
+
+/// What this node knows about its own progress and that of its peers. Cheap to clone.
+#[derive(Clone)]
+pub struct Recognition(Arc<Inner>);
+
+struct Inner {
+    /// How often this node was started, and the numbers of its starts; `None`: it tells nothing, as programs that know nothing of it.
+    starts: Option<(u64, Vec<u32>)>,
+    /// Where others are to call it.
+    address: String,
+    progress: OwnProgress,
+    peers: PeerMemory,
+    /// Where `peers` is kept; a node without a directory forgets.
+    file: Option<PeersFile>,
+    suspensions: Suspensions,
+    /// The last entry that each follower acknowledged to this leader, under which vote. It never denies one later.
+    acknowledged: Mutex<BTreeMap<u64, (Ballot, EntryId)>>,
+    /// Nodes that have other entries in the place of those that are committed here.
+    forked: Mutex<BTreeSet<u64>>,
+    /// When another node last said that it hears a leader.
+    led_elsewhere: Mutex<Option<Instant>>,
+}
+
+/// One recorded start of this node, and what the node has heard since. Raft may restart within it to rebuild the rows;
+/// peers do not see that as a new start.
+pub struct Begun {
+    starts: Option<(u64, Vec<u32>)>,
+    address: String,
+    peers: PeerMemory,
+    file: Option<PeersFile>,
+    suspensions: Suspensions,
+}
+
+/// How long it counts that another node heard a leader.
+const LED_AGE_MAX: Duration = Duration::from_secs(5);
+/// How long the answer to a Hello waits for the disk. A longer wait would make a slow disk look like a cut link.
+const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
+
+/// What this node knew of a peer before it sent a request. The response must show at least this much progress.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::consensus) struct RequestBaseline {
+    node: u64,
+    known: PeerHistory,
+    /// What it had acknowledged to this leader.
+    acknowledged: Option<EntryId>,
+}
+
+/// One Hello to one peer: what this node sends, and the baseline for the response.
+pub(in crate::consensus) struct Greeting {
+    asked: RequestBaseline,
+    sent: Instant,
+    held: Option<EntryId>,
+    pub(in crate::consensus) standing: Option<wire::Standing>,
+    pub(in crate::consensus) objection: Option<wire::Objection>,
+}
+
+/// This node is suspended, so it neither sends nor answers Raft calls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("this node takes no part: `plantao status` says why")]
+pub struct Suspended;
+
+/// A follower denies what it acknowledged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("node {node} no longer has entry {index}, which it had acknowledged: its data directory is an old copy")]
+pub struct Reverted {
+    node: u64,
+    index: u64,
+}
+
+impl Recognition {
+    /// Of a node that starts on its directory: counts the start, and reads how far the others were when they were last heard.
+    /// Others are to call it at `address`; `applied` is the last entry in its rows.
+    ///
+    /// # Errors
+    /// A file of the directory cannot be read or written.
+    pub fn open(
+        data: &DataDir,
+        identity: &NodeIdentity,
+        address: &str,
+        log: &Log,
+        applied: Option<state::EntryId>,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, FsError> {
+        let starts = Starts::begin(&data.starts(), identity, u32::from_be_bytes(random(entropy)))?;
+        let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+        let peers = PeerMemory::new(us);
+        let file = peers.load(&data.peers())?;
+        let told = (starts.count(), starts.ids().to_vec());
+        let begun = Begun {
+            starts: Some(told),
+            address: address.to_owned(),
+            peers,
+            file: Some(file),
+            suspensions: Suspensions::new(Some(starts)),
+        };
+        Ok(Self::go_on(begun, log, applied))
+    }
+
+    /// Of a node whose log was opened again since its start was counted.
+    pub fn go_on(begun: Begun, log: &Log, applied: Option<state::EntryId>) -> Self {
+        let Begun { starts, address, peers, file, suspensions } = begun;
+        let progress = OwnProgress::new(
+            log.clone(),
+            DiskProgress::found(log, applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index })),
+        );
+        Self(Arc::new(Inner {
+            starts,
+            address,
+            progress,
+            peers,
+            file,
+            suspensions,
+            acknowledged: Mutex::default(),
+            forked: Mutex::default(),
+            led_elsewhere: Mutex::default(),
+        }))
+    }
+
+    /// This start, for [`Self::go_on`]. It holds neither Raft nor the log.
+    pub fn begun(&self) -> Begun {
+        let Inner { starts, address, peers, file, suspensions, .. } = &*self.0;
+        Begun {
+            starts: starts.clone(),
+            address: address.clone(),
+            peers: peers.clone(),
+            file: file.clone(),
+            suspensions: suspensions.clone(),
+        }
+    }
+
+    /// Of a node that tells nothing of itself.
+    #[cfg(test)]
+    pub fn untold(us: Affiliation, log: impl Into<Log>) -> Self {
+        Self(Arc::new(Inner {
+            starts: None,
+            address: String::new(),
+            progress: OwnProgress::new(log.into(), DiskProgress::default()),
+            peers: PeerMemory::new(us),
+            file: None,
+            suspensions: Suspensions::new(None),
+            acknowledged: Mutex::default(),
+            forked: Mutex::default(),
+            led_elsewhere: Mutex::default(),
+        }))
+    }
+
+    /// Keeps on disk how far the others are, for as long as the node runs.
+    pub async fn keep_peers(self) {
+        match self.0.file.clone() {
+            Some(file) => self.0.peers.clone().keep(file).await,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Writes down now how far the others are.
+    pub(in crate::consensus) async fn save_peers(&self) {
+        if let Some(file) = &self.0.file {
+            self.0.peers.save(file).await;
+        }
+    }
+
+    /// Waits until the start of `node` that counts here is on disk, or the disk has refused it. Nothing that the start says
+    /// may count before. Only the first messages of a start wait.
+    pub(in crate::consensus) async fn save_start(&self, node: u64) {
+        if let Some(file) = &self.0.file {
+            self.0.peers.save_start(node, file).await;
+        }
+    }
+
+    /// Whether this start of `node` is on disk, for the answer to its Hello. It waits a moment for that.
+    pub(crate) async fn confirm_start(&self, node: u64, start_id: Option<u32>) -> bool {
+        let Some(start_id) = start_id.filter(|_| self.0.file.is_some()) else { return true };
+        let _ = timeout(CONFIRM_TIME_MAX, self.save_start(node)).await;
+        self.0.peers.saved_start(node) == Some(start_id)
+    }
+
+    /// From now on Raft says how far this node is.
+    pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>) {
+        self.0.progress.follow(raft);
+    }
+
+    /// Why this node takes no part, if so.
+    pub fn suspension(&self) -> Option<Suspension> {
+        self.0.suspensions.now(Instant::now())
+    }
+
+    /// Whether this node takes no part only because a peer may not have noticed its restart yet.
+    pub fn may_be_taken_for_a_clone(&self) -> bool {
+        self.0.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
+    }
+
+    /// Machines that run under a number of this network and are refused here.
+    pub fn refused(&self) -> Vec<Refused> {
+        self.0.peers.refused(Instant::now())
+    }
+
+    /// # Errors
+    /// This node takes no part.
+    pub(in crate::consensus) fn takes_part(&self) -> Result<(), Suspended> {
+        if self.suspension().is_some() { Err(Suspended) } else { Ok(()) }
+    }
+
+    /// How far this node is, for every call and answer of Raft.
+    pub(in crate::consensus) fn standing(&self) -> Option<wire::Standing> {
+        self.encode_progress(false, "")
+    }
+
+    /// The same for Hello.
+    pub(crate) fn introduction(&self, is_led: bool) -> Option<wire::Standing> {
+        self.encode_progress(is_led, &self.0.address)
+    }
+
+    /// With which start of each node this one, which leads, works: for Hello.
+    pub(crate) fn works_with(&self) -> Vec<wire::NodeStart> {
+        let peers = &self.0.peers;
+        let own = self.start().map(|(starts, start_id)| NodeStart { node: peers.node(), starts, start_id });
+        peers.connected(Instant::now()).into_iter().chain(own).map(convert::wire_start).collect()
+    }
+
+    /// This start of this node: which one it is, and its random number.
+    fn start(&self) -> Option<(u64, u32)> {
+        let (starts, ids) = self.0.starts.as_ref()?;
+        Some((*starts, *ids.first()?))
+    }
+
+    fn encode_progress(&self, led: bool, address: &str) -> Option<wire::Standing> {
+        let (starts, start_ids) = self.0.starts.clone()?;
+        let (suspended, disputed) = (self.suspension().is_some(), self.0.suspensions.is_disputed(Instant::now()));
+        let progress = self.0.progress.now();
+        let peer_address = address.to_owned();
+        Some(convert::wire_standing(PeerProgress {
+            starts,
+            start_ids,
+            progress,
+            suspended,
+            disputed,
+            led,
+            peer_address,
+        }))
+    }
+
+    /// Whether what `from` asks may count. A program that tells nothing of itself is believed.
+    ///
+    /// # Errors
+    /// The objection.
+    pub(in crate::consensus) fn admit_call(&self, from: u64, told: Option<wire::Standing>) -> Result<(), Objection> {
+        let Some(told) = told.map(convert::standing) else { return Ok(()) };
+        self.0.peers.hear(from, &told, None, None, Instant::now())
+    }
+
+    /// Before `node` is asked something under `vote`.
+    pub(in crate::consensus) fn before_asking(&self, node: u64, vote: Option<Ballot>) -> RequestBaseline {
+        RequestBaseline { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
+    }
+
+    /// Whether the answer may count.
+    ///
+    /// # Errors
+    /// The objection.
+    pub(in crate::consensus) fn admit_answer(
+        &self,
+        asked: &RequestBaseline,
+        told: Option<wire::Standing>,
+    ) -> Result<(), Objection> {
+        let Some(told) = told.map(convert::standing) else { return Ok(()) };
+        self.0.peers.hear(asked.node, &told, Some(&asked.known), None, Instant::now())
+    }
+
+    /// Before Hello is asked of `node`. `is_led`: this node hears a leader.
+    pub(in crate::consensus) fn greet(&self, node: u64, is_led: bool) -> Greeting {
+        let standing = self.introduction(is_led);
+        let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
+        let objection = self.0.peers.objection(node, Instant::now()).filter(|_| {
+            let forked = self.0.forked.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
+            self.takes_part().is_ok() && (is_led || !forked)
+        });
+        let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
+        Greeting { asked: self.before_asking(node, None), sent: Instant::now(), held, standing, objection }
+    }
+
+    /// Node `from` asks Hello; gives what this node holds against it.
+    pub(crate) async fn on_hello(
+        &self,
+        from: u64,
+        told: Option<wire::Standing>,
+        theirs: Option<wire::Objection>,
+        connection: &Connection,
+        is_led: bool,
+    ) -> Option<wire::Objection> {
+        let told = self.heard(told?, is_led);
+        self.note_led(&told);
+        if theirs.is_some() {
+            self.objected(from, theirs, &told, is_led).await;
+        }
+        // Who takes no part has no say about others. Nor has a node that hears no leader about those that committed something
+        // else: a majority may have gone on without it, and must not be stopped by what it remembers.
+        if self.takes_part().is_err() || (!is_led && self.is_forked(from, &told, None).await) {
+            return None;
+        }
+        let objection = self.0.peers.hear(from, &told, None, Some(connection), Instant::now()).err()?;
+        Some(convert::wire_objection(told.start_id(), objection))
+    }
+
+    /// What a node says of itself in Hello. Whom only followers dispute takes part for the leader, which decides.
+    fn heard(&self, told: wire::Standing, is_led: bool) -> PeerProgress {
+        let told = convert::standing(told);
+        let leads = is_led && self.0.progress.now().vote.is_some_and(|vote| vote.node == self.0.peers.node());
+        PeerProgress { suspended: told.suspended && !(told.disputed && leads), ..told }
+    }
+
+    fn note_led(&self, told: &PeerProgress) {
+        if told.led && !told.suspended {
+            *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+    }
+
+    /// Whether another node hears a leader, so that the network takes orders.
+    pub fn is_led_elsewhere(&self) -> bool {
+        let led = *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner);
+        led.is_some_and(|led| led.elapsed() <= LED_AGE_MAX)
+    }
+
+    /// The entry that is committed here in the place of the caller's last committed one.
+    pub(crate) async fn in_place(&self, caller: Option<&wire::Standing>) -> Option<wire::EntryId> {
+        let held = caller?.held.as_ref()?;
+        // What is not committed may be replaced, and shows nothing.
+        let ours = self.0.progress.now().held.filter(|ours| held.index <= ours.index)?;
+        entry_at(self.0.progress.log(), ours, held.index).await.map(convert::wire_stored_id)
+    }
+
+    /// A node answered Hello, with its own standing and what it holds against this node.
+    pub(in crate::consensus) async fn answered(
+        &self,
+        greeting: Greeting,
+        answer: &mut wire::HelloResponse,
+        is_led: bool,
+    ) {
+        let (by, now) = (greeting.asked.node, Instant::now());
+        let Some(told) = answer.standing.take().map(|told| self.heard(told, is_led)) else { return };
+        self.note_led(&told);
+        let works_with = self.starts_accepted_by_leader(by, &told, std::mem::take(&mut answer.works_with), now);
+        self.objected(by, answer.objection.take(), &told, is_led).await;
+        if self.0.suspensions.is_for_good() {
+            return;
+        }
+        let in_place = answer.in_place.take().map(convert::stored_id);
+        let here = greeting.held.zip(in_place).filter(|(held, theirs)| held.index == theirs.index);
+        // Also a node that is refused for another machine may have the only copy of something.
+        if self.is_forked(by, &told, here).await {
+            if told.led && !is_led {
+                self.outvoted().await;
+            }
+            return;
+        }
+        if self.takes_part().is_err() {
+            return;
+        }
+        self.0.peers.follow(&works_with, greeting.sent, now);
+        let heard = self.0.peers.hear(by, &told, Some(&greeting.asked.known), None, now);
+        let has_all = here.is_some_and(|(held, theirs)| held == theirs);
+        if heard.is_err() && told.led && !is_led && has_all && !told.suspended {
+            self.0.peers.accept(by, &told, now);
+        }
+    }
+
+    /// With which starts the leader works, if it is `by` who answers, and if this node has not voted in a later term. If it works with
+    /// this start, objections of its followers do not count.
+    fn starts_accepted_by_leader(
+        &self,
+        by: u64,
+        told: &PeerProgress,
+        starts: Vec<wire::NodeStart>,
+        now: Instant,
+    ) -> Vec<NodeStart> {
+        let leader = told.progress.vote.filter(|vote| vote.node == by && !told.suspended && !starts.is_empty());
+        let Some(leader) = leader.filter(|leader| Some(*leader) >= self.0.progress.now().vote) else {
+            return Vec::new();
+        };
+        let starts: Vec<NodeStart> = starts.iter().map(convert::start).collect();
+        let is_ours = |start: &NodeStart| {
+            start.node == self.0.peers.node() && Some((start.starts, start.start_id)) == self.start()
+        };
+        self.0.suspensions.led_by(leader, starts.iter().any(is_ours), now);
+        starts
+    }
+
+    /// Whether node `node` went on from another history than this node's; `here` are both entries in one place.
+    async fn is_forked(&self, node: u64, told: &PeerProgress, here: Option<(EntryId, EntryId)>) -> bool {
+        let forked = here.is_some_and(|(ours, theirs)| ours != theirs)
+            || self.contradicts(self.committed(), told.progress.held.into_iter()).await;
+        let mut known = self.0.forked.lock().unwrap_or_else(PoisonError::into_inner);
+        match (forked, here) {
+            (true, _) => drop(known.insert(node)),
+            // Only a comparison in one place shows that it is no longer so.
+            (false, Some(_)) => drop(known.remove(&node)),
+            (false, None) => return known.contains(&node),
+        }
+        forked
+    }
+
+    /// What node `by` holds against this one. A majority that works with this node knows better than one that hears no leader.
+    async fn objected(&self, by: u64, objection: Option<wire::Objection>, told: &PeerProgress, led_here: bool) {
+        let ours = self.start().map(|(_, start_id)| start_id);
+        // One against an earlier start of this node is out of date.
+        let objection = objection.filter(|objection| Some(objection.start_id) == ours && (told.led || !led_here));
+        let objection = objection.and_then(convert::objection);
+        let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
+        let suspensions = self.0.suspensions.clone();
+        let said = PeerVerdict { by, objection, vote: told.progress.vote, led: told.led };
+        let note = move || suspensions.answered(said, Instant::now());
+        // Only what is certain is written down.
+        let noted = if is_certain { plantao_node_base::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
+        if let Err(error) = noted {
+            tracing::error!(%error, "the data directory cannot be marked as an old copy; the others refuse it all the same");
+        }
+    }
+
+    /// The last entry that is committed here.
+    pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
+        self.0.progress.committed()
+    }
+
+    /// Whether one of these entries contradicts what is committed here up to `committed`.
+    pub(in crate::consensus) async fn contradicts(
+        &self,
+        committed: Option<EntryId>,
+        ids: impl Iterator<Item = EntryId>,
+    ) -> bool {
+        contradicts(self.0.progress.log(), committed, ids).await
+    }
+
+    /// A majority has other entries than those that are committed here.
+    pub(in crate::consensus) async fn outvoted(&self) {
+        let suspensions = self.0.suspensions.clone();
+        let noted = plantao_node_base::work::blocking(move || suspensions.outvoted()).await.unwrap_or(Ok(()));
+        if let Err(error) = noted {
+            tracing::error!(%error, "it cannot be written down that this disk is to be kept; the next start finds it out again");
+        }
+    }
+
+    fn acknowledged(&self, node: u64, vote: Option<Ballot>) -> Option<EntryId> {
+        let acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        acknowledged.get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
+    }
+
+    /// Follower `node` acknowledged everything up to `last` to this leader.
+    pub(in crate::consensus) fn note_acknowledged(&self, node: u64, vote: Ballot, last: Option<EntryId>) {
+        let Some(last) = last else { return };
+        let mut acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = acknowledged.entry(node).or_insert((vote, last));
+        *known = if known.0 == vote { (vote, known.1.max(last)) } else { (vote, last) };
+    }
+
+    /// The follower that was asked says that it does not have `previous`. openraft would panic if it had acknowledged it.
+    ///
+    /// # Errors
+    /// It had.
+    pub(in crate::consensus) fn check_denial(
+        &self,
+        asked: &RequestBaseline,
+        vote: Ballot,
+        previous: Option<EntryId>,
+    ) -> Result<(), Reverted> {
+        let index = previous.map_or(0, |previous| previous.index);
+        let Some(last) = self.acknowledged(asked.node, Some(vote)).filter(|last| index <= last.index) else {
+            return Ok(());
+        };
+        // One that acknowledged it after it was asked had answered before.
+        if let Some(had) = asked.acknowledged.filter(|had| index <= had.index) {
+            let lacks = Lacks::Entries { had: had.index, has: index.saturating_sub(1) };
+            self.0.peers.note_reverted(asked.node, lacks);
+        }
+        Err(Reverted { node: asked.node, index: last.index })
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+#[path = "recognition_tests.rs"]
+mod tests;

@@ -1,0 +1,309 @@
+//! Tracks whether this node is suspended, and why. A suspended node does not vote, acknowledge entries or lead. It
+//! keeps running, so that `status` can show it and operators can read its disk.
+//!
+//! ```text
+//! another node says                       suspended until
+//! entries or a vote are lacking           it joins anew: written down
+//! a start is lacking                      that node takes it back, or the leader works with this start
+//! another machine runs                    the same, or that node is silent. After 5 s under a leader: until it is started again
+//! committed entries are other ones there  it joins anew, or the network goes on with this disk: written down
+//! ```
+//! A peer that has just started may have heard the other machine first. So this node believes the leader rather than
+//! its followers.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::peer_memory::Objection;
+use plantao_node_store::storage::fs::FsError;
+use plantao_node_store::storage::starts::{OldCopy, Starts};
+use plantao_node_store::storage::wal::Ballot;
+
+/// Who objected and then fell silent holds nobody up for longer. As long counts what the leader said.
+const WORD_AGE_MAX: Duration = Duration::from_secs(3);
+/// From then on it is no restart that somebody noticed late: two machines run, and only an operator can say which is right.
+const TWICE_AFTER: Duration = Duration::from_secs(5);
+
+/// Why this node is suspended.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Suspension {
+    /// Its directory is an old copy. For good, if it lacks entries or a vote.
+    OldCopy(OldCopy),
+    /// Another machine runs under its number.
+    Twice {
+        /// Where that one is, as a node that hears both says.
+        address: String,
+    },
+    /// A majority went on without entries that were committed here: its disk may have the only copy.
+    Outvoted,
+}
+
+/// A peer's objection to this start, if it has one, and that peer's own vote and leader contact.
+pub(in crate::consensus) struct PeerVerdict {
+    pub(in crate::consensus) by: u64,
+    /// `None`: nothing is held against this start.
+    pub(in crate::consensus) objection: Option<Objection>,
+    pub(in crate::consensus) vote: Option<Ballot>,
+    /// It hears a leader.
+    pub(in crate::consensus) led: bool,
+}
+
+/// The suspension state of this node. Cheap to clone.
+#[derive(Clone, Debug)]
+pub(in crate::consensus) struct Suspensions(Arc<Mutex<State>>);
+
+#[derive(Debug)]
+struct State {
+    /// `None`: a node without a directory of its own, as in tests.
+    starts: Option<Starts>,
+    lasting: Option<Suspension>,
+    /// By who says it.
+    disputes: BTreeMap<u64, Dispute>,
+    /// The vote of the leader that works with this start, and when it last said so.
+    leader: Option<(Ballot, Instant)>,
+}
+
+/// A peer's claim that another machine may be the real node.
+#[derive(Debug)]
+struct Dispute {
+    suspension: Suspension,
+    vote: Option<Ballot>,
+    /// Since when it has been said under a leader.
+    since: Instant,
+    last: Instant,
+}
+
+fn is_young(at: Instant, now: Instant) -> bool {
+    now.saturating_duration_since(at) <= WORD_AGE_MAX
+}
+
+impl Dispute {
+    fn holds(&self, now: Instant) -> bool {
+        // Who knew a later start and is gone may have been the only one that knew it.
+        matches!(self.suspension, Suspension::OldCopy(_)) || is_young(self.last, now)
+    }
+}
+
+/// Whether the leader with this vote decides what node `by` disputes. A node that voted later may follow another leader, which works
+/// with the other machine.
+fn is_decided(leader: Ballot, by: u64, vote: Option<Ballot>) -> bool {
+    by != leader.node && vote <= Some(leader)
+}
+
+impl Suspensions {
+    pub(in crate::consensus) fn new(starts: Option<Starts>) -> Self {
+        let lasting = starts.as_ref().and_then(|starts| {
+            if starts.is_outvoted() { Some(Suspension::Outvoted) } else { starts.old_copy().map(Suspension::OldCopy) }
+        });
+        Self(Arc::new(Mutex::new(State { starts, lasting, disputes: BTreeMap::new(), leader: None })))
+    }
+
+    /// What holds now.
+    pub(in crate::consensus) fn now(&self, now: Instant) -> Option<Suspension> {
+        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let dispute = || state.disputes.values().find(|dispute| dispute.holds(now));
+        state.lasting.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
+    }
+
+    /// Whether this node takes no part only until the leader works with it.
+    pub(in crate::consensus) fn is_disputed(&self, now: Instant) -> bool {
+        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        state.lasting.is_none() && state.disputes.values().any(|dispute| dispute.holds(now))
+    }
+
+    /// Whether it is written down why this node takes no part.
+    pub(in crate::consensus) fn is_for_good(&self) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_for_good()
+    }
+
+    /// The leader with this vote works with this start, or does not.
+    pub(in crate::consensus) fn led_by(&self, vote: Ballot, works_with_us: bool, now: Instant) {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        state.leader = works_with_us.then_some((vote, now));
+        if works_with_us {
+            state.disputes.retain(|by, dispute| !is_decided(vote, *by, dispute.vote));
+        }
+    }
+
+    /// Another node answered, with or without an objection. Blocks for the disk where the directory turns out to be an old copy.
+    ///
+    /// # Errors
+    /// The mark cannot be written; the node is suspended all the same.
+    pub(in crate::consensus) fn answered(&self, said: PeerVerdict, now: Instant) -> Result<(), FsError> {
+        let PeerVerdict { by, objection, vote, led } = said;
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
+        let suspension = match objection {
+            Some(Objection::Twice { address }) => Suspension::Twice { address },
+            Some(Objection::OldCopy(lacks)) if is_certain => return state.mark(OldCopy { lacks, told_by: by }),
+            Some(Objection::OldCopy(lacks)) => Suspension::OldCopy(OldCopy { lacks, told_by: by }),
+            None => {
+                state.disputes.remove(&by);
+                return Ok(());
+            }
+        };
+        if state.leader.is_some_and(|(leader, said)| is_young(said, now) && is_decided(leader, by, vote)) {
+            return Ok(());
+        }
+        let since =
+            state.disputes.get(&by).filter(|before| led && is_young(before.last, now)).map(|before| before.since);
+        let since = since.unwrap_or(now);
+        if now.saturating_duration_since(since) >= TWICE_AFTER && state.lasting.is_none() {
+            tracing::error!(
+                code = if matches!(suspension, Suspension::Twice { .. }) { "PLT-2322" } else { "PLT-2321" },
+                by,
+                reason = ?suspension,
+                "another machine runs, or ran, under this node's number: this one takes no part until it is started again"
+            );
+            state.lasting = Some(suspension.clone());
+        }
+        state.disputes.insert(by, Dispute { suspension, vote, since, last: now });
+        Ok(())
+    }
+
+    /// A majority has other entries in the place of those that were committed here. Blocks for the disk.
+    ///
+    /// # Errors
+    /// That cannot be written; the node is suspended all the same.
+    pub(in crate::consensus) fn outvoted(&self) -> Result<(), FsError> {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if state.is_for_good() {
+            return Ok(());
+        }
+        tracing::error!(
+            code = "PLT-2323",
+            "the others went on without entries that were acknowledged and are on this disk: keep it; this node takes no part"
+        );
+        // Also where another machine runs: what is only on this disk must not be switched off and forgotten.
+        state.lasting = Some(Suspension::Outvoted);
+        state.starts.as_mut().map_or(Ok(()), Starts::mark_outvoted)
+    }
+}
+
+impl State {
+    fn is_for_good(&self) -> bool {
+        match &self.lasting {
+            Some(Suspension::OldCopy(old_copy)) => old_copy.lacks.is_certain(),
+            Some(Suspension::Outvoted) => true,
+            Some(Suspension::Twice { .. }) | None => false,
+        }
+    }
+
+    fn mark(&mut self, old_copy: OldCopy) -> Result<(), FsError> {
+        if self.is_for_good() {
+            return Ok(());
+        }
+        tracing::error!(
+            code = "PLT-2321",
+            by = old_copy.told_by,
+            lacks = ?old_copy.lacks,
+            "this data directory is an old copy: this node takes no part, and can only return as a new member"
+        );
+        self.lasting = Some(Suspension::OldCopy(old_copy));
+        self.starts.as_mut().map_or(Ok(()), |starts| starts.mark(old_copy))
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_node_store::storage::starts::Lacks;
+
+    fn twice() -> Objection {
+        Objection::Twice { address: "b:7402".to_owned() }
+    }
+
+    fn vote(term: u64, node: u64) -> Ballot {
+        Ballot { term, node, committed: false }
+    }
+
+    /// Node `by`, which follows node 1 in term 4.
+    fn said(by: u64, objection: Option<Objection>) -> PeerVerdict {
+        PeerVerdict { by, objection, vote: Some(vote(4, 1)), led: true }
+    }
+
+    #[test]
+    fn a_dispute_ends_with_the_next_answer_unless_it_lasts() {
+        let (node, start) = (Suspensions::new(None), Instant::now());
+        let at = |millis| start + Duration::from_millis(millis);
+        let suspended = Some(Suspension::Twice { address: "b:7402".to_owned() });
+        node.answered(said(1, Some(twice())), at(0)).unwrap();
+        assert_eq!(node.now(at(100)), suspended);
+        assert_eq!(node.now(at(3_100)), None, "the node that said it is silent");
+        node.answered(said(1, Some(twice())), at(3_200)).unwrap();
+        node.answered(said(3, None), at(3_300)).unwrap();
+        assert_eq!(node.now(at(3_300)), suspended, "another node does not hear the other machine");
+        node.answered(said(1, None), at(3_400)).unwrap();
+        assert_eq!(node.now(at(3_400)), None);
+        for second in 10..=16 {
+            node.answered(PeerVerdict { led: false, ..said(1, Some(twice())) }, at(second * 1_000)).unwrap();
+        }
+        node.answered(said(1, None), at(17_000)).unwrap();
+        assert_eq!(node.now(at(17_000)), None, "nobody led who could have decided");
+        for second in 20..=25 {
+            node.answered(said(1, Some(twice())), at(second * 1_000)).unwrap();
+        }
+        node.answered(said(1, None), at(26_000)).unwrap();
+        assert_eq!(node.now(at(60_000)), suspended, "an operator decides");
+    }
+
+    /// Node 2 was just started and heard the clone first; node 1 leads and works with this machine.
+    #[test]
+    fn the_leader_decides_what_its_followers_dispute() {
+        let (node, start) = (Suspensions::new(None), Instant::now());
+        let at = |millis| start + Duration::from_millis(millis);
+        let old_copy = || Some(Objection::OldCopy(Lacks::Start));
+        node.answered(said(2, old_copy()), at(0)).unwrap();
+        assert!(node.now(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
+        node.led_by(vote(4, 1), true, at(60_000));
+        assert_eq!(node.now(at(60_000)), None);
+        for objection in [old_copy(), Some(twice())] {
+            node.answered(said(2, objection), at(60_100)).unwrap();
+            assert_eq!(node.now(at(60_100)), None);
+        }
+        let other = PeerVerdict { vote: Some(vote(5, 3)), ..said(3, Some(twice())) };
+        node.answered(other, at(60_200)).unwrap();
+        assert!(node.now(at(60_200)).is_some(), "a later leader may work with the other machine");
+        node.answered(said(3, None), at(60_300)).unwrap();
+        node.answered(said(1, Some(twice())), at(60_400)).unwrap();
+        assert!(node.now(at(60_400)).is_some(), "the leader itself says so");
+        node.led_by(vote(4, 1), false, at(60_500));
+        node.answered(said(1, None), at(60_500)).unwrap();
+        node.answered(said(2, Some(twice())), at(60_500)).unwrap();
+        assert!(node.now(at(60_500)).is_some(), "the leader no longer works with it");
+        node.led_by(vote(4, 1), true, at(61_000));
+        node.answered(said(2, Some(Objection::OldCopy(Lacks::Vote))), at(61_000)).unwrap();
+        node.led_by(vote(4, 1), true, at(62_000));
+        assert!(matches!(node.now(at(62_000)), Some(Suspension::OldCopy(_))), "no leader gives back a vote");
+    }
+
+    #[test]
+    fn an_old_copy_stays_one_and_a_disk_to_be_kept_is_not_called_one_later() {
+        let (node, now) = (Suspensions::new(None), Instant::now());
+        node.answered(said(1, Some(Objection::OldCopy(Lacks::Vote))), now).unwrap();
+        node.answered(said(1, None), now).unwrap();
+        node.outvoted().unwrap();
+        let expected = Suspension::OldCopy(OldCopy { lacks: Lacks::Vote, told_by: 1 });
+        assert_eq!(node.now(now), Some(expected));
+        let kept = Suspensions::new(None);
+        kept.outvoted().unwrap();
+        kept.answered(said(1, Some(Objection::OldCopy(Lacks::Vote))), now).unwrap();
+        assert_eq!(kept.now(now), Some(Suspension::Outvoted));
+    }
+
+    #[test]
+    fn a_refused_machine_with_entries_that_the_others_lost_says_that_its_disk_is_to_be_kept() {
+        let (node, start) = (Suspensions::new(None), Instant::now());
+        for second in 0..=5 {
+            node.answered(said(1, Some(twice())), start + Duration::from_secs(second)).unwrap();
+        }
+        let now = start + Duration::from_secs(60);
+        assert!(matches!(node.now(now), Some(Suspension::Twice { .. })));
+        node.outvoted().unwrap();
+        assert_eq!(node.now(now), Some(Suspension::Outvoted));
+    }
+}

@@ -1,0 +1,67 @@
+//! Compares how well the voters reach the members, so that the lead goes to one that reaches all and stays there.
+//!
+//! Only the leader sends entries, so a member that it does not reach stops working. A relay usually bridges a cut link, but
+//! a released node relays nothing, and two slow lines in a row may be too slow for heartbeats.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::consensus::links::reachability::{CUT_AFTER, Link};
+use crate::consensus::status::Status;
+
+/// How long a voter's links must have been whole before the lead returns to it by itself.
+const WHOLE_FOR: Duration = Duration::from_secs(60);
+
+/// The other voters, compared with the leader.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(in crate::consensus) struct Comparison {
+    /// They reach a member that the leader has lost, and more members in all.
+    pub(in crate::consensus) better: BTreeSet<u64>,
+    /// They lack a link that the leader has, or did a moment ago.
+    pub(in crate::consensus) worse: BTreeSet<u64>,
+}
+
+/// Remembers when each node last lacked a link of its own to each running member.
+#[derive(Default)]
+pub(in crate::consensus) struct LinkHistory(BTreeMap<(u64, u64), Instant>);
+
+impl LinkHistory {
+    /// Followers note it too, because the one that takes over must not hand the lead straight back.
+    pub(in crate::consensus) fn note(&mut self, links: &[Link], now: Instant) {
+        let lacks = |link: &&Link| link.cut || (link.way.relay().is_some() && link.lasting >= CUT_AFTER);
+        self.0.extend(links.iter().filter(lacks).map(|link| ((link.from, link.to), now)));
+        self.0.retain(|_, lacked| now.duration_since(*lacked) < WHOLE_FOR);
+    }
+
+    /// `status` is the leader's.
+    pub(in crate::consensus) fn compare(&self, status: &Status, links: &[Link]) -> Comparison {
+        let of = |node: u64| links.iter().filter(move |link| link.from == node);
+        let is_unheard = |link: &Link| {
+            let silent_for = status.member(link.to).and_then(|member| member.silent_for);
+            link.lasting >= CUT_AFTER && silent_for.is_some_and(|silent| silent >= CUT_AFTER)
+        };
+        let is_lost = |link: &&Link| match link.reachable {
+            true => link.way.relay().is_some() && is_unheard(link),
+            false => link.cut,
+        };
+        let lost: BTreeSet<u64> = of(status.node).filter(is_lost).map(|link| link.to).collect();
+        let served = of(status.node).filter(|link| link.reachable && !lost.contains(&link.to));
+        let served: BTreeSet<u64> = served.map(|link| link.to).collect();
+        let mut comparison = Comparison::default();
+        for voter in status.members.iter().filter(|member| member.voter && member.id != status.node) {
+            let reached = || of(voter.id).filter(|link| link.reachable);
+            let regains = reached().any(|link| lost.contains(&link.to) && link.way.relay().is_none());
+            let loses = of(voter.id).any(|link| !link.reachable && served.contains(&link.to));
+            let lacked = |from: u64, to: u64| self.0.contains_key(&(from, to));
+            let is_farther = served.iter().any(|member| lacked(voter.id, *member) && !lacked(status.node, *member));
+            if regains && reached().count() > served.len() {
+                comparison.better.insert(voter.id);
+            } else if loses || is_farther {
+                comparison.worse.insert(voter.id);
+            }
+        }
+        comparison
+    }
+}

@@ -1,0 +1,87 @@
+//! Tracks which nodes are still verifying their rows after a start. Such a node votes and accepts entries. It applies
+//! none, so it must not lead.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use crate::consensus::handle::Consensus;
+use plantao_node_store::storage::state::Trust;
+
+/// What was heard longer ago says nothing: nodes are asked every second.
+const AGE_MAX: Duration = Duration::from_secs(15);
+/// Nodes that are remembered: above any cluster.
+const NODES_MAX: usize = 64;
+
+/// The verification progress of this node and of its peers.
+pub(in crate::consensus) struct RowVerification {
+    own: Trust,
+    /// Rows that others had verified, of a hundred, and when they said so.
+    peers: Mutex<BTreeMap<u64, (u32, Instant)>>,
+}
+
+impl RowVerification {
+    /// `own` is what is known of this node's rows.
+    pub(in crate::consensus) fn new(own: Trust) -> Self {
+        Self { own, peers: Mutex::default() }
+    }
+
+    /// A node said how far it is; `None`: its rows are verified, or its program is of a version that verifies them first.
+    pub(in crate::consensus) fn note(&self, peer: u64, verified_percent: Option<u32>, now: Instant) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        match verified_percent {
+            None => drop(peers.remove(&peer)),
+            Some(percent) if peers.len() < NODES_MAX || peers.contains_key(&peer) => {
+                peers.insert(peer, (percent.min(100), now));
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// How far another node is; `None` once it is through, or when nothing is known.
+    fn of_peer(&self, peer: u64, now: Instant) -> Option<u32> {
+        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let said = peers.get(&peer).filter(|(_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
+        said.map(|(percent, _)| *percent)
+    }
+}
+
+impl Consensus {
+    /// Whether this node's rows are verified. Until then it applies nothing and does not lead.
+    pub(in crate::consensus) fn is_verified(&self) -> bool {
+        self.0.starts.own.is_given()
+    }
+
+    /// How many rows of a hundred `node` has verified since it started; `None` once it is through, and when nothing is known.
+    pub fn verified_percent(&self, node: u64) -> Option<u32> {
+        if node == self.node() {
+            let verifying = self.0.starts.own.verifying()?;
+            return u32::try_from(verifying.percent()).ok();
+        }
+        self.0.starts.of_peer(node, Instant::now())
+    }
+
+    pub(in crate::consensus) fn starts(&self) -> &RowVerification {
+        &self.0.starts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_is_starting_until_it_says_otherwise_or_says_nothing_more() {
+        let (starts, now) = (RowVerification::new(Trust::given()), Instant::now());
+        starts.note(2, Some(40), now);
+        starts.note(3, Some(4_000), now);
+        assert_eq!([1, 2, 3].map(|peer| starts.of_peer(peer, now)), [None, Some(40), Some(100)]);
+        assert_eq!(starts.of_peer(2, now + AGE_MAX * 2), None);
+        starts.note(2, None, now);
+        assert_eq!(starts.of_peer(2, now), None);
+        for peer in 0..200 {
+            starts.note(peer, Some(1), now);
+        }
+        assert_eq!((0..200).filter(|peer| starts.of_peer(*peer, now).is_some()).count(), NODES_MAX);
+    }
+}

@@ -1,0 +1,264 @@
+//! Measures how this node became leader, from openraft's metrics and the messages of earlier leaders. It only observes:
+//! it decides nothing, and nothing waits for it.
+//!
+//! ```text
+//! last message of the old leader ─────► stands for election ─────► first entry of the new term committed
+//!                               detected                       gap
+//! asked to take over ────────────────────────────────────────────►
+//!                               gap of a planned one
+//! hands over, and nobody takes it ─► stands again ─────────────► first entry of the new term committed
+//!                               gap, from the start of the handover
+//! ```
+//! All times come from this node's monotonic clock. Another node's view may differ by the latency of a message.
+
+use std::time::Duration;
+
+use openraft::ServerState;
+use openraft::async_runtime::WatchReceiver;
+use tokio::time::{Instant, sleep};
+
+use super::stalled_transfer::LeadEndEvents;
+use crate::consensus::adapter::types::Metrics;
+use crate::consensus::handle::Consensus;
+
+/// A term in which this node leads, from its first committed entry on.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Tenure {
+    pub term: u64,
+    /// Who led before, as far as this node saw since it started; itself, when it won again.
+    pub from: Option<u64>,
+    /// The leader before asked it to take over.
+    pub handed_over: bool,
+    /// From the last message of the leader before until this node found that its process had ended, or was seen to stand for
+    /// election.
+    pub detected: Option<Duration>,
+    /// From that message, from the request to take over, or from this node's own handover that came to nothing, until an entry of
+    /// the term was committed.
+    pub gap: Option<Duration>,
+}
+
+/// The shortest interval between two polls of the metrics. openraft publishes them for every batch of entries, and a
+/// task that only waits for a change of state would otherwise wake up for each batch.
+pub(in crate::consensus) const LOOK_EVERY: Duration = Duration::from_millis(5);
+
+/// The instant of an event, and the term that it belongs to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::consensus) struct TermInstant {
+    pub(in crate::consensus) term: u64,
+    pub(in crate::consensus) at: Instant,
+}
+
+impl TermInstant {
+    pub(in crate::consensus) fn now(term: u64) -> Self {
+        Self { term, at: Instant::now() }
+    }
+}
+
+/// The part of openraft's metrics that this module needs, at one instant.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct RaftObservation {
+    term: u64,
+    leader: Option<u64>,
+    stands: bool,
+    /// It leads, and an entry of its term is committed.
+    leads: bool,
+}
+
+impl RaftObservation {
+    fn of(metrics: &Metrics) -> Self {
+        let committed = metrics.cluster_committed.as_ref().map(|id| id.leader_id.term);
+        Self {
+            term: metrics.current_term,
+            leader: metrics.current_leader,
+            stands: metrics.state == ServerState::Candidate,
+            leads: metrics.state == ServerState::Leader && committed == Some(metrics.current_term),
+        }
+    }
+}
+
+/// The state that is kept between two observations.
+#[derive(Clone, Copy, Default, Debug)]
+struct TenureTracker {
+    /// The last leader that was seen, and its term.
+    leader: Option<(u64, u64)>,
+    /// Since when this node has stood for election without a leader.
+    stood: Option<Instant>,
+    /// The last term that was told.
+    told: Option<u64>,
+}
+
+impl TenureTracker {
+    /// `heard` is the last message of another node's leader.
+    fn observe(
+        &mut self,
+        node: u64,
+        seen: RaftObservation,
+        now: Instant,
+        heard: Option<Instant>,
+        ends: LeadEndEvents,
+    ) -> Option<Tenure> {
+        if let Some(leader) = seen.leader.filter(|leader| *leader != node) {
+            *self = Self { leader: Some((leader, seen.term)), stood: None, ..*self };
+        } else if seen.stands {
+            self.stood.get_or_insert(now);
+        }
+        if !seen.leads || self.told == Some(seen.term) {
+            return None;
+        }
+        let before = self.leader;
+        // Its own messages reach it from nowhere: after a term of its own there is nothing to measure from.
+        let from_other = before.filter(|(leader, _)| *leader != node);
+        let of_last = |moment: &TermInstant| before.is_some_and(|(_, term)| term == moment.term);
+        let asked = ends.asked.filter(|asked| from_other.is_some() && of_last(asked));
+        let dead = ends.found_dead.filter(of_last).map(|dead| dead.at);
+        let heard = heard.filter(|_| from_other.is_some());
+        let since = match asked {
+            Some(asked) => Some(asked.at),
+            None => heard.or(ends.passed_on.filter(of_last).map(|passed_on| passed_on.at)),
+        };
+        let tenure = Tenure {
+            term: seen.term,
+            from: before.map(|(leader, _)| leader),
+            handed_over: asked.is_some(),
+            detected: heard
+                .filter(|_| asked.is_none())
+                .map(|heard| dead.or(self.stood).unwrap_or(now).saturating_duration_since(heard)),
+            gap: since.map(|since| now.saturating_duration_since(since)),
+        };
+        *self = Self { leader: Some((node, seen.term)), stood: None, told: Some(seen.term) };
+        Some(tenure)
+    }
+}
+
+/// Reports each term in which this node leads. Create it as soon as the node runs, because it misses earlier events.
+pub struct Tenures {
+    consensus: Consensus,
+    metrics: openraft::type_config::alias::WatchReceiverOf<crate::consensus::adapter::types::TypeConfig, Metrics>,
+    story: TenureTracker,
+}
+
+impl Tenures {
+    /// From now on.
+    pub fn watch(consensus: Consensus) -> Self {
+        let metrics = consensus.0.raft.metrics();
+        Self { consensus, metrics, story: TenureTracker::default() }
+    }
+
+    /// The next term in which this node leads; `None` once Raft has stopped. Cancel safe.
+    pub async fn next(&mut self) -> Option<Tenure> {
+        loop {
+            let seen = RaftObservation::of(&self.metrics.borrow_watched());
+            let (heard, ends) = (self.consensus.leader_heard(), self.consensus.0.transfers.ends());
+            let node = self.consensus.node();
+            if let Some(tenure) = self.story.observe(node, seen, Instant::now(), heard, ends) {
+                return Some(tenure);
+            }
+            self.metrics.changed().await.ok()?;
+            sleep(LOOK_EVERY).await;
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    const FOLLOWS: RaftObservation = RaftObservation { term: 4, leader: Some(2), stands: false, leads: false };
+    const STANDS: RaftObservation = RaftObservation { term: 5, leader: None, stands: true, leads: false };
+    const LEADS: RaftObservation = RaftObservation { term: 5, leader: Some(1), stands: false, leads: true };
+
+    const NOTHING: LeadEndEvents = LeadEndEvents { asked: None, passed_on: None, found_dead: None };
+
+    fn after(start: Instant, ms: u64) -> Instant {
+        start + Duration::from_millis(ms)
+    }
+
+    #[test]
+    fn an_election_is_measured_from_the_last_message() {
+        let start = Instant::now();
+        let heard = Some(after(start, 100));
+        let mut story = TenureTracker::default();
+        assert_eq!(story.observe(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
+        assert_eq!(story.observe(1, STANDS, after(start, 1_700), heard, NOTHING), None);
+        // A second try does not make it later.
+        assert_eq!(story.observe(1, RaftObservation { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING), None);
+        let leads = RaftObservation { term: 6, ..LEADS };
+        let uncommitted = RaftObservation { leads: false, ..leads };
+        assert_eq!(story.observe(1, uncommitted, after(start, 2_750), heard, NOTHING), None);
+        let tenure = story.observe(1, leads, after(start, 2_800), heard, NOTHING);
+        let expected = Tenure {
+            term: 6,
+            from: Some(2),
+            handed_over: false,
+            detected: Some(Duration::from_millis(1_600)),
+            gap: Some(Duration::from_millis(2_700)),
+        };
+        assert_eq!(tenure, Some(expected));
+        assert_eq!(story.observe(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
+        // It leads again without another leader between: there is no message to measure from.
+        let again = story.observe(1, RaftObservation { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
+        let expected = Tenure { term: 9, from: Some(1), handed_over: false, detected: None, gap: None };
+        assert_eq!(again, Some(expected));
+    }
+
+    #[test]
+    fn a_handover_is_measured_from_its_request() {
+        let start = Instant::now();
+        let mut story = TenureTracker::default();
+        let asked = |term| LeadEndEvents { asked: Some(TermInstant { term, at: after(start, 300) }), ..NOTHING };
+        story.observe(1, FOLLOWS, start, Some(start), NOTHING);
+        let tenure = story.observe(1, LEADS, after(start, 340), Some(start), asked(4));
+        let expected =
+            Tenure { term: 5, from: Some(2), handed_over: true, detected: None, gap: Some(Duration::from_millis(40)) };
+        assert_eq!(tenure, Some(expected));
+
+        // Asked by a leader of long ago: this time nobody asked.
+        let mut story = TenureTracker::default();
+        story.observe(1, FOLLOWS, start, Some(start), asked(3));
+        let tenure = story.observe(1, LEADS, after(start, 2_000), Some(start), asked(3));
+        assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detected.is_some())), Some((false, true)));
+    }
+
+    /// Its election may be over before anybody looks.
+    #[test]
+    fn a_leader_whose_process_ended_is_detected_when_that_was_found() {
+        let start = Instant::now();
+        let found = |term| LeadEndEvents { found_dead: Some(TermInstant { term, at: after(start, 30) }), ..NOTHING };
+        let mut story = TenureTracker::default();
+        story.observe(1, FOLLOWS, start, Some(start), NOTHING);
+        let tenure = story.observe(1, LEADS, after(start, 70), Some(start), found(4)).unwrap();
+        assert_eq!((tenure.detected, tenure.gap), (Some(after(start, 30) - start), Some(after(start, 70) - start)));
+        assert!(!tenure.handed_over);
+
+        // That was another leader, long ago.
+        let mut story = TenureTracker::default();
+        story.observe(1, FOLLOWS, start, Some(start), found(3));
+        story.observe(1, STANDS, after(start, 1_600), Some(start), found(3));
+        let tenure = story.observe(1, LEADS, after(start, 1_700), Some(start), found(3)).unwrap();
+        assert_eq!(tenure.detected, Some(Duration::from_millis(1_600)));
+    }
+
+    #[test]
+    fn a_handover_that_came_to_nothing_is_measured_from_its_start() {
+        let start = Instant::now();
+        let mut story = TenureTracker::default();
+        story.observe(1, RaftObservation { term: 4, ..LEADS }, start, None, NOTHING);
+        let ends = LeadEndEvents { passed_on: Some(TermInstant { term: 4, at: after(start, 500) }), ..NOTHING };
+        story.observe(1, STANDS, after(start, 1_800), None, ends);
+        let tenure = story.observe(1, RaftObservation { term: 6, ..LEADS }, after(start, 2_000), None, ends);
+        let gap = Some(Duration::from_millis(1_500));
+        let expected = Tenure { term: 6, from: Some(1), handed_over: false, detected: None, gap };
+        assert_eq!(tenure, Some(expected));
+    }
+
+    #[test]
+    fn who_heard_nobody_measures_nothing() {
+        let start = Instant::now();
+        let mut story = TenureTracker::default();
+        story.observe(1, STANDS, start, None, NOTHING);
+        let tenure = story.observe(1, LEADS, after(start, 900), None, NOTHING);
+        let expected = Tenure { term: 5, from: None, handed_over: false, detected: None, gap: None };
+        assert_eq!(tenure, Some(expected));
+    }
+}

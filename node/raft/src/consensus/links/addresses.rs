@@ -1,0 +1,231 @@
+//! Finds peers that answer at another address than the one in the membership, for example because a provider gave a
+//! unit a new address, or because two units swapped theirs.
+//!
+//! ```text
+//! every Hello: "I am to be called at …" ─► others ask there ─► the certificate is that node's ─► their calls go there
+//! a member is silent ─► it is looked for where the operator says and where other members were, one address after the other
+//! leader: nobody reaches the node where the membership says ─► the membership says what the node says (`members`)
+//! ```
+//! An address only says where to try. The certificate proves which node answers there.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// How long a member is silent before it is looked for at addresses that nobody gave for it.
+const SILENT: Duration = Duration::from_secs(2);
+/// Between two tries at first; it doubles after each round over all places.
+const PAUSE: Duration = Duration::from_secs(1);
+/// And no further than this.
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// The address at which this node calls one peer, and the state of the search for another one.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Route {
+    /// What the membership says.
+    member: String,
+    /// Where it is called.
+    at: String,
+    /// Where it answered before.
+    before: Option<String>,
+    /// What it said of itself when it was tried last.
+    said: Option<String>,
+    silent_since: Option<Instant>,
+    tries: u32,
+    not_before: Option<Instant>,
+}
+
+impl Route {
+    fn new(member: String) -> Self {
+        let at = member.clone();
+        Self { member, at, before: None, said: None, silent_since: None, tries: 0, not_before: None }
+    }
+
+    fn go_to(&mut self, address: String) {
+        let before = std::mem::replace(&mut self.at, address);
+        self.before = Some(before);
+        self.silent_since = None;
+        self.tries = 0;
+        self.not_before = None;
+    }
+}
+
+/// The routes to all peers. The task that sends Hello owns them.
+#[derive(Default, Debug)]
+pub(in crate::consensus) struct Routes {
+    known: BTreeMap<u64, Route>,
+    /// Further addresses that the operator has named.
+    hints: Vec<String>,
+}
+
+impl Routes {
+    pub(in crate::consensus) fn with_hints(hints: Vec<String>) -> Self {
+        Self { hints, ..Self::default() }
+    }
+
+    /// Takes the membership as it is now: an address that is new there is where its node is called.
+    pub(in crate::consensus) fn follow(&mut self, members: &BTreeMap<u64, String>) {
+        self.known.retain(|node, _| members.contains_key(node));
+        for (node, address) in members {
+            let route = self.known.entry(*node).or_insert_with(|| Route::new(address.clone()));
+            if route.member != *address {
+                route.member.clone_from(address);
+                if route.at != *address {
+                    route.go_to(address.clone());
+                }
+            }
+        }
+    }
+
+    /// Where a peer is called.
+    pub(in crate::consensus) fn at(&self, peer: u64) -> Option<&str> {
+        self.known.get(&peer).map(|route| route.at.as_str())
+    }
+
+    /// The peers that answer at another address than the membership has.
+    pub(in crate::consensus) fn elsewhere(&self) -> BTreeMap<u64, String> {
+        let elsewhere = self.known.iter().filter(|(_, route)| route.at != route.member && route.silent_since.is_none());
+        elsewhere.map(|(peer, route)| (*peer, route.at.clone())).collect()
+    }
+
+    /// Another place to look for a peer now, if there is a reason to. `said` is what it says of itself.
+    pub(in crate::consensus) fn other(&mut self, peer: u64, said: Option<String>, now: Instant) -> Option<String> {
+        let others: Vec<String> = self.known.values().map(|route| route.member.clone()).collect();
+        let route = self.known.get_mut(&peer)?;
+        if said.is_some() && said != route.said {
+            // News is worth a try at once.
+            (route.tries, route.not_before) = (0, None);
+            route.said.clone_from(&said);
+        }
+        if route.not_before.is_some_and(|not_before| now < not_before) {
+            return None;
+        }
+        let mut places = Vec::from_iter(said);
+        if route.silent_since.is_some_and(|since| now.saturating_duration_since(since) >= SILENT) {
+            places.extend(self.hints.iter().cloned());
+            places.push(route.member.clone());
+            places.extend(route.before.clone());
+            places.extend(others);
+        }
+        let mut seen = std::collections::BTreeSet::from([route.at.clone()]);
+        places.retain(|place| seen.insert(place.clone()));
+        let count = u32::try_from(places.len()).unwrap_or(u32::MAX);
+        let place = places.into_iter().nth(usize::try_from(route.tries.checked_rem(count)?).ok()?);
+        let rounds = route.tries / count;
+        route.not_before = Some(now + PAUSE.saturating_mul(1 << rounds.min(8)).min(PAUSE_MAX));
+        route.tries = route.tries.saturating_add(1);
+        place
+    }
+
+    /// Whether a peer answered where it is called.
+    pub(in crate::consensus) fn note(&mut self, peer: u64, answered: bool, now: Instant) {
+        if let Some(route) = self.known.get_mut(&peer) {
+            route.silent_since = if answered { None } else { route.silent_since.or(Some(now)) };
+        }
+    }
+
+    /// A peer was found at another place, and is called there from now on.
+    pub(in crate::consensus) fn found(&mut self, peer: u64, address: String) {
+        if let Some(route) = self.known.get_mut(&peer).filter(|route| route.at != address) {
+            route.go_to(address);
+        }
+    }
+}
+
+/// One node's report on its connection to a member that may have moved.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(in crate::consensus) struct RouteReport<'a> {
+    /// Whether it reaches it.
+    pub(in crate::consensus) reachable: bool,
+    /// For how long this has been so.
+    pub(in crate::consensus) lasting: Duration,
+    /// Where, when that is not where the membership says.
+    pub(in crate::consensus) elsewhere: Option<&'a str>,
+}
+
+/// How long a leader must be out of everybody's reach before its own word for its address is enough.
+const LOST_AFTER: Duration = Duration::from_secs(10);
+
+/// Whether the membership should store `said` as a node's address. It should if the node is reached there, or if the
+/// change cuts nobody off. While any node still reaches it at the stored address, nothing changes: an address that only
+/// some nodes can call, such as one on the local network, would cut off the rest.
+pub(in crate::consensus) fn has_moved(said: &str, is_us: bool, sights: &[RouteReport<'_>]) -> bool {
+    let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(said);
+    if sights.iter().any(|sight| sight.reachable && !there(sight)) {
+        return false;
+    }
+    let lost = |sight: &RouteReport<'_>| !sight.reachable && sight.lasting >= LOST_AFTER;
+    // Programs that do not look elsewhere never say that they reach us there. This node leads, so its calls get through.
+    sights.iter().any(there) || (is_us && !sights.is_empty() && sights.iter().all(lost))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn members(addresses: [&str; 3]) -> BTreeMap<u64, String> {
+        (1..).zip(addresses.map(str::to_owned)).collect()
+    }
+
+    fn seconds(count: u64) -> Duration {
+        Duration::from_secs(count)
+    }
+
+    #[test]
+    fn what_a_node_says_of_itself_is_tried_at_once_and_then_ever_more_rarely() {
+        let (mut routes, start) = (Routes::default(), Instant::now());
+        routes.follow(&members(["a:1", "b:1", "c:1"]));
+        assert_eq!(routes.other(2, Some("b:1".to_owned()), start), None, "it is called there");
+        let said = Some("x:1".to_owned());
+        let tries: Vec<u64> =
+            (0..100).filter(|second| routes.other(2, said.clone(), start + seconds(*second)).is_some()).collect();
+        assert_eq!(tries, [0, 1, 3, 7, 15, 31, 61, 91]);
+        assert_eq!(routes.other(2, Some("y:1".to_owned()), start + seconds(92)).as_deref(), Some("y:1"), "news");
+        assert_eq!(routes.at(2), Some("b:1"), "nothing was found yet");
+        routes.found(2, "y:1".to_owned());
+        assert_eq!((routes.at(2), routes.elsewhere()), (Some("y:1"), BTreeMap::from([(2, "y:1".to_owned())])));
+        routes.follow(&members(["a:1", "y:1", "c:1"]));
+        assert_eq!((routes.at(2), routes.elsewhere().len()), (Some("y:1"), 0), "the membership says it, too");
+        routes.follow(&members(["a:1", "z:1", "c:1"]));
+        assert_eq!(routes.at(2), Some("z:1"), "the membership has news");
+    }
+
+    // All three moved on by one, so nobody can tell anybody.
+    #[test]
+    fn a_silent_node_is_looked_for_wherever_one_was() {
+        let (mut routes, start) = (Routes::default(), Instant::now());
+        routes.follow(&members(["a:1", "b:1", "c:1"]));
+        routes.note(2, false, start);
+        assert_eq!(routes.other(2, None, start + seconds(1)), None, "it may only be restarting");
+        let places: Vec<_> = (2..5).filter_map(|second| routes.other(2, None, start + seconds(second))).collect();
+        assert_eq!(places, ["a:1", "c:1", "a:1"]);
+        routes.note(2, true, start + seconds(5));
+        assert_eq!(routes.other(2, None, start + seconds(90)), None, "it answers");
+        routes.found(2, "c:1".to_owned());
+        routes.note(2, false, start + seconds(90));
+        let places: Vec<_> = (92..95).filter_map(|second| routes.other(2, None, start + seconds(second))).collect();
+        assert_eq!(places, ["b:1", "a:1", "b:1"], "where it was comes first");
+        assert!(routes.elsewhere().is_empty(), "it is reached nowhere");
+    }
+
+    #[test]
+    fn the_membership_changes_only_when_nobody_loses_a_node_by_it() {
+        let seen = |reachable, lasting, elsewhere| RouteReport { reachable, lasting: seconds(lasting), elsewhere };
+        let (here, there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
+        for (sights, expected) in [
+            (vec![], false),
+            (vec![gone.clone()], false),
+            (vec![there.clone()], true),
+            (vec![there.clone(), gone.clone()], true),
+            (vec![there.clone(), here.clone()], false),
+            (vec![here], false),
+            (vec![there.clone(), seen(true, 9, Some("y:1"))], false),
+        ] {
+            assert_eq!(has_moved("x:1", false, &sights), expected, "{sights:?}");
+            assert_eq!(has_moved("x:1", true, &sights), expected, "{sights:?}");
+        }
+        let lost = seen(false, 10, None);
+        assert!(has_moved("x:1", true, &[lost.clone(), lost.clone()]), "a leader that nobody can call");
+        assert!(!has_moved("x:1", true, &[lost.clone(), gone]));
+        assert!(!has_moved("x:1", false, &[lost]), "another node may be down");
+    }
+}

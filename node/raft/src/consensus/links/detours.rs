@@ -1,0 +1,156 @@
+//! Decides from the link reports which detours this node needs and may take, and leaves them when a better way works.
+//! `transport::tunnels` makes the connections.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+
+use super::reachability::Link;
+use crate::transport::{Map, PeerChannels, Way};
+
+/// How long a node keeps its control connections after the last sign that it needs them.
+const NEEDED_FOR: Duration = Duration::from_secs(60);
+/// Between two tries of the direct way. The pause doubles with each failure, because behind NAT it never works.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(16);
+/// Direct calls that must succeed in a row before a working detour is given up.
+const SUCCESSES_MIN: u32 = 3;
+
+/// Draws the [`Map`] of one node.
+pub(in crate::consensus) struct Surveyor {
+    node: u64,
+    /// When another node last failed to call this one.
+    needed: Option<Instant>,
+}
+
+impl Surveyor {
+    pub(in crate::consensus) const fn new(node: u64) -> Self {
+        Self { node, needed: None }
+    }
+
+    pub(in crate::consensus) fn map(&mut self, members: &BTreeMap<u64, String>, links: &[Link], now: Instant) -> Map {
+        let node = self.node;
+        // A suspended node reports nothing, so it may be unable to call this one without saying so.
+        let may_fail = |link: &Link| link.from == node && link.reachable && is_mute(link.to, links);
+        if links.iter().any(|link| (link.to == node && !link.is_direct()) || may_fail(link)) {
+            self.needed = Some(now);
+        }
+        let tried: Vec<&Link> = links.iter().filter(|link| link.from == node).collect();
+        let others = members.keys().copied().filter(|member| *member != node);
+        let listens_at = if !tried.is_empty() && tried.iter().all(|link| !link.is_direct()) {
+            // It hears nothing of the others, or only what they bring. Any of them may be the one that can be called.
+            others.collect()
+        } else if self.needed.is_some_and(|needed| now.duration_since(needed) < NEEDED_FOR) {
+            others.filter(|member| links.iter().any(|link| link.to == *member && link.is_direct())).collect()
+        } else {
+            BTreeSet::new()
+        };
+        Map { members: members.clone(), relays: relays(node, members, links), listens_at, is_suspended: false }
+    }
+}
+
+/// For each member, the nodes through which `node` can reach it. Those that `node` can call come first.
+fn relays(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMap<u64, Vec<u64>> {
+    let hops = || links.iter().filter(|link| link.reachable && link.way.relay().is_none());
+    let mut firsts: Vec<&Link> = hops().filter(|link| link.from == node).collect();
+    firsts.sort_by_key(|link| link.way);
+    let mut relays: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
+    for relay in firsts.into_iter().map(|link| link.to) {
+        // A hub that was put back from a snapshot is suspended. It must still relay, or no majority could replace it.
+        let reached: Vec<u64> = match is_mute(relay, links) {
+            true => members.keys().copied().filter(|member| *member != relay).collect(),
+            false => hops().filter(|link| link.from == relay).map(|link| link.to).collect(),
+        };
+        for member in reached.into_iter().filter(|member| *member != node) {
+            relays.entry(member).or_default().push(relay);
+        }
+    }
+    relays
+}
+
+fn is_mute(node: u64, links: &[Link]) -> bool {
+    links.iter().all(|link| link.from != node)
+}
+
+/// The search for a better way to one node.
+struct Trial {
+    due: Instant,
+    pause: Duration,
+    successes: u32,
+}
+
+/// Moves connections from detours to better ways, for as long as it runs.
+pub(in crate::consensus) async fn leave_detours(channels: &PeerChannels) {
+    let mut trials: BTreeMap<u64, Trial> = BTreeMap::new();
+    loop {
+        sleep(PAUSE_MIN).await;
+        let (detoured, now) = (channels.detoured(), Instant::now());
+        trials.retain(|node, _| detoured.contains_key(node));
+        for node in detoured.keys() {
+            trials.entry(*node).or_insert(Trial { due: now, pause: PAUSE_MIN, successes: 0 });
+        }
+        let due = trials.iter_mut().filter(|(_, trial)| trial.due <= now);
+        join_all(due.map(|(node, trial)| trial.run(channels, *node, &detoured[node]))).await;
+    }
+}
+
+impl Trial {
+    async fn run(&mut self, channels: &PeerChannels, node: u64, address: &str) {
+        if channels.answers_directly(node, address).await {
+            self.successes += 1;
+            if self.successes >= SUCCESSES_MIN {
+                channels.switch_to(node, Way::Direct);
+            }
+            return;
+        }
+        *self = Self { due: Instant::now() + self.pause, pause: (self.pause * 2).min(PAUSE_MAX), successes: 0 };
+        if channels.tunnels().listeners().contains(&node) {
+            channels.switch_to(node, Way::Reverse);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `1>3` is a direct call, `3<1` one that node 1 makes in reverse for node 3, `1~2` is relayed, and `1x2` fails.
+    fn links(text: &str) -> Vec<Link> {
+        let link = |word: &str| {
+            let [from, how, to] = word.as_bytes() else { panic!("{word}") };
+            let way = [(b'<', Way::Reverse), (b'~', Way::Relayed(3))].into_iter().find(|(sign, _)| sign == how);
+            let (from, to, way) = ((from - b'0').into(), (to - b'0').into(), way.unwrap_or_default().1);
+            Link { from, to, reachable: *how != b'x', way, lasting: Duration::ZERO, cut: false }
+        };
+        text.split(' ').map(link).collect()
+    }
+
+    fn members() -> BTreeMap<u64, String> {
+        (1..=4).map(|node| (node, format!("node{node}:7402"))).collect()
+    }
+
+    #[test]
+    fn a_node_listens_only_while_somebody_cannot_call_it_and_only_where_calls_arrive() {
+        let (mut surveyor, start) = (Surveyor::new(1), Instant::now());
+        let mut listens_at = |text, seconds| {
+            Vec::from_iter(surveyor.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)
+        };
+        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 0), [0_u64; 0]);
+        assert_eq!(listens_at("1x2 1>3 3x1 3<2 3>4", 1), [3, 4]);
+        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 60), [2, 3], "the direct way may fail again");
+        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 61), [0_u64; 0]);
+        assert_eq!(listens_at("1x2 1x3", 62), [2, 3, 4], "it is cut off");
+    }
+
+    #[test]
+    fn a_relay_reaches_both_ends_without_a_further_relay() {
+        let relays_to_two = |text| relays(1, &members(), &links(text)).remove(&2).unwrap_or_default();
+        assert_eq!(relays_to_two("1>3 3<2 1x2"), [3]);
+        assert_eq!(relays_to_two("1<3 3>2 1>4 4<2"), [4, 3]);
+        assert_eq!(relays_to_two("1>3 3x2 1~4 4>2"), [0_u64; 0], "node 2 is down for 3, and 4 is behind a relay");
+        assert_eq!(relays_to_two("1>4 4~2"), [0_u64; 0]);
+        assert_eq!(relays_to_two("1>3 1x2"), [3], "node 3 answers and reports nothing");
+    }
+}

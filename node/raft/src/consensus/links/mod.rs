@@ -1,0 +1,9 @@
+//! Which peers this node reaches, at which address and by which way.
+
+pub(super) mod addresses;
+pub(super) mod detours;
+pub(super) mod hello;
+pub(super) mod link_probe;
+pub(super) mod open_call;
+pub(super) mod programs;
+pub mod reachability;

@@ -1,0 +1,68 @@
+//! Asks the nodes which version they run and which format levels they read and write. Nothing is cached: a node may
+//! have been downgraded since the last answer, and could not read a newer format.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use plantao_proto::peer::v1::HelloResponse;
+
+use super::hello::{self, HelloPayload};
+use crate::consensus::adapter::convert::Affiliation;
+use crate::transport::PeerChannels;
+
+/// How long one question to all may take.
+const ASK_TIME_MAX: Duration = Duration::from_secs(3);
+/// Bytes of a version that are kept of what a node says.
+const VERSION_BYTES_MAX: usize = 64;
+
+/// The version and the format levels of one node's program.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Program {
+    /// Its version, at most 64 bytes, as it says itself.
+    pub version: String,
+    /// The oldest format level that it reads.
+    pub oldest: u32,
+    /// The newest format level that it reads and writes.
+    pub newest: u32,
+    /// How far it has applied the log.
+    pub applied_index: u64,
+    /// Its node takes no part in elections and commits.
+    pub suspended: bool,
+}
+
+impl Program {
+    /// Programs of before there were levels say 1, which is what they read.
+    fn of(answer: HelloResponse) -> Self {
+        let HelloResponse { mut version, format_min, format_max, applied_index, standing, .. } = answer;
+        let mut end = version.len().min(VERSION_BYTES_MAX);
+        while !version.is_char_boundary(end) {
+            end -= 1;
+        }
+        version.truncate(end);
+        let suspended = standing.is_some_and(|standing| standing.suspended);
+        Self { version, oldest: format_min, newest: format_max, applied_index, suspended }
+    }
+}
+
+/// Asks these nodes at these addresses. Who does not answer as itself within three seconds is not in the answer.
+pub async fn ask_programs(
+    nodes: Vec<(u64, String)>,
+    us: Affiliation,
+    newest: u32,
+    channels: &PeerChannels,
+) -> BTreeMap<u64, Program> {
+    let answers = hello::ask_all(nodes, us, newest, |_| HelloPayload::default(), channels, ASK_TIME_MAX).await;
+    answers.into_iter().filter_map(|(id, answer)| Some((id, Program::of(answer.ok()?)))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_node_says_of_itself_is_bounded() {
+        let version = "é".repeat(100);
+        let program = Program::of(HelloResponse { version, format_min: 1, format_max: 7, ..Default::default() });
+        assert_eq!((program.version.len(), program.oldest, program.newest), (64, 1, 7));
+    }
+}

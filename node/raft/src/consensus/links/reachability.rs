@@ -1,0 +1,558 @@
+//! Tracks which links between nodes work, from this node's own calls and from the others' reports. It repairs nothing.
+//! `greetings` makes the calls.
+//!
+//! ```text
+//! every second: Hello, from a voter to every member, from a learner to every voter
+//!     question and answer carry what either side knows: its own report, and those of others with their age
+//! cut:          one end has not reached the other for 5 s, the other has told something since and has reached somebody
+//!               for as long, and the reports at hand are those of a majority of the voters
+//! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
+//! ```
+//! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
+//! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use super::addresses::{RouteReport, has_moved};
+use crate::transport::Way;
+use plantao_node_base::config::address;
+
+/// How long a link must have been down to be called cut.
+pub const CUT_AFTER: Duration = Duration::from_secs(5);
+/// Reports older than this say nothing any more: the node may be down meanwhile.
+pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
+/// Reports, and peers in each, that are kept or taken from a message, so that forged ones cannot fill the memory.
+const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
+/// How long one call may take. Also by how much an age may be too young, because the way here is not counted in it.
+pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
+
+/// Up to so many reports, each Hello carries all of them. With more, a report that has no news goes into one of so many Hellos
+/// to a peer. Two Hellos pass each way in a second, so it is renewed long before [`REPORT_AGE_MAX`].
+const TURNS: u64 = 8;
+/// For how long a change in a report is news.
+const NEWS_FOR: Duration = Duration::from_secs(3);
+
+/// Whether and how one node reaches another, and since when.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct Reach {
+    /// `None`: its calls fail.
+    way: Option<Way>,
+    since: Instant,
+}
+
+/// One node's report on its own calls.
+#[derive(Clone, Debug)]
+struct Report {
+    made: Instant,
+    /// Where it says that it is to be called.
+    address: Option<String>,
+    peers: BTreeMap<u64, Reach>,
+    /// Peers that it reaches at another address than the membership has.
+    elsewhere: BTreeMap<u64, String>,
+    /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
+    last_relays: BTreeMap<u64, u64>,
+}
+
+impl Report {
+    /// The age of its oldest link that works.
+    fn connected_for(&self, now: Instant) -> Duration {
+        let working = self.peers.values().filter(|reach| reach.way.is_some());
+        working.map(|reach| now.saturating_duration_since(reach.since)).max().unwrap_or_default()
+    }
+
+    fn new(made: Instant) -> Self {
+        Self { made, address: None, peers: BTreeMap::new(), elsewhere: BTreeMap::new(), last_relays: BTreeMap::new() }
+    }
+}
+
+/// A link report as nodes exchange it. It holds durations instead of times, because clocks differ.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Told {
+    /// Whose calls.
+    pub node: u64,
+    /// How long ago it said so.
+    pub age: Duration,
+    /// Where it is to be called; programs that do not say so follow the membership.
+    pub address: Option<String>,
+    /// To whom, whether they succeed, and for how long that had been so.
+    pub peers: Vec<(u64, bool, Duration)>,
+    /// The way of those that succeed, where it is not the direct one.
+    pub detours: BTreeMap<u64, Way>,
+    /// Whom it reaches at another address than the membership has, and where.
+    pub elsewhere: Vec<(u64, String)>,
+}
+
+/// One direction of a link, as the calling node reports it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Link {
+    /// Who calls.
+    pub from: u64,
+    /// Who is called.
+    pub to: u64,
+    /// Whether it answers, by any way.
+    pub reachable: bool,
+    /// By which way it answers.
+    pub way: Way,
+    /// For how long this has been so.
+    pub lasting: Duration,
+    /// The two have lost their own link, though neither is down: see the module.
+    pub cut: bool,
+}
+
+impl Link {
+    /// Whether the second node answers calls to its address.
+    pub fn is_direct(&self) -> bool {
+        self.reachable && self.way == Way::Direct
+    }
+}
+
+/// All that one node knows about links. Cheap to clone.
+#[derive(Clone)]
+pub struct Reachability {
+    node: u64,
+    reports: Arc<Mutex<BTreeMap<u64, Report>>>,
+    /// Counts the Hellos to each peer.
+    turns: Arc<Mutex<BTreeMap<u64, u64>>>,
+}
+
+impl Reachability {
+    /// Nothing known yet, on `node`.
+    pub fn new(node: u64) -> Self {
+        Self { node, reports: Arc::default(), turns: Arc::default() }
+    }
+
+    /// A direct call of this node to `peer` was answered, or was not.
+    pub fn note(&self, peer: u64, reachable: bool, now: Instant) {
+        self.note_way(peer, reachable.then_some(Way::Direct), now);
+    }
+
+    /// A call of this node to `peer` was answered by this way, or by none.
+    pub(in crate::consensus) fn note_way(&self, peer: u64, way: Option<Way>, now: Instant) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
+        let known = own.peers.get(&peer);
+        if known.is_none_or(|known| known.way != way) && (known.is_some() || own.peers.len() < NODES_MAX) {
+            own.peers.insert(peer, Reach { way, since: now });
+            match way.map(Way::relay) {
+                Some(Some(relay)) => drop(own.last_relays.insert(peer, relay)),
+                Some(None) => drop(own.last_relays.remove(&peer)),
+                None => {}
+            }
+        }
+    }
+
+    /// Where this node is to be called, and whom it reaches at another address than the membership has.
+    pub(in crate::consensus) fn note_addresses(&self, own: &str, elsewhere: BTreeMap<u64, String>, now: Instant) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let report = reports.entry(self.node).or_insert_with(|| Report::new(now));
+        report.address = Some(own.to_owned());
+        report.elsewhere = elsewhere;
+    }
+
+    /// Where a node says that it is to be called.
+    pub(in crate::consensus) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
+        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_fresh = |report: &&Report| node == self.node || now <= report.made + REPORT_AGE_MAX;
+        reports.get(&node).filter(is_fresh)?.address.clone()
+    }
+
+    /// Members that are to be called elsewhere than the membership says, which a leader may write down; see `addresses`.
+    pub fn moved<'a>(&self, members: impl Iterator<Item = (u64, &'a str)>, now: Instant) -> BTreeMap<u64, String> {
+        let young = self.fresh_reports(now);
+        let fresh = |report: &Report| now.saturating_duration_since(report.made) <= CUT_AFTER;
+        let members: Vec<_> = members.collect();
+        let is_alone = members.len() == 1;
+        let moved = members.into_iter().filter_map(|(node, known)| {
+            let said = young.get(&node)?.address.as_deref().filter(|said| *said != known)?;
+            let others = young.iter().filter(|(from, report)| **from != node && fresh(report));
+            let sights = others.filter_map(|(_, report)| {
+                let reach = report.peers.get(&node)?;
+                let lasting = now.saturating_duration_since(reach.since);
+                let elsewhere = report.elsewhere.get(&node).map(String::as_str).filter(|at| *at != known);
+                // A detour says nothing about an address.
+                Some(RouteReport { reachable: reach.way == Some(Way::Direct), lasting, elsewhere })
+            });
+            let is_us = node == self.node;
+            let moved = (is_us && is_alone) || has_moved(said, is_us, &sights.collect::<Vec<_>>());
+            moved.then(|| (node, said.to_owned()))
+        });
+        moved.collect()
+    }
+
+    /// What another node told. Of each report the youngest stands; nobody tells this node about itself.
+    pub fn learn(&self, told: Vec<Told>, now: Instant) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        for Told { node, age, address, peers, detours, elsewhere } in told.into_iter().take(NODES_MAX) {
+            let Some(made) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
+                continue;
+            };
+            let news = match reports.get(&node) {
+                Some(known) => known.made < made,
+                None => reports.len() < NODES_MAX,
+            };
+            if news {
+                let peers = peers.into_iter().take(NODES_MAX).filter_map(|(peer, reachable, lasting)| {
+                    let way = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
+                    Some((peer, Reach { way, since: made.checked_sub(lasting)? }))
+                });
+                let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
+                let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
+                let address = address.filter(|at| address::check(at).is_ok());
+                reports.insert(node, Report { address, peers, elsewhere, ..Report::new(made) });
+            }
+        }
+    }
+
+    /// What this node passes on: its own report and every young one.
+    pub fn tell(&self, now: Instant) -> Vec<Told> {
+        Self::told(self.fresh_reports(now), now)
+    }
+
+    /// What the next Hello to `peer` carries. All reports in each Hello would cost a voter's uplink the square of the members.
+    pub fn tell_peer(&self, peer: u64, now: Instant) -> Vec<Told> {
+        let mut reports = self.fresh_reports(now);
+        if reports.len() as u64 > TURNS {
+            let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+            turns.retain(|peer, _| reports.contains_key(peer));
+            // A peer without a report has just come, and knows nothing yet.
+            if reports.contains_key(&peer) {
+                let turn = *turns.entry(peer).and_modify(|turn| *turn += 1).or_insert(self.node);
+                reports.retain(|node, report| {
+                    let is_news = report.peers.values().any(|reach| now < reach.since + NEWS_FOR);
+                    *node == self.node || (*node != peer && (is_news || node % TURNS == turn % TURNS))
+                });
+            }
+        }
+        Self::told(reports, now)
+    }
+
+    fn told(reports: BTreeMap<u64, Report>, now: Instant) -> Vec<Told> {
+        reports
+            .into_iter()
+            .map(|(node, report)| Told {
+                node,
+                age: now.saturating_duration_since(report.made),
+                address: report.address,
+                detours: (report.peers.iter())
+                    .filter_map(|(peer, reach)| Some((*peer, reach.way.filter(|way| *way != Way::Direct)?)))
+                    .collect(),
+                peers: report
+                    .peers
+                    .into_iter()
+                    .map(|(peer, reach)| {
+                        (peer, reach.way.is_some(), report.made.saturating_duration_since(reach.since))
+                    })
+                    .collect(),
+                elsewhere: report.elsewhere.into_iter().collect(),
+            })
+            .collect()
+    }
+
+    /// Forgets all but these nodes.
+    pub fn retain(&self, members: &BTreeSet<u64>) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        reports.retain(|node, _| members.contains(node));
+        for report in reports.values_mut() {
+            report.peers.retain(|peer, _| members.contains(peer));
+            report.elsewhere.retain(|peer, _| members.contains(peer));
+            report.last_relays.retain(|peer, _| members.contains(peer));
+        }
+    }
+
+    /// Forgets this node's own calls to all but these peers, because it makes no others any more.
+    pub(in crate::consensus) fn retain_own(&self, greeted: &BTreeSet<u64>) {
+        if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
+            own.peers.retain(|peer, _| greeted.contains(peer));
+        }
+    }
+
+    /// For how long this node's own calls have not reached `peer`.
+    #[must_use]
+    pub fn silent_for(&self, peer: u64) -> Option<Duration> {
+        let young = self.fresh_reports(Instant::now());
+        young.get(&self.node)?.peers.get(&peer).filter(|reach| reach.way.is_none()).map(|reach| reach.since.elapsed())
+    }
+
+    /// A silent node through which this one last reached a peer that is silent too.
+    #[must_use]
+    pub fn lost_relay(&self) -> Option<u64> {
+        let own = self.fresh_reports(Instant::now()).remove(&self.node)?;
+        let is_silent = |node: &u64| own.peers.get(node).is_some_and(|reach| reach.way.is_none());
+        own.last_relays.iter().find(|(peer, relay)| is_silent(peer) && is_silent(relay)).map(|(_, relay)| *relay)
+    }
+
+    /// Every link that is told about, with which are cut, by number; `voters` are all voters.
+    pub fn links(&self, voters: &[u64], now: Instant) -> Vec<Link> {
+        let young = self.fresh_reports(now);
+        let majority = voters.iter().filter(|voter| young.contains_key(voter)).count() * 2 > voters.len();
+        let way = |from: u64, to: u64| young.get(&from)?.peers.get(&to)?.way;
+        let mut links = Vec::new();
+        for (from, report) in &young {
+            for (to, reach) in &report.peers {
+                let lasting = now.saturating_duration_since(reach.since);
+                // An age may be too young by the time of a call: what it told must be later than that.
+                let lives = || young.get(to).is_some_and(|theirs| theirs.made >= reach.since + CALL_TIME_MAX);
+                let is_lost = match reach.way {
+                    None => majority && lives(),
+                    Some(Way::Direct | Way::Reverse) => false,
+                    Some(Way::Relayed(relay)) => {
+                        way(*to, *from).is_none_or(|back| back.relay().is_some())
+                            && [*from, *to].into_iter().any(|end| way(relay, end) == Some(Way::Direct))
+                    }
+                };
+                // A node that has just come back was off, and no link to it was cut meanwhile.
+                let lost_for = lasting.min(young.get(to).map_or(Duration::ZERO, |theirs| theirs.connected_for(now)));
+                let (reachable, cut) = (reach.way.is_some(), is_lost && lost_for >= CUT_AFTER);
+                let lasting = if cut { lost_for } else { lasting };
+                links.push(Link { from: *from, to: *to, reachable, way: reach.way.unwrap_or_default(), lasting, cut });
+            }
+        }
+        links
+    }
+
+    /// The reports that still say something; this node's own is as of now.
+    fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, Report> {
+        let mut young = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some(own) = young.get_mut(&self.node) {
+            own.made = now;
+        }
+        young.retain(|_, report| now.saturating_duration_since(report.made) <= REPORT_AGE_MAX);
+        young
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VOTERS: [u64; 3] = [1, 2, 3];
+
+    /// A moment that has a past.
+    fn start() -> Instant {
+        Instant::now() + Duration::from_secs(3600)
+    }
+
+    fn seconds(count: u64) -> Duration {
+        Duration::from_secs(count)
+    }
+
+    fn said(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> Told {
+        Told { node, age, address: None, peers, detours: BTreeMap::new(), elsewhere: Vec::new() }
+    }
+
+    /// Three nodes that call each other every second, from `from` to `to`, except over the links that are down.
+    fn talk(nodes: &[Reachability], start: Instant, from: u64, to: u64, down: &dyn Fn(u64, u64) -> bool) {
+        for second in from..to {
+            let now = start + seconds(second);
+            for caller in nodes {
+                for callee in nodes.iter().filter(|callee| callee.node != caller.node) {
+                    let answers = !down(caller.node, callee.node);
+                    if answers {
+                        callee.learn(caller.tell(now), now);
+                        caller.learn(callee.tell(now), now);
+                    }
+                    // A node that is down notes nothing either.
+                    if !(1..=3).all(|other| other == caller.node || down(caller.node, other)) {
+                        caller.note(callee.node, answers, now);
+                    }
+                }
+            }
+        }
+    }
+
+    fn three() -> Vec<Reachability> {
+        VOTERS.iter().map(|node| Reachability::new(*node)).collect()
+    }
+
+    fn cut(links: &Reachability, now: Instant) -> Vec<(u64, u64)> {
+        links.links(&VOTERS, now).iter().filter(|link| link.cut).map(|link| (link.from, link.to)).collect()
+    }
+
+    #[test]
+    fn in_a_large_network_a_hello_carries_few_reports_and_still_every_node_knows_all() {
+        let (nodes, start) = (Vec::from_iter((1..=30).map(Reachability::new)), start());
+        let cut_at = 40;
+        for second in 0..cut_at + 7 {
+            let (now, mut largest) = (start + seconds(second), 0);
+            for caller in &nodes {
+                for callee in nodes.iter().filter(|it| it.node != caller.node && it.node.min(caller.node) <= 3) {
+                    let answers = second < cut_at || ![(1, 20), (20, 1)].contains(&(caller.node, callee.node));
+                    for (from, to) in [(caller, callee), (callee, caller)].into_iter().filter(|_| answers) {
+                        let told = from.tell_peer(to.node, now);
+                        largest = largest.max(told.len());
+                        to.learn(told, now);
+                    }
+                    caller.note(callee.node, answers, now);
+                }
+            }
+            if (5..cut_at).contains(&second) {
+                assert!(largest <= 5, "{largest} reports in second {second}");
+                assert!(nodes.iter().all(|node| node.tell(now).len() == 30), "second {second}");
+            }
+        }
+        assert_eq!(cut(&nodes[28], start + seconds(cut_at + 7)), [(1, 20), (20, 1)]);
+    }
+
+    #[test]
+    fn a_cut_link_is_named_on_every_node_after_five_seconds_and_no_longer_once_it_works() {
+        let (nodes, start) = (three(), start());
+        let between = |a: u64, b: u64| (a, b) == (1, 2) || (a, b) == (2, 1);
+        talk(&nodes, start, 0, 10, &|_, _| false);
+        talk(&nodes, start, 10, 15, &between);
+        for node in &nodes {
+            assert_eq!(cut(node, start + seconds(14)), [], "node {}", node.node);
+        }
+        talk(&nodes, start, 15, 60, &between);
+        for node in &nodes {
+            assert_eq!(cut(node, start + seconds(59)), [(1, 2), (2, 1)], "node {}", node.node);
+            let links = node.links(&VOTERS, start + seconds(59));
+            assert_eq!(links.len(), 6);
+            let one = links.iter().find(|link| (link.from, link.to) == (2, 1)).map(|link| link.lasting.as_secs());
+            assert_eq!(one, Some(49), "the same time on every node");
+        }
+        talk(&nodes, start, 60, 63, &|_, _| false);
+        for node in &nodes {
+            assert_eq!(cut(node, start + seconds(63)), [], "node {}", node.node);
+            assert!(node.links(&VOTERS, start + seconds(63)).iter().all(|link| link.reachable));
+        }
+    }
+
+    // A forwarded port that is gone: nobody reaches the node, and it reaches everybody.
+    #[test]
+    fn one_direction_is_a_cut_too() {
+        let (nodes, start) = (three(), start());
+        talk(&nodes, start, 0, 5, &|_, _| false);
+        talk(&nodes, start, 5, 30, &|_, to| to == 2);
+        for node in &nodes {
+            assert_eq!(cut(node, start + seconds(29)), [(1, 2), (3, 2)], "node {}", node.node);
+        }
+    }
+
+    #[test]
+    fn a_relayed_link_is_cut_only_if_one_of_its_ends_can_be_called() {
+        for (from_relay, expected) in [(Way::Reverse, vec![]), (Way::Direct, vec![(1, 2), (2, 1)])] {
+            let (nodes, start) = (three(), start());
+            nodes[0].note_way(2, Some(Way::Relayed(3)), start);
+            nodes[1].note_way(1, Some(Way::Relayed(3)), start);
+            nodes[2].note_way(1, Some(Way::Reverse), start);
+            nodes[2].note_way(2, Some(from_relay), start);
+            let now = start + CUT_AFTER;
+            nodes[..2].iter().for_each(|unit| nodes[2].learn(unit.tell(now), now));
+            assert_eq!(cut(&nodes[2], now), expected);
+            assert!(nodes[2].links(&VOTERS, now).iter().all(|link| link.reachable));
+        }
+    }
+
+    #[test]
+    fn a_node_that_is_down_is_no_cut_link_at_any_moment() {
+        let (nodes, start) = (three(), start());
+        talk(&nodes, start, 0, 10, &|_, _| false);
+        for second in 10..60 {
+            talk(&nodes, start, second, second + 1, &|from, to| from == 3 || to == 3);
+            for node in &nodes[..2] {
+                assert_eq!(cut(node, start + seconds(second)), [], "node {} at {second}", node.node);
+            }
+        }
+        assert!(nodes[0].links(&VOTERS, start + seconds(59)).iter().any(|link| link.to == 3 && !link.reachable));
+    }
+
+    #[test]
+    fn a_node_that_has_just_come_back_has_no_cut_link_yet() {
+        let (links, failed) = (Reachability::new(1), start());
+        links.note(2, false, failed);
+        for (running, expected) in [(0, None), (4, None), (5, Some(5))] {
+            let now = failed + seconds(80 + running);
+            links.learn(vec![said(2, seconds(0), vec![(3, true, seconds(running))])], now);
+            let cut = links.links(&VOTERS, now).into_iter().find(|link| link.cut);
+            assert_eq!(cut.map(|link| link.lasting.as_secs()), expected);
+        }
+    }
+
+    // Cut off from both others: it knows that it reaches nobody, and not why.
+    #[test]
+    fn a_node_that_is_cut_off_blames_nobody() {
+        let (nodes, start) = (three(), start());
+        talk(&nodes, start, 0, 10, &|_, _| false);
+        for second in 10..60 {
+            let now = start + seconds(second);
+            nodes[2].note(1, false, now);
+            nodes[2].note(2, false, now);
+            assert_eq!(cut(&nodes[2], now), [], "at {second}");
+        }
+    }
+
+    #[test]
+    fn a_sign_of_life_counts_from_two_seconds_after_the_failure_on_and_only_with_a_majority() {
+        let (links, failed) = (Reachability::new(1), start());
+        let now = failed + seconds(6);
+        links.note(2, false, failed);
+        let told = |age| vec![said(2, seconds(age), vec![(3, true, seconds(60))])];
+        // Its age may be too low by the time of a call: it may have been said just before.
+        links.learn(told(5), now);
+        assert_eq!(cut(&links, now), []);
+        links.learn(told(4), now);
+        assert_eq!(cut(&links, now), [(1, 2)]);
+        assert!(links.links(&[1, 2, 3, 4, 5], now).iter().all(|link| !link.cut), "two of five");
+    }
+
+    #[test]
+    fn the_younger_report_stands_and_nobody_is_told_about_itself() {
+        let (links, now) = (Reachability::new(1), start());
+        let told = |age: u64, reachable| said(2, seconds(age), vec![(3, reachable, seconds(9))]);
+        links.learn(vec![told(2, false)], now);
+        links.learn(vec![told(5, true), said(1, seconds(0), vec![(2, false, seconds(9))])], now);
+        let expected = Link { from: 2, to: 3, reachable: false, way: Way::Direct, lasting: seconds(11), cut: false };
+        assert_eq!(links.links(&VOTERS, now), [expected]);
+        links.learn(vec![told(1, true)], now);
+        assert!(links.links(&VOTERS, now)[0].reachable);
+        assert_eq!(links.tell(now), [told(1, true)]);
+        assert_eq!(links.tell(now + REPORT_AGE_MAX), [], "it is too old now");
+        links.learn(vec![told(16, true)], now);
+        links.retain(&BTreeSet::from([1, 2]));
+        assert_eq!(links.links(&VOTERS, now), [], "3 was removed");
+    }
+
+    #[test]
+    fn a_leader_writes_the_address_at_which_the_others_reach_a_node() {
+        let (links, start) = (Reachability::new(1), start());
+        let known = [(1, "a:1"), (2, "b:1"), (3, "c:1")];
+        let moved = |now| links.moved(known.into_iter(), now);
+        let of_two = |reachable, elsewhere: &[(u64, &str)]| Told {
+            address: Some("x:1".to_owned()),
+            elsewhere: elsewhere.iter().map(|(node, at)| (*node, (*at).to_owned())).collect(),
+            ..said(2, seconds(0), vec![(1, reachable, seconds(0))])
+        };
+        links.note_addresses("a:1", BTreeMap::new(), start);
+        links.note(2, true, start);
+        links.learn(vec![of_two(true, &[])], start);
+        assert!(moved(start).is_empty(), "it is reached where the membership says");
+        links.note_addresses("y:1", BTreeMap::from([(2, "x:1".to_owned())]), start);
+        assert_eq!(moved(start), BTreeMap::from([(2, "x:1".to_owned())]), "and 2 reaches this node as it was");
+        links.learn(vec![of_two(true, &[(1, "y:1")])], start + seconds(1));
+        assert_eq!(moved(start + seconds(1)).get(&1).map(String::as_str), Some("y:1"));
+        let forged = Told { address: Some("no address".to_owned()), ..said(2, seconds(0), Vec::new()) };
+        links.learn(vec![forged], start + seconds(2));
+        assert!(moved(start + seconds(2)).is_empty());
+        assert_eq!(links.moved([(1, "a:1")].into_iter(), start).len(), 1, "alone");
+    }
+
+    #[test]
+    fn forged_reports_fill_no_memory() {
+        let (links, now) = (Reachability::new(1), start());
+        let peers: Vec<_> = (0..200).map(|peer| (peer, true, seconds(1))).collect();
+        links.learn(vec![said(7, seconds(0), vec![(8, true, Duration::MAX)])], now);
+        assert_eq!(links.links(&VOTERS, now), [], "no link is older than the machine's clock");
+        for round in 0..10 {
+            let told = (0..100).map(|node| said(round * 100 + node, seconds(0), peers.clone()));
+            links.learn(told.collect(), now);
+        }
+        for peer in 0..200 {
+            links.note(peer, true, now);
+        }
+        let told = links.tell(now);
+        assert!(told.len() <= NODES_MAX + 1, "{} reports", told.len());
+        assert!(told.iter().all(|report| report.peers.len() <= NODES_MAX));
+    }
+}

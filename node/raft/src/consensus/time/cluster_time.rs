@@ -1,0 +1,169 @@
+//! Computes network time on this node. The leader stamps entries with it, and every node dates its own requests by it.
+//!
+//! ```text
+//! own clock ─► corrected by a majority's ─► at most steady + skew ─► never before the last entry ─► stamp
+//!                                                  ▲
+//!                a program's clock and one of ours agree on a later time: that one
+//! ```
+//! **A jump forwards.** While the network runs, the clocks of a majority may jump by hours. A stamp follows them by at
+//! most the allowed skew ([`SteadyClock`](super::steady::SteadyClock)). After all nodes have stopped, none remembers
+//! the steady time, so the majority's clocks count at once.
+//!
+//! **Behind.** Network time falls behind if all machines were suspended together, or if the clocks were slow when the
+//! network started and are right now. The nodes alone cannot tell this from clocks that are wrong now. Clients can,
+//! because they date their requests by their own clocks. As long as the rules accept the date of a request, the steady
+//! time only catches up by 4 s an hour. If the rules would refuse a request as too far ahead, but one of this network's
+//! clocks explains its date, network time moves to that clock. This harms no other request: one that is still valid by
+//! the right time carries the same deadline in all its copies, and the state keeps its outcome until then.
+//!
+//! **Ahead.** Network time stands still until the clocks have caught up; `requests/clock_ahead.rs` keeps writes going.
+
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::time::Duration;
+
+use openraft::async_runtime::WatchReceiver;
+use plantao_domain::ClusterTime;
+use tokio::time::Instant;
+
+use super::clock_skew::{Verdict, judge};
+use super::steady::{Clocks, Deadline};
+use crate::consensus::handle::Consensus;
+use plantao_node_base::clock::SharedClock;
+
+/// How long a leader's first proposal of a term waits for the clocks of a majority, and how often it looks.
+const CLOCKS_TIME_MAX: Duration = Duration::from_millis(500);
+const CLOCKS_EVERY: Duration = Duration::from_millis(10);
+
+/// The state from which one node computes network time.
+pub(in crate::consensus) struct Timekeeper {
+    clock: SharedClock,
+    /// The last stamp given here.
+    stamp_ms: AtomicI64,
+    /// The term in which this node, leading, has listened for the others' clocks.
+    listened_in: AtomicU64,
+}
+
+impl Timekeeper {
+    pub(in crate::consensus) fn new(clock: SharedClock) -> Self {
+        Self { clock, stamp_ms: AtomicI64::new(i64::MIN), listened_in: AtomicU64::new(0) }
+    }
+}
+
+/// From here on operators hear that network time is ahead: a join token or a consent may live longer by so much.
+const AHEAD_MIN: Duration = Duration::from_secs(60);
+
+/// Network time that is ahead of the clocks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Ahead {
+    pub by: Duration,
+    /// Until when: it stands still there, and goes on with the clocks when they have reached it.
+    pub until: ClusterTime,
+}
+
+impl Ahead {
+    fn of(network: ClusterTime, clock: ClusterTime) -> Option<Self> {
+        let by = Duration::from_millis(u64::try_from(network.millis().saturating_sub(clock.millis())).ok()?);
+        (by >= AHEAD_MIN).then_some(Self { by, until: network })
+    }
+
+    /// By how much, to the minute, in units that all languages share.
+    pub fn by_text(&self) -> String {
+        let minutes = self.by.as_secs() / 60;
+        match (minutes / 1_440, minutes / 60 % 24, minutes % 60) {
+            (0, 0, minutes) => format!("{minutes} min"),
+            (0, hours, minutes) => format!("{hours} h {minutes} min"),
+            (days, hours, _) => format!("{days} d {hours} h"),
+        }
+    }
+
+    /// Until when, to the second, in UTC.
+    pub fn until_text(&self) -> String {
+        let whole = self.until.millis().div_euclid(1_000).saturating_mul(1_000);
+        plantao_client_core::time::format_rfc3339(whole).unwrap_or_else(|| whole.to_string())
+    }
+}
+
+impl Consensus {
+    /// A leader that has just started may lead before it has heard any other clock, and its own may be wrong by years: before
+    /// its first stamp of a term it waits a moment for those of a majority.
+    pub(in crate::consensus) async fn listen_for_clocks(&self) {
+        let until = Instant::now() + CLOCKS_TIME_MAX;
+        loop {
+            let term = self.0.raft.metrics().borrow_watched().current_term;
+            if self.0.time.listened_in.load(Ordering::Relaxed) == term {
+                return;
+            }
+            if self.knows_the_time() || Instant::now() >= until {
+                self.0.time.listened_in.store(term, Ordering::Relaxed);
+                return;
+            }
+            tokio::time::sleep(CLOCKS_EVERY).await;
+        }
+    }
+
+    /// Whether a majority of the voters' clocks is known here, this one included.
+    pub(in crate::consensus) fn knows_the_time(&self) -> bool {
+        let metrics = self.0.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
+        let known = voters.iter().filter(|voter| **voter == metrics.id || self.0.clocks.get(**voter).is_some()).count();
+        2 * known > voters.len()
+    }
+
+    /// The time that the next entry carries: never before one given here or applied here. Entries of an earlier leader
+    /// that are not applied yet may be later; applying takes the maximum again.
+    pub(in crate::consensus) fn stamp(&self, deadline: Deadline) -> ClusterTime {
+        let clock_ms = self.clock_time().millis();
+        let last_ms = self.progress().time.millis().max(self.0.time.stamp_ms.load(Ordering::Relaxed));
+        let clocks = Clocks { clock_ms, last_ms, skew_max: self.0.skew_max };
+        let wanted = self.0.clocks.steady().stamp(Instant::now(), clocks, deadline);
+        let before = self.0.time.stamp_ms.fetch_max(wanted, Ordering::Relaxed);
+        ClusterTime::saturating_from_millis(before.max(wanted))
+    }
+
+    /// The network's time as this node can tell it: as a leader would stamp now, and never before what was applied.
+    /// Requests of this node are dated by it.
+    /// Looked at each time: a node that was just elected must not stamp one entry by a clock that is an hour ahead.
+    pub fn time(&self) -> ClusterTime {
+        let clock_ms = self.clock_time().millis();
+        let now = self.0.clocks.steady().hold(Instant::now(), clock_ms, self.0.skew_max);
+        ClusterTime::saturating_from_millis(now.max(self.progress().time.millis()))
+    }
+
+    /// The time of day: this node's clock, corrected where the other voters' clocks say that it is off. It may jump.
+    pub fn clock_time(&self) -> ClusterTime {
+        let now = self.0.time.clock.now().millis().saturating_add(self.clock_verdict().correction_ms());
+        ClusterTime::saturating_from_millis(now)
+    }
+
+    /// By how much network time is ahead, if that is worth a word.
+    pub fn ahead(&self) -> Option<Ahead> {
+        Ahead::of(self.progress().time, self.clock_time())
+    }
+
+    /// What this node's clock is worth now.
+    pub(in crate::consensus) fn clock_verdict(&self) -> Verdict {
+        let metrics = self.0.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
+        let others = voters.iter().filter(|voter| **voter != metrics.id);
+        let offsets: Vec<(u64, i64)> =
+            others.filter_map(|voter| Some((*voter, self.0.clocks.get(*voter)?.certain_ms()))).collect();
+        judge(voters.len(), &offsets, self.0.skew_max)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn people_hear_of_a_lead_of_a_minute_and_until_when_it_lasts() {
+        let time = ClusterTime::saturating_from_millis;
+        let ahead = |ms: i64| Ahead::of(time(1_795_435_200_500), time(1_795_435_200_500 - ms));
+        assert_eq!([ahead(-5), ahead(0), ahead(59_999)], [None; 3]);
+        let told = |ms| ahead(ms).map(|ahead| ahead.by_text()).unwrap_or_default();
+        assert_eq!([60_000, 28_860_000, 30 * 86_400_000].map(told), ["1 min", "8 h 1 min", "30 d 0 h"]);
+        assert_eq!(ahead(60_000).map(|ahead| ahead.until_text()).as_deref(), Some("2026-11-23T12:00:00Z"));
+    }
+}
