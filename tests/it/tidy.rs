@@ -478,7 +478,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("domain/src/outcome/codes.rs", "=>"),
     ("node/data/src/images/repositories/error.rs", "=>"),
     ("node/services/src/computers.rs", "warn("),
-    ("node/data/src/requests/error.rs", "=>"),
+    ("node/data/src/requests/pipeline/error.rs", "=>"),
     ("node/data/src/images/error.rs", "=>"),
     ("node/services/src/lead/error.rs", "=>"),
     ("node/store/src/storage/recovery.rs", "=>"),

@@ -1,6 +1,6 @@
 //! Seals the writes that only an import makes.
 
-use crate::requests::seal::of_patient;
+use crate::requests::pipeline::seal::of_patient;
 use crate::requests::service::named_in;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::agenda::{BlockTime, PutAppointment};

@@ -5,7 +5,7 @@ use super::forecast::Forecast;
 use super::queue::Waiting;
 use super::report::State;
 use super::shape::patient_of;
-use crate::requests::write::{Header, Written, envelope};
+use crate::requests::pipeline::write::{Header, Written, envelope};
 use crate::requests::{Caller, Draft, Error, Late, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::command::Tag;

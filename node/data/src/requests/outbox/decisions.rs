@@ -4,7 +4,7 @@
 //! keeps answers for minutes only, and the trail for good.
 
 use super::queue::Waiting;
-use crate::requests::clock_ahead::is_decision;
+use crate::requests::pipeline::clock_ahead::is_decision;
 use crate::requests::{Error, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::rows::{self, AuditFrom, PAGE_ROWS_MAX};

@@ -6,8 +6,8 @@
 //! The frame names no node, so every unit's node of the network can import it.
 
 use super::shape::Action;
-use crate::requests::content::{self, ImageContent, ImageFound};
-use crate::requests::seal::Binding;
+use crate::requests::pipeline::content::{self, ImageContent, ImageFound};
+use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Draft, Error, Requests};
 use minicbor::{Decode, Encode};
 use plantao_domain::audit::Object;

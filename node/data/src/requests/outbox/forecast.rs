@@ -6,7 +6,7 @@
 use super::entry::{Entry, WaitingFile, Work};
 use super::queue::Waiting;
 use super::report::State;
-use crate::requests::write::{Header, envelope};
+use crate::requests::pipeline::write::{Header, envelope};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::provisional::VERSION_MIN;

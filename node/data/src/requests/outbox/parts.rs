@@ -5,7 +5,7 @@ use super::accept::{answer_of, disk_fails, exists};
 use super::entry::{Answer, Entry, WaitingFile, Work};
 use super::queue::Waiting;
 use super::report::State;
-use crate::requests::seal::Binding;
+use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Error, Requests, Written};
 use bytes::Bytes;
 use plantao_domain::audit::Action;
@@ -194,7 +194,8 @@ impl Requests {
             return Err(Error::Busy);
         }
         let canonical = [file.image.image.as_bytes().as_slice(), &file.found.sha256].concat();
-        let tag = self.with_keys(|| crate::requests::write::tag(self.keyring(), &actor, "KeepFile", &canonical))?;
+        let tag =
+            self.with_keys(|| crate::requests::pipeline::write::tag(self.keyring(), &actor, "KeepFile", &canonical))?;
         let made_at = self.outbox_time();
         let entry = Entry {
             origin: Origin { request, tag, unit: file.image.unit, made_at, certificate },

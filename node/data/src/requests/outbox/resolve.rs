@@ -4,7 +4,7 @@
 use super::entry::Entry;
 use super::shape::head;
 use super::{Offer, derived_id, derived_request};
-use crate::requests::write::{Header, Written, envelope, tag};
+use crate::requests::pipeline::write::{Header, Written, envelope, tag};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};

@@ -6,7 +6,7 @@
 use super::names::{Name, TYPO_LETTERS_MIN};
 use super::table::{Filter, Term};
 use crate::requests::DemographicsContent;
-use crate::requests::phones::{self, LINE_DIGITS};
+use crate::requests::clinic::phones::{self, LINE_DIGITS};
 use zeroize::Zeroizing;
 
 /// Any two ways of writing one telephone number agree in so many last digits, if both have that many.

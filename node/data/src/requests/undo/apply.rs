@@ -12,7 +12,7 @@ use super::history::reason_of;
 use super::plan::{Item, Plan, Subject};
 use super::scope::Scope;
 use crate::requests::Caller;
-use crate::requests::write::{envelope, tag};
+use crate::requests::pipeline::write::{envelope, tag};
 use crate::requests::{Consistency, Draft, Error, Header, Requests, Written};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module};

@@ -1,7 +1,7 @@
 //! The versions of one booking, with the reasons for its changes.
 
-use crate::requests::read::sees_agenda_texts;
-use crate::requests::seal::Binding;
+use crate::requests::pipeline::read::sees_agenda_texts;
+use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};

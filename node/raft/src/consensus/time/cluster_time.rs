@@ -16,7 +16,7 @@
 //! clocks explains its date, network time moves to that clock. This harms no other request: one that is still valid by
 //! the right time carries the same deadline in all its copies, and the state keeps its outcome until then.
 //!
-//! **Ahead.** Network time stands still until the clocks have caught up; `requests/clock_ahead.rs` keeps writes going.
+//! **Ahead.** Network time stands still until the clocks have caught up; `requests/pipeline/clock_ahead.rs` keeps writes going.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;

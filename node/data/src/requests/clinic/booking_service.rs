@@ -1,0 +1,34 @@
+//! What a patient comes for. A booking's document names the service, until somebody corrects it.
+
+use crate::requests::people::or_erased;
+use crate::requests::{Error, Requests};
+use plantao_domain::AppointmentId;
+use plantao_domain::rows::{AppointmentRow, Service};
+use plantao_node_store::crypto::Kind;
+
+/// A card of the agenda has no room for more.
+pub const SERVICE_CHARS_MAX: usize = 80;
+
+impl Requests {
+    /// `corrected` is that of the version in question. The caller has checked the right and noted the read.
+    pub(in crate::requests) fn service_of(
+        &self,
+        id: AppointmentId,
+        row: &AppointmentRow,
+        corrected: Option<&Service>,
+    ) -> Result<String, Error> {
+        let open = |version, frame| {
+            or_erased(self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame))
+        };
+        match corrected {
+            Some(service) => String::from_utf8(open(service.version, &service.text)?).map_err(|_| Error::Damaged),
+            None => Ok(named_in(&open(1, &row.content)?)),
+        }
+    }
+}
+
+pub(in crate::requests) fn named_in(document: &[u8]) -> String {
+    let fhir: serde_json::Value = serde_json::from_slice(document).unwrap_or_default();
+    let text = fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str());
+    text.unwrap_or_default().chars().take(SERVICE_CHARS_MAX).collect()
+}

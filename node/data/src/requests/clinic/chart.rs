@@ -1,0 +1,132 @@
+//! A chart as a professional opens it: one page of records, and the allergies and medicines from all pages.
+//!
+//! It is one call, so the node checks the reader's right once and syncs the notes of all reads together.
+
+use crate::requests::outbox::Undecided;
+use crate::requests::pipeline::read::readable_registrations;
+use crate::requests::{Error, OpenRecord, Requests};
+use futures_util::future::try_join_all;
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::rows::{self, PAGE_ROWS_MAX, RecordCursor, RecordRow};
+use plantao_domain::view::Order;
+use plantao_domain::{Actor, PatientId, RecordId};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+const PAGE_RECORDS: usize = 20;
+/// Each pinned record is an entry of the trail at every opening.
+const PINNED_MAX: usize = 300;
+/// With a page of the largest documents, an answer stays below the 4 MiB of a message.
+const PINNED_BYTES_MAX: usize = 2 << 20;
+
+pub struct Chart {
+    /// Newest first, with withdrawn ones.
+    pub records: Vec<ChartRecord>,
+    /// Where the next page begins, if there may be one.
+    pub next: Option<RecordCursor>,
+    /// In the order of their kinds, then newest first.
+    pub pinned: Vec<ChartRecord>,
+    pub has_more_pinned: bool,
+    pub undecided: Undecided,
+}
+
+/// The current version of a record, with the names of those who wrote it.
+pub struct ChartRecord {
+    pub open: OpenRecord,
+    pub author_name: String,
+    pub first_author_name: String,
+}
+
+impl Requests {
+    /// # Errors
+    /// See [`Error`].
+    pub async fn open_chart(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        after: Option<RecordCursor>,
+        pinned_kinds: &[String],
+    ) -> Result<Chart, Error> {
+        let page = self.records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
+        let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(cursor);
+        let found = self.records_of_kinds(patient, pinned_kinds).await?;
+        // A chart opens whole to a person. A program of one unit gets no chart that would silently lack a record.
+        let elsewhere = page.iter().chain(&found).find(|(_, row)| actor.unit.is_some_and(|unit| unit != row.unit));
+        if let Some((id, row)) = elsewhere {
+            self.may_read(actor, Module::Records, Some(row.unit), Object::Record(*id), Some(row.patient)).await?;
+        }
+
+        let (count, mut bytes, mut pinned) = (found.len(), 0, Vec::new());
+        for (id, row) in found.into_iter().take(PINNED_MAX) {
+            let open = self.open_current(id, row)?;
+            bytes += open.document.len() + open.reason.len();
+            if bytes > PINNED_BYTES_MAX {
+                break;
+            }
+            pinned.push(open);
+        }
+        let page = page.into_iter().map(|(id, row)| self.open_current(id, row)).collect::<Result<Vec<_>, _>>()?;
+
+        let shown: BTreeMap<_, _> =
+            page.iter().chain(&pinned).map(|open| ((open.id, open.version), open.row.patient)).collect();
+        let notes = shown
+            .into_iter()
+            .map(|((id, version), patient)| self.note(actor, Object::Record(id), Some(patient), Some(version)));
+        try_join_all(notes.collect::<Vec<_>>()).await?;
+        let has_more_pinned = pinned.len() < count;
+        let (records, pinned) = (self.with_authors(page)?, self.with_authors(pinned)?);
+        Ok(Chart { records, next, pinned, has_more_pinned, undecided: self.undecided(patient)? })
+    }
+
+    /// Reads the head of every record of the person, and no content.
+    async fn records_of_kinds(
+        &self,
+        patient: PatientId,
+        kinds: &[String],
+    ) -> Result<Vec<(RecordId, RecordRow)>, Error> {
+        let (view, mut found) = (self.view(), Vec::new());
+        if kinds.is_empty() {
+            return Ok(found);
+        }
+        let rank = |row: &RecordRow| kinds.iter().position(|kind| *kind == row.kind);
+        for registration in readable_registrations(view, patient)? {
+            let mut after = None;
+            loop {
+                let page = rows::records_of_patient(view, registration, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
+                after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(cursor);
+                found.extend(page.into_iter().filter(|(_, row)| row.withdrawn_in.is_none() && rank(row).is_some()));
+                found.sort_by_key(|(id, row)| (rank(row), Reverse(row.authored_at), *id));
+                found.truncate(PINNED_MAX + 1);
+                if after.is_none() {
+                    break;
+                }
+                tokio::task::yield_now().await;
+            }
+        }
+        Ok(found)
+    }
+
+    fn open_current(&self, id: RecordId, row: RecordRow) -> Result<OpenRecord, Error> {
+        let version = row.version;
+        self.open_record(id, row, version)
+    }
+
+    pub(in crate::requests) fn with_authors(&self, records: Vec<OpenRecord>) -> Result<Vec<ChartRecord>, Error> {
+        let mut first_authors = Vec::new();
+        for open in &records {
+            first_authors.push(if open.version == 1 { open.author } else { self.record_step(open.id, 1)?.by });
+        }
+        let names = self.author_names(records.iter().map(|open| open.author).chain(first_authors.iter().copied()))?;
+        let name = |id| names.get(&id).cloned().unwrap_or_default();
+        let named = records.into_iter().zip(first_authors).map(|(open, first)| ChartRecord {
+            author_name: name(open.author),
+            first_author_name: name(first),
+            open,
+        });
+        Ok(named.collect())
+    }
+}
+
+fn cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
+    RecordCursor { authored_at: row.authored_at, record: *id }
+}

@@ -1,0 +1,152 @@
+//! The accounts of the clinic's other computers: makes, checks and opens their passwords. `images::repositories` has their files.
+
+use crate::requests::pipeline::content;
+use crate::requests::pipeline::seal::Binding;
+use crate::requests::{Draft, Error, Requests};
+use data_encoding::HEXLOWER;
+use minicbor::{Decode, Encode};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::command::{KeyOwner, Tag};
+use plantao_domain::computers::{Account, Add, ComputerRow, Renew, rows};
+use plantao_domain::outcome::What;
+use plantao_domain::{Actor, Command, ComputerId, Rejection, Sealed, UnitId};
+use plantao_node_base::entropy::random;
+use plantao_node_store::crypto::{DataKey, Kind};
+use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
+
+/// The version to which the frames of small files are bound. No account has it.
+pub(in crate::requests) const FILE_VERSION: u32 = 0;
+
+/// The passwords of a computer. Each is 160 random bits, in hexadecimal.
+#[derive(Encode, Decode, Zeroize, ZeroizeOnDrop)]
+pub struct ComputerSecrets {
+    /// For HTTP.
+    #[n(0)]
+    pub account_password: String,
+    /// It encrypts the repository, and never changes.
+    #[n(1)]
+    pub restic_password: String,
+}
+
+/// What an operator says of a new computer.
+pub struct NewComputer {
+    pub name: String,
+    pub unit: UnitId,
+    pub quota_bytes: u64,
+    pub every_ms: u64,
+}
+
+pub(in crate::requests) fn binding(unit: UnitId, computer: &ComputerId, version: u32) -> Binding<'_> {
+    Binding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: Kind::Computer }
+}
+
+fn digest(password: &str) -> Tag {
+    Tag(blake3::derive_key("plantao 2026-12 account of a computer", password.as_bytes()))
+}
+
+/// Whether this is the password of the computer's account. The time that it takes reveals nothing.
+pub(crate) fn is_password_of(computer: &ComputerRow, password: &str) -> bool {
+    blake3::Hash::from(digest(password).0) == blake3::Hash::from(computer.account.digest.0)
+}
+
+impl Requests {
+    /// The computers whose backups the actor may see.
+    ///
+    /// # Errors
+    /// The actor may see none.
+    pub async fn computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>, Error> {
+        let actor = &self.in_role_for(actor, Module::Backups, Action::Read)?;
+        self.may_read(actor, Module::Backups, actor.unit, Object::Many, None).await?;
+        let mut all = rows::computers(self.view())?;
+        all.retain(|row| decide(actor, Module::Backups, Action::Read, Some(row.unit)) == Decision::Allowed);
+        Ok(all)
+    }
+
+    /// The command that adds a computer, with new passwords.
+    ///
+    /// # Errors
+    /// The unit is not known, or this node has no root key.
+    pub async fn add_computer_draft(&self, new: NewComputer) -> Result<Draft, Error> {
+        let NewComputer { name, unit, quota_bytes, every_ms } = new;
+        self.catch_up().await?;
+        let id = ComputerId::from_bytes(random(&*self.0.parts.entropy));
+        let account = self.new_account((unit, id), 1, self.new_password()).await?;
+        Ok(Draft::Plain(Command::AddComputer(Add { computer: name, id, unit, account, quota_bytes, every_ms })))
+    }
+
+    /// The command that gives a computer's account another password.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub async fn renew_account_draft(&self, name: String) -> Result<Draft, Error> {
+        self.catch_up().await?;
+        let Some(row) = rows::computer(self.view(), &name)? else {
+            // The rule refuses it, after it has checked the caller's right.
+            return Ok(Draft::Plain(Command::RenewAccount(Renew { computer: name, account: Account::default() })));
+        };
+        let restic_password = self.secrets_of(&row).await?.restic_password.clone();
+        let account = self.new_account((row.unit, row.id), row.account.version + 1, restic_password).await?;
+        Ok(Draft::Plain(Command::RenewAccount(Renew { computer: name, account })))
+    }
+
+    /// The passwords, after the log has allowed their handover for this version of the account.
+    ///
+    /// # Errors
+    /// The account was renewed since, or this node has no root key.
+    pub async fn handed_over(&self, name: &str, version: u32) -> Result<ComputerSecrets, Error> {
+        let index = self.catch_up().await?;
+        let row = self.known_computer(name)?;
+        if row.account.version != version {
+            return Err(Error::Rejected(Rejection::HandoverUnconfirmed, index));
+        }
+        self.secrets_of(&row).await
+    }
+
+    /// Notes in the trail that a computer opens its repository.
+    pub(crate) async fn note_repository(&self, computer: &ComputerRow) -> Result<(), Error> {
+        self.note(&computer.actor(), Object::Computer(computer.id), None, Some(1)).await
+    }
+
+    pub(crate) fn seal_small_file(&self, key: &DataKey, computer: &ComputerRow, bytes: &[u8]) -> Sealed {
+        self.seal(key, binding(computer.unit, &computer.id, FILE_VERSION), bytes)
+    }
+
+    pub(crate) fn open_small_file(
+        &self,
+        key: &DataKey,
+        computer: &ComputerRow,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(key, binding(computer.unit, &computer.id, FILE_VERSION), frame)
+    }
+
+    fn known_computer(&self, name: &str) -> Result<ComputerRow, Error> {
+        rows::computer(self.view(), name)?.ok_or(Error::NotFound(What::Computer))
+    }
+
+    fn new_password(&self) -> String {
+        HEXLOWER.encode(&random::<20>(&*self.0.parts.entropy))
+    }
+
+    async fn new_account(
+        &self,
+        (unit, id): (UnitId, ComputerId),
+        version: u32,
+        restic_password: String,
+    ) -> Result<Account, Error> {
+        // Before the key is read. If a rotation comes between, the account is expired, and never under an older key than it says.
+        self.follow_rotations()?;
+        let epoch = self.keyring().generation();
+        let key = self.key_of_owner(KeyOwner::Unit(unit)).await?;
+        let secrets = ComputerSecrets { account_password: self.new_password(), restic_password };
+        let frame = self.seal(&key, binding(unit, &id, version), &Zeroizing::new(content::encode(&secrets)));
+        Ok(Account { version, epoch, digest: digest(&secrets.account_password), secrets: frame })
+    }
+
+    async fn secrets_of(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+        let key = self.key_of_owner(KeyOwner::Unit(row.unit)).await?;
+        let opened = self.open(&key, binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
+        content::decode(&opened).ok_or(Error::Damaged)
+    }
+}

@@ -1,0 +1,140 @@
+//! Days of a unit's agenda as a reception desk shows them, and which of them changed.
+
+use crate::requests::people::or_erased;
+use crate::requests::pipeline::read::{Booking, sees_agenda_texts};
+use crate::requests::{Error, Requests};
+use plantao_domain::agenda::{Block, blocks, check_in};
+use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
+use plantao_domain::command::AppointmentState;
+use plantao_domain::outcome::Resource;
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AuditFrom, PAGE_ROWS_MAX};
+use plantao_domain::{Actor, AppointmentId, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
+use std::collections::{BTreeMap, BTreeSet};
+
+const BOOKINGS_MAX: usize = 3 * PAGE_ROWS_MAX;
+const CHANGES_MAX: usize = 256;
+
+#[derive(Default)]
+pub struct Days {
+    /// Each with its service, and with the time of arrival while the patient is in the clinic.
+    pub bookings: Vec<(Booking, String, Option<ClusterTime>)>,
+    /// The bookings that an import made an encaixe.
+    pub imported_encaixes: BTreeSet<AppointmentId>,
+    /// Name and phone numbers.
+    pub patients: BTreeMap<PatientId, (String, Vec<String>)>,
+    pub blocks: Vec<(Resource, Block, String)>,
+    pub has_more: bool,
+}
+
+impl Requests {
+    pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Days, Error> {
+        self.check_level_of_people()?;
+        if days.length_ms() > OPENED_MS_MAX {
+            return Err(Error::Invalid { field: "to_ms", why: "is more than a week after from_ms" });
+        }
+        self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        let mut read = Ok(Default::default());
+        let made_at = self.read_at_once(&mut |view| read = bookings(view, unit, days));
+        let (bookings, decided_at) = read?;
+        let as_of = decided_at.max(made_at);
+        let shows_names = sees_agenda_texts(actor, unit);
+        if shows_names && !bookings.is_empty() {
+            self.note(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
+        }
+        let blocks = self.blocks(actor, unit, days)?;
+        let mut open = Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks, ..Days::default() };
+        for (id, row) in bookings {
+            // Its rows go a moment after the key, and no page hears of that. A hidden patient keeps the slot, without a name.
+            if rows::is_erased(self.view(), row.patient)? {
+                continue;
+            }
+            let mut service = String::new();
+            if shows_names {
+                service = self.service_of(id, &row, row.service.as_ref())?;
+                if let std::collections::btree_map::Entry::Vacant(unknown) = open.patients.entry(row.patient) {
+                    unknown.insert(or_erased(self.contact_of(row.patient))?);
+                }
+            }
+            if self.is_imported_encaixe(unit, id, row.encaixe.as_ref()) {
+                open.imported_encaixes.insert(id);
+            }
+            let is_here = row.state == AppointmentState::Arrived;
+            let arrival = if is_here { check_in(self.view(), id, &row)? } else { None };
+            open.bookings.push(((id, row), service, arrival.map(|version| version.made_at.unwrap_or(version.at))));
+            tokio::task::consume_budget().await;
+        }
+        Ok(open)
+    }
+
+    pub(in crate::requests) fn contact_of(&self, patient: PatientId) -> Result<(String, Vec<String>), Error> {
+        let main = rows::same_person(self.view(), patient)?.first().copied().unwrap_or(patient);
+        let row = rows::patient(self.view(), main)?.ok_or(Error::Damaged)?;
+        let open = self.open_with_duplicates(main, &row)?;
+        let who = open.combined.unwrap_or(open.content);
+        Ok((who.called().to_owned(), who.phones))
+    }
+
+    /// The blocks of a unit's professionals and rooms, each with its reason.
+    pub async fn list_blocks(
+        &self,
+        actor: &Actor,
+        unit: UnitId,
+        days: Interval,
+    ) -> Result<Vec<(Resource, Block, String)>, Error> {
+        self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        self.blocks(actor, unit, days)
+    }
+
+    fn blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
+        let (view, mut found) = (self.view(), Vec::new());
+        let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
+            .into_iter()
+            .map(|(id, _)| Resource::Practitioner(id));
+        for resource in people
+            .chain(rows::rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().map(|(id, _)| Resource::Room(id)))
+        {
+            for block in blocks(view, resource, days)? {
+                let reason = if sees_agenda_texts(actor, unit) {
+                    self.directory(unit, block.id.as_bytes(), &block.reason)?.name
+                } else {
+                    String::new()
+                };
+                found.push((resource, block, reason));
+            }
+        }
+        Ok(found)
+    }
+
+    /// The units whose open pages are outdated by the entries after `after` up to `index`; `None` stands for all.
+    pub fn changed_units(&self, after: u64, index: u64) -> Result<BTreeSet<Option<UnitId>>, Error> {
+        let entries =
+            rows::audit(self.view(), AuditFrom::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
+        let changed = entries.iter().filter(|(_, entry)| entry.refusal == 0).filter_map(|(_, entry)| {
+            match (entry.module, entry.action) {
+                (_, Action::Read) => None,
+                (Module::Agenda | Module::Directory | Module::Pending, _) => Some(entry.unit),
+                (Module::Patients, Action::Amend | Action::Merge | Action::Separate)
+                | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm) => {
+                    Some(None)
+                }
+                // An erasure, a list that erases or hides patients, and the end of their hiding.
+                (Module::Privacy, Action::Erase | Action::Restore | Action::Discard) => entry.patient.map(|_| None),
+                _ => None,
+            }
+        });
+        Ok(changed.chain((entries.len() == CHANGES_MAX).then_some(None)).collect())
+    }
+}
+
+/// With the time of the rows.
+fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
+    let mut all: Vec<Booking> = Vec::new();
+    for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
+        let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
+        all.extend(rows::agenda(view, AgendaOf::Unit(unit), days, AgendaShow::All, after, PAGE_ROWS_MAX)?);
+        if all.len() < full_pages * PAGE_ROWS_MAX {
+            break;
+        }
+    }
+    Ok((all, rows::trail_head(view)?.last_time.unwrap_or_default()))
+}

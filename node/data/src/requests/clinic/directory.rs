@@ -1,0 +1,86 @@
+//! Lists units, professionals and rooms with their decrypted names, one page at a time, and renames them.
+
+use super::former_names::rename;
+use crate::requests::{DirectoryContent, Error, Requests};
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::command::KeyOwner;
+use plantao_domain::directory::{EntryId, Rename};
+use plantao_domain::outcome::What;
+use plantao_domain::rows::{self, UnitRow};
+use plantao_domain::{Actor, ClusterTime, Command, PractitionerId, Rejection, RoomId, UnitId};
+
+/// What belongs to a unit: its id, the unit, its names, and when it was retired.
+type OfUnit<I> = (I, UnitId, DirectoryContent, Option<ClusterTime>);
+
+impl Requests {
+    /// Units after one of them, by id.
+    ///
+    /// # Errors
+    /// The caller has no right, or this node cannot open names.
+    pub async fn units(
+        &self,
+        actor: &Actor,
+        after: Option<UnitId>,
+        limit: usize,
+    ) -> Result<Vec<(UnitId, UnitRow, DirectoryContent)>, Error> {
+        self.may_read(actor, Module::Directory, None, Object::Many, None).await?;
+        let found = rows::units(&**self.state(), after, limit)?;
+        let opened = found.into_iter().map(|(id, row)| {
+            let content = self.directory(id, id.as_bytes(), &row.content)?;
+            Ok((id, row, content))
+        });
+        opened.collect()
+    }
+
+    /// Professionals, of one unit or of all, after one of them, by id.
+    ///
+    /// # Errors
+    /// As [`Requests::units`].
+    pub async fn practitioners(
+        &self,
+        actor: &Actor,
+        unit: Option<UnitId>,
+        after: Option<PractitionerId>,
+        limit: usize,
+    ) -> Result<Vec<OfUnit<PractitionerId>>, Error> {
+        self.may_read(actor, Module::Directory, unit, Object::Many, None).await?;
+        let found = rows::practitioners(&**self.state(), unit, after, limit)?;
+        let opened = found.iter().map(|(id, row)| {
+            Ok((*id, row.unit, self.directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
+        });
+        opened.collect()
+    }
+
+    /// Rooms, of one unit or of all, after one of them, by id.
+    ///
+    /// # Errors
+    /// As [`Requests::units`].
+    pub async fn rooms(
+        &self,
+        actor: &Actor,
+        unit: Option<UnitId>,
+        after: Option<RoomId>,
+        limit: usize,
+    ) -> Result<Vec<OfUnit<RoomId>>, Error> {
+        self.may_read(actor, Module::Directory, unit, Object::Many, None).await?;
+        let found = rows::rooms(&**self.state(), unit, after, limit)?;
+        let opened = found.iter().map(|(id, row)| {
+            Ok((*id, row.unit, self.directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
+        });
+        opened.collect()
+    }
+
+    /// The new content is made from the stored one, so this node catches up first.
+    pub(in crate::requests) async fn rename_command(&self, id: EntryId, name: String) -> Result<Command, Error> {
+        let index = self.catch_up().await?;
+        let entry = id.read(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what: id.what() }, index))?;
+        let mut content = self.directory(entry.unit, id.as_bytes(), &entry.content)?;
+        if content.name == name {
+            return Ok(Command::Rename(Rename { entry: id, content: entry.content }));
+        }
+        rename(&mut content.name, &mut content.former_names, name, self.consensus().time());
+        let key = self.existing_key(KeyOwner::Unit(entry.unit), What::Unit).await?;
+        let content = self.seal_directory(&key, entry.unit, id.as_bytes(), &content);
+        Ok(Command::Rename(Rename { entry: id, content }))
+    }
+}

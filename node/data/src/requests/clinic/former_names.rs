@@ -1,0 +1,53 @@
+//! The names that a unit, a professional, a room or a person had. They are sealed together with the present name.
+
+use minicbor::{Decode, Encode};
+use plantao_domain::ClusterTime;
+
+/// With the longest names and the largest document, a content still fits into an entry.
+const KEPT_MAX: usize = 8;
+
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct FormerName {
+    #[n(0)]
+    pub name: String,
+    #[n(1)]
+    pub until: ClusterTime,
+}
+
+/// Oldest first. `None` before the first change, so that such contents are encoded as released programs encode them.
+pub type FormerNames = Option<Vec<FormerName>>;
+
+/// Replaces `name` and remembers it. The first name always stays, because an import may bring it again.
+pub(in crate::requests) fn rename(name: &mut String, former: &mut FormerNames, new_name: String, now: ClusterTime) {
+    if *name == new_name {
+        return;
+    }
+    let former = former.get_or_insert_default();
+    former.push(FormerName { name: std::mem::replace(name, new_name), until: now });
+    if former.len() > KEPT_MAX {
+        former.remove(1);
+    }
+}
+
+/// The former name that held at `time`; `None` if the present one did.
+pub(in crate::requests) fn name_at(former: &FormerNames, time: ClusterTime) -> Option<&str> {
+    former.iter().flatten().find(|one| time < one.until).map(|one| one.name.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_name_and_the_latest_ones_are_kept() {
+        let at = ClusterTime::saturating_from_millis;
+        let (mut name, mut former) = ("0".to_owned(), None);
+        rename(&mut name, &mut former, "0".to_owned(), at(1));
+        assert!(former.is_none());
+        for nth in 1..=20 {
+            rename(&mut name, &mut former, nth.to_string(), at(nth * 10));
+        }
+        assert_eq!((name.as_str(), former.as_ref().map(Vec::len)), ("20", Some(KEPT_MAX)));
+        assert_eq!([5, 195, 200].map(|time| name_at(&former, at(time))), [Some("0"), Some("19"), None]);
+    }
+}

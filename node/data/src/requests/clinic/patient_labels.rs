@@ -1,0 +1,44 @@
+//! Derives patient ids from the labels that a source system uses. Row keys contain ids and are stored unencrypted on
+//! every disk. An id must therefore not reveal its label, because a source may number its patients by CPF.
+//!
+//! ```text
+//! label ─► a UUID?                               ─► itself
+//!       ─► registered under the secret id?       ─► that        HMAC under the network's search key
+//!       ─► registered under the public hash?     ─► that        imports by programs that knew nothing else
+//!       ─► the secret id
+//! ```
+//! The secret id is tried first. If an older client later registers the same label under its public hash, the label
+//! still leads to the original chart. The label of a patient whose import was undone leads to the successor of that id.
+
+use crate::requests::{Error, Requests};
+use plantao_client_core::id::{Id, LabelKind, id_for_label};
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::imports::{Subject, current_subject};
+use plantao_domain::{Actor, PatientId, rows};
+
+impl Requests {
+    /// The id of each label, registered or not.
+    ///
+    /// # Errors
+    /// The caller may not read patients, or this node has no keys.
+    pub async fn resolve_patient_labels(&self, actor: &Actor, labels: &[String]) -> Result<Vec<PatientId>, Error> {
+        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let current = |label: &String| {
+            let subject = current_subject(self.view(), Subject::Patient(self.patient_of_label(label)?))?;
+            Ok(PatientId::from_bytes(subject.id()))
+        };
+        labels.iter().map(current).collect()
+    }
+
+    fn patient_of_label(&self, label: &str) -> Result<PatientId, Error> {
+        if let Ok(id) = label.parse::<Id>() {
+            return Ok(PatientId::from_bytes(*id.as_bytes()));
+        }
+        let secret = PatientId::from_bytes(self.with_keys(|| self.keyring().patient_id(label))?);
+        if rows::patient(self.view(), secret)?.is_some() {
+            return Ok(secret);
+        }
+        let public = PatientId::from_bytes(*id_for_label(LabelKind::Patient, label).as_bytes());
+        Ok(if rows::patient(self.view(), public)?.is_some() { public } else { secret })
+    }
+}

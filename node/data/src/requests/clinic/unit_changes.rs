@@ -1,0 +1,131 @@
+//! What people changed in a unit since a given time. After an outage of the clinic's own software, staff copy that back into it.
+//!
+//! The audit trail is the source. The answer names objects and authors; their content takes the usual, audited reads.
+
+use crate::requests::pipeline::read::sees_agenda_texts;
+use crate::requests::{Error, Requests};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, AuditEntry, Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::{Actor, ClusterTime, PatientId, Role, UnitId, View};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// More than a busy unit changes in two days, and still a list that somebody can work through.
+const OBJECTS_MAX: usize = 1_000;
+/// Some seconds of work: a mistyped year must not keep a processor busy for minutes.
+const ENTRIES_MAX: usize = 2_000_000;
+
+/// One object that changed.
+pub struct UnitChange {
+    /// Its last change.
+    pub entry: AuditEntry,
+    /// Its version before the first change; 0 if it is new or has no versions.
+    pub version_before: u32,
+    /// Who made the last change.
+    pub author: String,
+}
+
+/// The objects that changed.
+#[derive(Default)]
+pub struct UnitChanges {
+    /// In the order of their last change.
+    pub changes: Vec<UnitChange>,
+    /// How many more belong to areas that the caller may not read.
+    pub hidden: u32,
+}
+
+impl Requests {
+    /// Leaves out what programs wrote, because they have it already.
+    ///
+    /// # Errors
+    /// The caller may not read the unit's agenda with its names, or there are too many changes.
+    pub async fn unit_changes(&self, actor: &Actor, unit: UnitId, since: ClusterTime) -> Result<UnitChanges, Error> {
+        self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        if !sees_agenda_texts(actor, unit) {
+            self.note(actor, Object::Many, None, None).await?;
+            return Err(Error::Denied);
+        }
+        let requests = self.clone();
+        let found = plantao_node_base::work::blocking(move || changed(&**requests.state(), unit, since));
+        let mut found = found.await.map_err(|_| Error::Damaged)??;
+        let count = found.len();
+        found.retain(|(entry, _)| decide(actor, entry.module, Action::Read, Some(unit)) == Decision::Allowed);
+        // That a chart has changed tells something already.
+        let is_professional = actor.through.is_some() && actor.role == Role::Clinician;
+        for patient in found.iter().filter_map(|(entry, _)| chart_of(entry)).collect::<BTreeSet<_>>() {
+            if is_professional && !self.treats(actor, patient)? {
+                found.retain(|(entry, _)| chart_of(entry) != Some(patient));
+            } else {
+                self.note(actor, Object::Many, Some(patient), Some(0)).await?;
+            }
+        }
+        let authors = self.author_names(found.iter().map(|(entry, _)| entry.actor.id))?;
+        let hidden = u32::try_from(count - found.len()).unwrap_or(u32::MAX);
+        let changes = found.into_iter().map(|(entry, version_before)| UnitChange {
+            author: authors.get(&entry.actor.id).cloned().unwrap_or_default(),
+            entry,
+            version_before,
+        });
+        Ok(UnitChanges { changes: changes.collect(), hidden })
+    }
+}
+
+/// Each object's last change, and its version before the first. Blocks.
+fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(AuditEntry, u32)>, Error> {
+    let (mut objects, mut before) = (BTreeMap::new(), None);
+    for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
+        let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let mut is_last_page = page.len() < PAGE_ROWS_MAX;
+        before = page.last().map(|(place, _)| *place);
+        // Only writes are in the order of time: reads have the times of the nodes that served them.
+        for (_, entry) in page.into_iter().filter(|(_, entry)| entry.request_id.is_some()) {
+            if entry.at < since {
+                is_last_page = true;
+                break;
+            }
+            if is_by_person_in(&entry, unit) && is_worth_copying(&entry) {
+                let version_before = entry.version.saturating_sub(1);
+                // A merge must not hide that one of its registrations is new.
+                let is_merge = matches!(entry.action, Action::Merge | Action::Separate);
+                objects.entry((entry.module, entry.object, is_merge)).or_insert((entry, 0)).1 = version_before;
+            }
+        }
+        if objects.len() > OBJECTS_MAX {
+            break;
+        }
+        if is_last_page {
+            let mut found = Vec::new();
+            for (entry, version_before) in objects.into_values() {
+                if !entry.patient.map_or(Ok(false), |patient| is_erased_or_hidden(view, patient))? {
+                    found.push((entry, version_before));
+                }
+            }
+            found.sort_by_key(|(entry, _)| entry.sequence);
+            return Ok(found);
+        }
+    }
+    Err(Error::Invalid { field: "since_ms", why: "has too many changes since: take a later time" })
+}
+
+fn chart_of(entry: &AuditEntry) -> Option<PatientId> {
+    entry.patient.filter(|_| !matches!(entry.module, Module::Agenda | Module::Patients))
+}
+
+fn is_by_person_in(entry: &AuditEntry, unit: UnitId) -> bool {
+    let Actor { role, through, .. } = entry.actor;
+    matches!(role, Role::Reception | Role::Clinician | Role::Manager)
+        && through.is_none_or(|through| !through.is_asserted)
+        && entry.actor.unit.or(entry.unit) == Some(unit)
+}
+
+fn is_worth_copying(entry: &AuditEntry) -> bool {
+    entry.refusal == 0
+        && match (entry.module, entry.action) {
+            (Module::Privacy, _) | (_, Action::Read | Action::Emergency | Action::Discard) => false,
+            (Module::Agenda, _) => entry.object != Object::Many,
+            (Module::Patients | Module::Records | Module::Consents, _) => true,
+            // An upload has only begun until it is committed.
+            (_, action) => action != Action::Create && entry.patient.is_some(),
+        }
+}

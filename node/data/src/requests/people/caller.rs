@@ -1,0 +1,136 @@
+//! Determines the actor whose rights apply to a call, from the certificate and from the person that the call names.
+
+use super::sessions::Token;
+use crate::requests::outbox::Offer;
+use crate::requests::people::{PROFILE, Profile};
+use crate::requests::{Draft, Error, Header, Requests, role_of};
+use futures_util::future::BoxFuture;
+use plantao_client_core::identity::{Identity, Kind, Scope};
+use plantao_client_core::transport::Leaf;
+use plantao_domain::command::Through;
+use plantao_domain::people::NoteName;
+use plantao_domain::upgrade::LEVEL_PEOPLE;
+use plantao_domain::{Actor, ActorId, Command, ImportId, Rejection, Role, UnitId, rows};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// Who calls the public port.
+#[derive(Clone)]
+pub struct Caller {
+    pub leaf: Arc<Leaf>,
+    pub person: Option<Named>,
+    /// The short name of the unit in which the person acts.
+    pub unit: Option<String>,
+    /// The call opts in to provisional work.
+    pub accepts_provisional: bool,
+    /// The import that its writes belong to. Such a call never opts in to provisional work.
+    pub import: Option<ImportId>,
+}
+
+#[derive(Clone)]
+pub enum Named {
+    Session(Token),
+    Asserted { id: String, kind: Kind, name: String },
+}
+
+impl Caller {
+    /// What the tag of a request covers. The same message in another import is another request.
+    pub(crate) fn canonical<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
+        self.import.map_or(Cow::Borrowed(message), |import| [message, import.as_bytes()].concat().into())
+    }
+
+    /// Only our own page handles passwords and sessions.
+    pub fn check_is_page(&self) -> Result<(), Error> {
+        if self.leaf.identity.kind() == Some(Kind::Web) { Ok(()) } else { Err(Error::Denied) }
+    }
+}
+
+impl Requests {
+    /// The actor of a call. A unit that this node does not know may be new, so it catches up once.
+    pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
+        Box::pin(async move {
+            // A session may have begun or ended while this unit was cut off.
+            let seeing = self.seeing(caller);
+            let actor = match seeing.acting(caller) {
+                Err(Error::UnknownUnit) => seeing.catch_up().await.and_then(|_| seeing.acting(caller))?,
+                other => other?,
+            };
+            // Without a leader and without an outbox, a later call brings the name.
+            if let Some(Named::Asserted { id, name, .. }) = &caller.person
+                && rows::asserted_name(seeing.view(), actor.id)?.is_none()
+                && (seeing.is_local() || self.consensus().status().leader.is_some())
+            {
+                let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
+                let sealed = self.seal_person(actor.id, PROFILE, &profile)?;
+                Box::pin(self.note_name(caller, NoteName(actor.id, sealed))).await?;
+            }
+            Ok(actor)
+        })
+    }
+
+    async fn note_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
+        let (actor, now) = (self.own_actor(caller), self.consensus().time());
+        let own =
+            crate::requests::node_envelope(self.node(), actor, Command::NoteName(name), now, &*self.0.parts.entropy);
+        let header = Header { request_id: own.request_id, not_after: own.not_after };
+        match self
+            .send_or_keep(caller, Offer { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) })
+            .await
+        {
+            Ok(_) | Err(Error::NeedsMajority | Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn acting(&self, caller: &Caller) -> Result<Actor, Error> {
+        let Some(named) = &caller.person else { return self.actor(&caller.leaf.identity) };
+        self.check_level_of_people()?;
+        let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
+        let (id, role, units): (_, _, Vec<UnitId>) = match named {
+            Named::Session(token) => {
+                caller.check_is_page()?;
+                let (row, _) = self.session(token)?;
+                (row.id, row.duties().roles_by_use().first().copied().unwrap_or(row.role), row.units)
+            }
+            Named::Asserted { id, kind, .. } => {
+                let role = role_of(*kind)
+                    .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));
+                (self.person_id("asserted", &format!("{program} {id}"))?, role.ok_or(Error::Denied)?, Vec::new())
+            }
+        };
+        let limit = match &caller.leaf.identity {
+            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_of(slug.as_str())?),
+            _ => None,
+        };
+        let unit =
+            caller.unit.as_deref().map(|slug| self.unit_of(slug)).transpose()?.or(limit).or(units.first().copied());
+        if unit.is_some_and(|unit| {
+            !(units.is_empty() || units.contains(&unit)) || limit.is_some_and(|limit| limit != unit)
+        }) {
+            return Err(Error::Denied);
+        }
+        Ok(Actor {
+            id,
+            role,
+            unit,
+            through: Some(Through { program, is_asserted: matches!(named, Named::Asserted { .. }) }),
+        })
+    }
+
+    /// Older programs do not read an actor who is a person, nor an opened agenda.
+    pub(in crate::requests) fn check_level_of_people(&self) -> Result<(), Error> {
+        let level = self.level()?;
+        if level >= LEVEL_PEOPLE {
+            Ok(())
+        } else {
+            Err(Error::Rejected(Rejection::LevelTooLow { needs: LEVEL_PEOPLE, level }, 0))
+        }
+    }
+
+    pub(in crate::requests) fn own_actor(&self, caller: &Caller) -> Actor {
+        crate::requests::node_actor(&Identity::Node {
+            cluster: caller.leaf.identity.cluster().clone(),
+            id: self.node().0,
+        })
+    }
+}

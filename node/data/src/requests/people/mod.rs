@@ -1,0 +1,186 @@
+//! Seals and opens the data of people and of emergency accesses.
+//!
+//! The modules below decide who calls, and in which role.
+
+pub mod caller;
+pub(super) mod roles;
+pub mod sessions;
+pub(super) mod settings;
+
+use super::former_names::{FormerNames, rename};
+use super::{Error, Requests};
+use crate::requests::pipeline::content;
+use crate::requests::pipeline::seal::Binding;
+use minicbor::{Decode, Encode};
+use plantao_client_core::words::fold;
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::outcome::What;
+use plantao_domain::people::{Amend, Invite, oversees};
+use plantao_domain::rows::{self, EmergencyRow, PersonRow};
+use plantao_domain::{Actor, ActorId, ClusterTime, Command, Rejection, Sealed};
+use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind, Owner};
+use zeroize::Zeroizing;
+
+/// The two sealed parts of a person, as the version of their binding.
+pub(super) const PROFILE: u32 = 1;
+pub(super) const SECRETS: u32 = 2;
+/// No version of a patient has this number, so no other reason opens in an emergency's place.
+pub(super) const EMERGENCY_VERSION: u32 = 0;
+
+/// Who a person is.
+#[derive(Clone, Default, Encode, Decode)]
+pub struct Profile {
+    #[n(0)]
+    pub login: String,
+    #[n(1)]
+    pub name: String,
+    /// From format level 5 on.
+    #[n(2)]
+    pub former_names: FormerNames,
+}
+
+pub struct OpenEmergency {
+    pub row: EmergencyRow,
+    pub name: String,
+    pub reason: String,
+}
+
+impl Requests {
+    pub async fn people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
+        self.may_read(actor, Module::People, None, Object::Many, None).await?;
+        let mut found = Vec::new();
+        for row in rows::people(self.view())? {
+            if oversees(self.view(), actor, &row.units)? {
+                let profile = self.profile(&row)?;
+                found.push((row, profile));
+            }
+        }
+        found.sort_by_cached_key(|(row, profile)| (row.ended_at.is_some(), fold(&profile.name)));
+        Ok(found)
+    }
+
+    /// A reason may speak of health, so only those that still wait for their review are opened, each as an audited read.
+    pub async fn emergencies(&self, actor: &Actor) -> Result<Vec<OpenEmergency>, Error> {
+        let actor = &self.in_role_for(actor, Module::People, Action::Review)?;
+        if decide(actor, Module::People, Action::Review, None) == Decision::Denied {
+            return Err(Error::Denied);
+        }
+        let mut found = Vec::new();
+        for row in rows::emergencies(self.view(), ClusterTime::default())? {
+            if !oversees(self.view(), actor, row.actor.unit.as_slice())? {
+                continue;
+            }
+            let mut reason = Vec::new();
+            if row.reviewed_by.is_none() {
+                self.note(actor, Object::Person(row.actor.id), Some(row.patient), Some(0)).await?;
+                reason = or_erased(self.open_of_patient(
+                    row.patient,
+                    row.patient.as_bytes(),
+                    EMERGENCY_VERSION,
+                    Kind::Reason,
+                    &row.reason,
+                ))?;
+            }
+            found.push(OpenEmergency {
+                name: self.name_of(row.actor.id)?,
+                reason: String::from_utf8_lossy(&reason).into_owned(),
+                row,
+            });
+        }
+        Ok(found)
+    }
+
+    /// When each was declared. No two share a time.
+    pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
+        let all = rows::emergencies(self.view(), ClusterTime::default())?;
+        Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
+    }
+
+    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.open_person(row.id, PROFILE, &row.profile)
+    }
+
+    /// Only the same person may get an ended login back. A namesake would appear as the author of its old notes.
+    pub(super) async fn invite_command(&self, invite: Invite, mut profile: Profile) -> Result<Command, Error> {
+        let id = self.person_id("login", &profile.login)?;
+        self.catch_up().await?;
+        if let Some(row) = rows::person(self.view(), id)?.filter(|row| row.ended_at.is_some()) {
+            let former = self.profile(&row)?;
+            if fold(&former.name) != fold(&profile.name) {
+                let taken = Rejection::Exists { what: What::Person };
+                return Err(Error::Rejected(taken, self.consensus().progress().index));
+            }
+            profile = former;
+        }
+        Ok(Command::InvitePerson(Invite { id, profile: self.seal_person(id, PROFILE, &profile)?, ..invite }))
+    }
+
+    /// The rule refuses a person who is not known, after it has checked the caller's right.
+    pub(super) async fn amend_command(&self, mut amend: Amend, name: Option<String>) -> Result<Command, Error> {
+        self.catch_up().await?;
+        let profile = rows::person(self.view(), amend.id)?.map(|row| self.profile(&row)).transpose()?;
+        if let Some((profile, name)) = profile.zip(name).filter(|(profile, name)| profile.name != *name) {
+            amend.profile = Some(self.seal_person(amend.id, PROFILE, &self.renamed(profile, name))?);
+        }
+        Ok(Command::AmendPerson(amend))
+    }
+
+    fn renamed(&self, mut profile: Profile, name: String) -> Profile {
+        rename(&mut profile.name, &mut profile.former_names, name, self.consensus().time());
+        profile
+    }
+
+    /// Empty for an actor who is no known person.
+    pub(super) fn name_of(&self, id: ActorId) -> Result<String, Error> {
+        Ok(self.profile_of(id)?.unwrap_or_default().name)
+    }
+
+    /// Of a person of the page, or of one whom a program named.
+    pub(super) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
+        let sealed = rows::person(self.view(), id)?.map(|row| row.profile).or(rows::asserted_name(self.view(), id)?);
+        sealed.map(|sealed| self.open_person(id, PROFILE, &sealed)).transpose()
+    }
+
+    /// The key with which a person's browser encrypts unsaved text. It outlives sessions, so that a lock loses nothing.
+    pub fn draft_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
+        Ok(self.with_keys(|| self.keyring().people_digest("drafts", person.as_bytes()))?.0)
+    }
+
+    pub(super) fn person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
+        let digest = self.with_keys(|| self.keyring().people_digest(purpose, text.as_bytes()))?;
+        Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))
+    }
+
+    pub(super) fn seal_person(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed, Error> {
+        Ok(self.seal(&self.people_key()?, binding(&id, part), &Zeroizing::new(content::encode(value))))
+    }
+
+    pub(super) fn open_person<T: for<'b> Decode<'b, ()>>(
+        &self,
+        id: ActorId,
+        part: u32,
+        sealed: &Sealed,
+    ) -> Result<T, Error> {
+        content::decode(&self.open(&self.people_key()?, binding(&id, part), sealed)?).ok_or(Error::Damaged)
+    }
+
+    fn people_key(&self) -> Result<DataKey, Error> {
+        self.with_keys(|| people_key(self.keyring()))
+    }
+}
+
+/// The key that seals profiles and secrets.
+pub(super) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
+    let material = keyring.people_digest("key", &[])?;
+    keyring.newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+}
+
+pub(super) fn binding(id: &ActorId, version: u32) -> Binding<'_> {
+    Binding { owner: Owner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
+}
+
+/// One erased patient must not hide a whole list.
+pub(super) fn or_erased<T: Default>(opened: Result<T, Error>) -> Result<T, Error> {
+    if matches!(opened, Err(Error::Erased)) { Ok(T::default()) } else { opened }
+}

@@ -1,0 +1,250 @@
+//! Checks passwords, codes and sessions. `domain::people` decides what follows from a check.
+
+use crate::requests::outbox::Offer;
+use crate::requests::people::SECRETS;
+use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
+use plantao_domain::command::Tag;
+use plantao_domain::people::{Authenticate, Factor, Step, is_staff};
+use plantao_domain::rows::{self, PersonRow, Ticket};
+use plantao_domain::{ActorId, Command, Outcome, Rejection, digest};
+use plantao_node_base::entropy::random;
+use plantao_node_store::crypto::factors::{Secrets, is_guessable};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+use zeroize::Zeroizing;
+
+/// A node that is cut off does not learn who has left. With provisional work, `outbox.accept_for` may allow more.
+const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
+const CHECKS_AT_ONCE: usize = 2;
+/// The lockout of a node that cannot count failures in the log.
+const ALONE_TRIES_MAX: u32 = 10;
+const ALONE_LOCKOUT: Duration = Duration::from_secs(15 * 60);
+
+/// The sign-in state that one node keeps in memory.
+pub(in crate::requests) struct Local {
+    checks: Arc<Semaphore>,
+    /// One entry for each person with a session at most.
+    tries_alone: Mutex<BTreeMap<ActorId, (u32, Instant)>>,
+}
+
+impl Default for Local {
+    fn default() -> Self {
+        Self { checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)), tries_alone: Mutex::default() }
+    }
+}
+
+/// A session or an invitation.
+#[derive(Clone, Copy)]
+pub struct Token {
+    pub person: ActorId,
+    pub digest: Tag,
+}
+
+pub struct Enrolment {
+    pub token: Token,
+    pub password: Zeroizing<String>,
+    pub authenticator: Vec<u8>,
+    pub code: String,
+    pub recovery_codes: Vec<String>,
+}
+
+pub struct PasswordChange {
+    pub token: Token,
+    pub password: Zeroizing<String>,
+    pub new_password: Zeroizing<String>,
+}
+
+pub struct Attempt {
+    pub claim: Claim,
+    pub password: Zeroizing<String>,
+    pub is_outside: bool,
+}
+
+pub enum Claim {
+    New { login: String, code: String, session: Tag },
+    Unlock(Token),
+}
+
+/// The parts of a call that make it safe to retry.
+#[derive(Clone, Copy)]
+pub struct Call<'a> {
+    pub caller: &'a Caller,
+    pub header: Header,
+    pub canonical: &'a [u8],
+}
+
+impl Requests {
+    pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
+        let age_ms_max = if self.is_local() { CUT_OFF_MS_MAX.max(self.accept_for_ms()) } else { CUT_OFF_MS_MAX };
+        let row = rows::person(self.view(), token.person)?.filter(|_| self.data_age_ms() <= age_ms_max);
+        row.and_then(|row| row.session(&token.digest, self.consensus().time()).map(|session| (row, session)))
+            .ok_or(Error::NoSession)
+    }
+
+    pub async fn invitation(&self, token: &Token) -> Result<PersonRow, Error> {
+        self.catch_up().await?;
+        rows::person(self.view(), token.person)?
+            .filter(|row| row.is_invited(&token.digest, self.consensus().time()))
+            .ok_or(Error::NoSession)
+    }
+
+    pub async fn enrol(&self, call: Call<'_>, enrolment: Enrolment) -> Result<Written, Error> {
+        self.require_majority(call.caller)?;
+        let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
+        let row = match self.invitation(&token).await {
+            // The first try may have used the invitation and lost its answer.
+            Err(Error::NoSession) => return self.first_answer(call)?.ok_or(Error::NoSession),
+            other => other?,
+        };
+        self.check_password(&row, &password)?;
+        let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
+        let secrets = self.run_password_hash(move || Secrets::new(&password, salt, authenticator)).await?;
+        let step = secrets.step_of(&code, self.consensus().clock_time().millis()).or(is_without.then_some(0));
+        let step = step.ok_or(Error::Invalid {
+            field: "code",
+            why: "is not the one that the authenticator shows now; check the phone's clock, or scan the picture again",
+        })?;
+        let recovery_codes = recovery_codes
+            .iter()
+            .filter(|_| !is_without)
+            .map(|code| self.recovery_digest(code))
+            .collect::<Result<_, _>>()?;
+        let secrets = self.seal_person(row.id, SECRETS, &secrets)?;
+        self.authenticate(call, row.id, Step::Enrol { invitation: token.digest, secrets, recovery_codes, step }).await
+    }
+
+    /// Every attempt costs one hash and one log entry, whatever is wrong with it.
+    pub async fn sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
+        // The right to come in from outside is checked against what the network knows now.
+        let seeing = self.seeing(call.caller);
+        if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) && seeing.is_local() && !self.has_majority()
+        {
+            return Err(Error::NeedsMajority);
+        }
+        seeing.check_sign_in(call, attempt).await
+    }
+
+    async fn check_sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
+        let Attempt { claim, password, is_outside } = attempt;
+        let id = match &claim {
+            Claim::New { login, .. } => self.catch_up().await.and_then(|_| self.person_id("login", login))?,
+            Claim::Unlock(token) => self.session(token)?.0.id,
+        };
+        let row = rows::person(self.view(), id)?;
+        let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
+        let secrets: Secrets =
+            if sealed.0.is_empty() { Secrets::default() } else { self.open_person(id, SECRETS, &sealed)? };
+        let (factor, session) = match &claim {
+            Claim::Unlock(token) => {
+                ((!is_outside || self.session(token)?.1.has_second_factor).then_some(Factor::Session), token.digest)
+            }
+            Claim::New { code, session, .. } if code.is_empty() => ((!is_outside).then_some(Factor::None), *session),
+            Claim::New { code, session, .. } => {
+                let step = secrets.step_of(code, self.consensus().clock_time().millis());
+                (Some(step.map_or(Factor::Recovery(self.recovery_digest(code)?), Factor::Code)), *session)
+            }
+        };
+        let fits = self.run_password_hash(move || secrets.fits(&password)).await?;
+        let checked = Tag(digest::of_bytes(&sealed.0));
+        let step = factor.filter(|_| fits).map_or(Step::Fail, |factor| Step::SignIn { checked, factor, session });
+        let is_read_only = self.consensus().status().leader.is_none() || self.consensus().disks_stop_writes().is_some();
+        let unlocking = row.filter(|_| matches!(claim, Claim::Unlock(_)));
+        if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
+            return Ok((self.unlock_alone(row, &step), id));
+        }
+        match (self.authenticate(call, id, step.clone()).await, unlocking) {
+            (Err(Error::CutOffTooLong | Error::OutboxFull { .. }), Some(row)) => {
+                Ok((self.unlock_alone(&row, &step), id))
+            }
+            (written, _) => Ok((written?, id)),
+        }
+    }
+
+    /// A wrong old password counts as a failed sign-in, so an unlocked page is no way to guess it.
+    pub async fn change_password(&self, call: Call<'_>, change: PasswordChange) -> Result<Written, Error> {
+        let PasswordChange { token, password, new_password } = change;
+        self.require_majority(call.caller)?;
+        self.catch_up().await?;
+        let (row, _) = self.session(&token)?;
+        self.check_password(&row, &new_password)?;
+        let secrets: Secrets = self.open_person(row.id, SECRETS, &row.access.secrets)?;
+        let salt = random(&*self.0.parts.entropy);
+        let change = move || secrets.fits(&password).then(|| secrets.with_password(&new_password, salt));
+        let step = match self.run_password_hash(change).await? {
+            Some(secrets) => Step::ChangePassword {
+                checked: Tag(digest::of_bytes(&row.access.secrets.0)),
+                secrets: self.seal_person(row.id, SECRETS, &secrets)?,
+                session: token.digest,
+            },
+            None => Step::Fail,
+        };
+        match self.authenticate(call, row.id, step).await {
+            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+            other => other,
+        }
+    }
+
+    fn check_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
+        let profile = self.profile(row)?;
+        if is_guessable(password, &format!("{} {}", profile.login, profile.name)) {
+            return Err(Error::Invalid { field: "password", why: "is too easy to guess" });
+        }
+        Ok(())
+    }
+
+    pub async fn sign_out(&self, call: Call<'_>, token: Token) -> Result<Written, Error> {
+        self.authenticate(call, token.person, Step::SignOut(token.digest)).await
+    }
+
+    fn unlock_alone(&self, row: &PersonRow, step: &Step) -> Written {
+        let mut all = self.0.sessions.tries_alone.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|_, (_, last)| last.elapsed() < ALONE_LOCKOUT);
+        let tries = all.get(&row.id).map_or(0, |(tries, _)| *tries);
+        if tries < ALONE_TRIES_MAX && !row.is_locked(self.consensus().time()) {
+            if *step != Step::Fail {
+                all.remove(&row.id);
+                return Written::new(Outcome::Confirmed { version: 1, changed: false, node: None }, 0);
+            }
+            all.insert(row.id, (tries + 1, Instant::now()));
+        }
+        Written::new(Outcome::Rejected(Rejection::SignInRefused), 0)
+    }
+
+    async fn authenticate(&self, call: Call<'_>, id: ActorId, step: Step) -> Result<Written, Error> {
+        let tag = self.tag_of(call)?;
+        let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(Command::Authenticate(Authenticate(id, step))));
+        let _permit = self.admit()?;
+        self.send_or_keep(call.caller, Offer { header: call.header, tag, actor, draft }).await
+    }
+
+    fn first_answer(&self, call: Call<'_>) -> Result<Option<Written>, Error> {
+        let (tag, stored) = (self.tag_of(call)?, rows::outcome(self.view(), call.header.request_id)?);
+        let index = self.consensus().progress().index;
+        Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| Written::new(stored.outcome, index)))
+    }
+
+    /// Not bound to this node: a retry through another one must get the same answer.
+    fn tag_of(&self, call: Call<'_>) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().people_digest("request", call.canonical))
+    }
+
+    fn recovery_digest(&self, code: &str) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().people_digest("recovery", code.as_bytes()))
+    }
+
+    /// The permit goes with the work, which continues if the caller hangs up.
+    async fn run_password_hash<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        let waiting = tokio::time::timeout_at(
+            crate::deadline::bounded(crate::requests::REQUEST_TIME_MAX),
+            Arc::clone(&self.0.sessions.checks).acquire_owned(),
+        );
+        let permit = waiting.await.map_err(|_| Error::Busy)?;
+        plantao_node_base::work::blocking(move || (work(), permit).0).await.map_err(|_| Error::Busy)
+    }
+}

@@ -1,0 +1,214 @@
+//! Many writes in one log entry: a program's batch, and the writes of an undo.
+//!
+//! A write may need the key or the content that an earlier write of its batch brings. The node then foresees that earlier
+//! write, and seals against the result. The part names its base, and the rules refuse it if the base turns out otherwise.
+//! If the node foresees that the earlier write is refused, it refuses the later one itself.
+
+use super::write::{envelope, tag};
+use crate::requests::imports::ImportDraft;
+use crate::requests::outbox::derived_request;
+use crate::requests::{Caller, Draft, Error, Header, Requests, Written, node_envelope};
+use futures_util::future::{BoxFuture, try_join_all};
+use plantao_domain::audit::Object;
+use plantao_domain::command::{Batch, Grouping, Part};
+use plantao_domain::outcome::Field;
+use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One validated write of a batch.
+#[derive(Clone)]
+pub enum BatchDraft {
+    Write(Draft),
+    Import(ImportDraft),
+}
+
+impl BatchDraft {
+    fn object(&self) -> Option<Object> {
+        match self {
+            Self::Write(draft) => draft.object(),
+            Self::Import(ImportDraft::Put { id, .. }) => Some(Object::Appointment(*id)),
+            Self::Import(_) => None,
+        }
+    }
+
+    /// The objects whose rows its sealing may read: its own, and the patient that it names.
+    fn needs(&self) -> impl Iterator<Item = Object> + use<> {
+        let patient = match self {
+            Self::Write(
+                Draft::Book { patient, .. } | Draft::Record { patient, .. } | Draft::Consent { patient, .. },
+            ) => Some(*patient),
+            Self::Import(ImportDraft::Put { booking, .. }) => Some(booking.patient),
+            _ => None,
+        };
+        self.object().into_iter().chain(patient.map(Object::Patient))
+    }
+}
+
+/// Counts what fits into one entry.
+#[derive(Default)]
+pub(in crate::requests) struct EntryRoom {
+    parts: usize,
+    bytes: usize,
+}
+
+impl EntryRoom {
+    /// More than the envelope of a batch needs for itself.
+    const HEAD_BYTES: usize = 512;
+
+    /// Counts the envelope in, and gives whether all so far fit. A part is never longer than its envelope.
+    pub(in crate::requests) fn take(&mut self, envelope: &Envelope) -> bool {
+        (self.parts, self.bytes) = (self.parts + 1, self.bytes + codec::encode_envelope(envelope).len());
+        self.parts <= Batch::PARTS_MAX && self.bytes + Self::HEAD_BYTES <= codec::ENTRY_BYTES_MAX
+    }
+}
+
+impl Requests {
+    /// As [`Requests::write`], with one answer for each draft.
+    ///
+    /// # Errors
+    /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
+    pub fn write_batch<'a>(
+        &'a self,
+        caller: &'a Caller,
+        header: Header,
+        canonical: &'a [u8],
+        (grouping, drafts): (Grouping, &'a [BatchDraft]),
+    ) -> BoxFuture<'a, Result<Vec<Written>, Error>> {
+        Box::pin(async move {
+            let _permit = self.admit()?;
+            self.require_majority(caller)?;
+            let actor = self.caller(caller).await?;
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, "WriteBatch", &caller.canonical(canonical)))?;
+            let empty = Command::Batch(Batch { grouping, parts: Vec::new() });
+            let mut outer = envelope(self.node(), header, tag, actor, empty);
+            let mut answers = self.send_batch(&outer, grouping, drafts.iter().collect(), caller.import).await?;
+
+            // A rotation has ended the epoch of a new patient's key. What failed goes again, under an id that a retry of
+            // the caller finds too. Other refusals go along, because they hold back the writes that build on them.
+            let is = |answer: &Written, rejection| answer.outcome == Outcome::Rejected(rejection);
+            let has_old_key = |at: &usize| {
+                matches!(drafts[*at], BatchDraft::Write(Draft::Patient { .. }))
+                    && is(&answers[*at], Rejection::Invalid { field: Field::Content })
+            };
+            if (0..drafts.len()).any(|at| has_old_key(&at)) {
+                let again = (0..drafts.len()).filter(|at| matches!(answers[*at].outcome, Outcome::Rejected(_)));
+                let again = Vec::from_iter(again);
+                outer.request_id = derived_request("batch after a rotation", &[header.request_id.as_bytes()]);
+                let drafts = again.iter().map(|at| &drafts[*at]).collect();
+                // Other writes of the batch may be done, so no failure here is certain.
+                let second = self.send_batch(&outer, grouping, drafts, caller.import).await.or(Err(Error::Unknown))?;
+                again.into_iter().zip(second).for_each(|(at, answer)| answers[at] = answer);
+            }
+            Ok(answers)
+        })
+    }
+
+    async fn send_batch(
+        &self,
+        outer: &Envelope,
+        grouping: Grouping,
+        drafts: Vec<&BatchDraft>,
+        import: Option<ImportId>,
+    ) -> Result<Vec<Written>, Error> {
+        // Once for all writes, instead of once for each that names something unknown.
+        self.catch_up().await?;
+        let (sketch, mut parts) = (self.sketch(), Vec::with_capacity(drafts.len()));
+        let needs = drafts.iter().enumerate().flat_map(|(at, draft)| draft.needs().map(move |object| (object, at)));
+        let last_need = BTreeMap::from_iter(needs);
+        let (mut bases, mut refused) = (BTreeMap::<Object, u16>::new(), BTreeSet::new());
+        for (at, draft) in (0_u16..).zip(drafts) {
+            let sealed = if draft.needs().any(|object| refused.contains(&object)) {
+                Err(Error::Rejected(Rejection::BatchBroken, 0))
+            } else {
+                sketch.seal_part(draft.clone(), import).await
+            };
+            let command = match sealed {
+                Err(Error::Rejected(rejection, _)) => {
+                    refused.extend(draft.object());
+                    parts.push(Part::Refused(rejection));
+                    continue;
+                }
+                sealed => sealed?,
+            };
+            let mut alone = Envelope { command, proposed_at: self.consensus().time(), ..*outer };
+            sketch.choose_role(&mut alone)?;
+            let base = draft.needs().find_map(|object| bases.get(&object).copied());
+            if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at)) {
+                match sketch.add_to_sketch(&alone)? {
+                    Outcome::Confirmed { changed: true, .. } => drop(bases.insert(object, at)),
+                    Outcome::Rejected(_) => drop(refused.insert(object)),
+                    _ => {}
+                }
+            }
+            parts.push(Part::write(alone, base));
+        }
+        self.propose_batch(outer, Batch { grouping, parts }).await
+    }
+
+    async fn seal_part(&self, draft: BatchDraft, import: Option<ImportId>) -> Result<Command, Error> {
+        match draft {
+            BatchDraft::Write(draft) => Ok(self.command(draft).await?.within(import)),
+            BatchDraft::Import(draft) => Box::pin(self.seal_for_import(import, draft)).await,
+        }
+    }
+
+    /// Proposes it with the header and the actor of `outer`, and gives one answer for each part.
+    pub(in crate::requests) async fn propose_batch(
+        &self,
+        outer: &Envelope,
+        batch: Batch,
+    ) -> Result<Vec<Written>, Error> {
+        let count = batch.parts.len();
+        let written = self.propose_or_refuse(Envelope { command: Command::Batch(batch), ..*outer }).await?;
+        match written.outcome {
+            Outcome::Batch(parts) if parts.len() == count => {
+                Ok(parts.into_iter().map(|part| Written::new(part.into(), written.index)).collect())
+            }
+            Outcome::Rejected(_) => Ok(vec![written; count]),
+            _ => Err(Error::Unknown),
+        }
+    }
+
+    /// Proposes commands that are harmless to repeat, in as few entries as the network's format level allows.
+    /// They must not depend on each other's order. Gives one answer for each.
+    pub(in crate::requests) async fn propose_each(
+        &self,
+        actor: Actor,
+        commands: Vec<Command>,
+    ) -> Result<Vec<Written>, Error> {
+        let has_batches = self.level()? >= LEVEL_HISTORIES;
+        let (mut groups, mut room) = (Vec::<Vec<Envelope>>::new(), EntryRoom::default());
+        for command in commands {
+            let mut alone = node_envelope(self.node(), actor, command, self.consensus().time(), &*self.0.parts.entropy);
+            self.choose_role(&mut alone)?;
+            match (room.take(&alone), groups.last_mut()) {
+                (true, Some(group)) if has_batches => group.push(alone),
+                _ => {
+                    room = EntryRoom::default();
+                    room.take(&alone);
+                    groups.push(vec![alone]);
+                }
+            }
+        }
+        let answers = try_join_all(groups.into_iter().map(|group| self.propose_group(group))).await?;
+        Ok(answers.into_iter().flatten().collect())
+    }
+
+    async fn propose_group(&self, group: Vec<Envelope>) -> Result<Vec<Written>, Error> {
+        let first = group[0].clone();
+        if group.len() == 1 {
+            return Ok(vec![self.propose_or_refuse(first).await?]);
+        }
+        let parts = group.into_iter().map(|alone| Part::write(alone, None)).collect();
+        self.propose_batch(&first, Batch { grouping: Grouping::Each, parts }).await
+    }
+
+    /// A refusal that this node finds by itself is an answer too.
+    async fn propose_or_refuse(&self, envelope: Envelope) -> Result<Written, Error> {
+        match self.propose(envelope).await {
+            Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+            other => other,
+        }
+    }
+}

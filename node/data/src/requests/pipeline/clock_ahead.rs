@@ -1,0 +1,216 @@
+//! Keeps writes working while network time is ahead of the clocks. That happens after nodes ran with clocks that were
+//! hours ahead, because network time never goes back. Clients set a request's time limit by the time of day, so every
+//! request would be rejected as expired until the clocks catch up. The node that receives a request therefore
+//! translates its limit into network time.
+//!
+//! ```text
+//! not_after ≥ network time                      as it came
+//! not_after < the time of day                   as it came: expired
+//! decided before, and still kept                the limit that is kept with it, or else the answer itself
+//! maybe decided before, and forgotten           as it came: expired
+//! else                                          network time + 10 minutes
+//! ```
+//!
+//! # Why no request is ever applied twice
+//! `apply` answers a copy from the outcome of the first, which is kept until network time has passed the first copy's limit.
+//! So a copy could be applied anew only if its own limit were later than that of one that was applied before it.
+//!
+//! - **Copies that keep their limit `N`** are applied only while network time is at most `N`. A node translates a request only
+//!   when its own rows have reached a network time after `N`: then it has all such copies that there will ever be.
+//! - **Is there an outcome?** Then the new copy gets the very limit that is kept with it, or, if that has passed, the answer.
+//! - **There is none, and purging has not come as far as `N`** (`purged_time`, read after the outcome): no copy was ever
+//!   applied, because each has a limit of `N` or later.
+//! - **There is none, and purging has passed `N`**: it may have been forgotten, by a jump forwards while all nodes were
+//!   stopped. The trail knows each request that was decided: [`DecidedRequests`] has those from before the present network time. If
+//!   there are too many to remember, a request counts as new only if no program can have sent it before they were read.
+//! - **Translated copies among each other**: while network time is ahead it stands still, so all nodes give the same limit,
+//!   whatever their own clocks say, and purging does not reach it. If it does move on (another stop, another jump), a node that
+//!   sees the new time sees also what was applied before, and starts again at the first question.
+//! - **Copies under way** have their limit in the entry, and the leader decides their order. One would have to travel for ten
+//!   minutes after network time began to move to miss the outcome of another; nodes give a request up after ten seconds.
+
+use crate::requests::{Error, Requests, Written};
+use plantao_domain::command::Envelope;
+use plantao_domain::rows::{self, StoredOutcome};
+use plantao_domain::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault};
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Clocks of healthy nodes are this far apart at times; nobody's request expires for that.
+pub(crate) const AHEAD_MS_MIN: i64 = 5_000;
+/// Entries of the trail that are looked at for earlier requests: hours of a busy clinic, and less than a second.
+const EARLIER_MAX: usize = 100_000;
+const PAGE: usize = 1_000;
+/// How long what was read is used at least, should network time move on meanwhile.
+const READ_AGAIN_AFTER: Duration = Duration::from_secs(10);
+
+/// Network time and the time of day, as one node knows them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::requests) struct Times {
+    /// Of the last entry that is applied here.
+    pub(in crate::requests) network: ClusterTime,
+    /// By the clocks of the network.
+    pub(in crate::requests) day: ClusterTime,
+}
+
+/// A request's time limit, translated into network time.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(in crate::requests) enum Limit {
+    /// What it says.
+    AsItCame,
+    /// This instead.
+    NotAfter(ClusterTime),
+    /// It was decided long ago by network time, and this is the answer.
+    Decided(StoredOutcome),
+    /// [`DecidedRequests`] must say whether it was decided before.
+    Doubtful,
+}
+
+/// The limit that every node gives to a request that it translates.
+pub(in crate::requests) fn translated(times: Times) -> ClusterTime {
+    ClusterTime::saturating_from_millis(times.network.millis().saturating_add(Envelope::LIFETIME_MS))
+}
+
+/// Looks at rows that have reached `times.network`, and may be newer.
+pub(in crate::requests) fn limit(
+    view: &dyn View,
+    times: Times,
+    request: RequestId,
+    not_after: ClusterTime,
+) -> Result<Limit, ViewFault> {
+    let ahead_ms = times.network.millis().saturating_sub(times.day.millis());
+    let left_ms = not_after.millis().saturating_sub(times.day.millis());
+    if not_after >= times.network || ahead_ms < AHEAD_MS_MIN || !(0..=Envelope::AHEAD_MS_MAX).contains(&left_ms) {
+        return Ok(Limit::AsItCame);
+    }
+    if let Some(kept) = rows::outcome(view, request)? {
+        let is_kept_on = kept.not_after >= times.network;
+        return Ok(if is_kept_on { Limit::NotAfter(kept.not_after) } else { Limit::Decided(kept) });
+    }
+    // After the outcome: one that was purged in between shows here.
+    let purged = rows::trail_head(view)?.purged_time;
+    let is_forgotten = purged.is_some_and(|purged| purged >= not_after);
+    Ok(if is_forgotten { Limit::Doubtful } else { Limit::NotAfter(translated(times)) })
+}
+
+/// The requests that were decided before network time reached its current value.
+struct DecidedRequests {
+    network: ClusterTime,
+    /// No request of a program whose limit is this or later is missing, if `is_whole`.
+    from: ClusterTime,
+    is_whole: bool,
+    read_at: Instant,
+    requests: BTreeSet<RequestId>,
+}
+
+impl DecidedRequests {
+    /// Reads the trail backwards.
+    fn read(view: &dyn View, times: Times, read_at: Instant, entries_max: usize) -> Result<Self, ViewFault> {
+        let oldest = times.day.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
+        let mut requests = BTreeSet::new();
+        let (mut before, mut seen, mut is_whole) = (None, 0, false);
+        while seen < entries_max && !is_whole {
+            let wanted = PAGE.min(entries_max - seen);
+            let page = rows::audit_newest(view, before, wanted)?;
+            is_whole = page.len() < wanted;
+            for (place, entry) in page {
+                (before, seen) = (Some(place), seen + 1);
+                // Reads have the times of the nodes that served them.
+                let Some(request) = entry.request_id else { continue };
+                if entry.at.millis() < oldest {
+                    is_whole = true;
+                    break;
+                }
+                if entry.at < times.network && is_decision(entry.refusal) {
+                    requests.insert(request);
+                }
+            }
+        }
+        Ok(Self { network: times.network, from: times.day, is_whole, read_at, requests })
+    }
+
+    /// Whether it speaks of this request at this time.
+    fn covers(&self, times: Times, not_after: ClusterTime) -> bool {
+        self.network == times.network && self.from <= not_after
+    }
+
+    /// Whether the request was certainly not decided before.
+    fn is_new(&self, times: Times, request: RequestId, not_after: ClusterTime, now: Instant) -> bool {
+        if !self.covers(times, not_after) || self.requests.contains(&request) {
+            return false;
+        }
+        let left_ms = not_after.millis().saturating_sub(times.day.millis());
+        let sent_ms = u64::try_from(Envelope::AHEAD_MS_MAX.saturating_sub(left_ms)).unwrap_or(u64::MAX);
+        self.is_whole || now.saturating_duration_since(self.read_at) > Duration::from_millis(sent_ms)
+    }
+}
+
+/// Whether an entry with this code means that the rules decided, so that the answer was kept: the others are refused at the
+/// door, and may come again.
+pub(in crate::requests) fn is_decision(refusal: u16) -> bool {
+    let at_the_door =
+        [Rejection::Expired, Rejection::RequestIdReused, Rejection::LifetimeTooLong, Rejection::TimeOutOfRange];
+    !at_the_door.iter().any(|rejection| rejection.code() == refusal)
+}
+
+/// Caches [`DecidedRequests`]. It is empty unless network time is ahead.
+#[derive(Default)]
+pub(in crate::requests) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
+
+impl DecidedRequestsCache {
+    /// Reads at most once in a while, and blocks meanwhile.
+    fn is_new(
+        &self,
+        view: &dyn View,
+        times: Times,
+        request: RequestId,
+        not_after: ClusterTime,
+        now: Instant,
+    ) -> Result<bool, ViewFault> {
+        let mut earlier = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_due = earlier.as_ref().is_none_or(|known| {
+            !known.covers(times, not_after) && now.saturating_duration_since(known.read_at) > READ_AGAIN_AFTER
+        });
+        if is_due {
+            *earlier = Some(DecidedRequests::read(view, times, now, EARLIER_MAX)?);
+        }
+        Ok(earlier.as_ref().is_some_and(|known| known.is_new(times, request, not_after, now)))
+    }
+}
+
+impl Requests {
+    /// Says in network time until when a request may be applied; or gives the answer, if it has one already.
+    pub(in crate::requests) async fn in_network_time(&self, envelope: &mut Envelope) -> Result<Option<Written>, Error> {
+        // In this order: the rows are at least as new as the time.
+        let progress = self.consensus().progress();
+        if envelope.not_after >= progress.time {
+            return Ok(None);
+        }
+        let times = Times { network: progress.time, day: self.consensus().clock_time() };
+        let (request, not_after) = (envelope.request_id, envelope.not_after);
+        match limit(&**self.state(), times, request, not_after)? {
+            Limit::AsItCame => {}
+            Limit::NotAfter(limit) => envelope.not_after = limit,
+            Limit::Decided(kept) => {
+                let is_same = kept.content_tag == envelope.content_tag;
+                let outcome = if is_same { kept.outcome } else { Outcome::Rejected(Rejection::RequestIdReused) };
+                return Ok(Some(Written::new(outcome, progress.index)));
+            }
+            Limit::Doubtful => {
+                let requests = self.clone();
+                let asked = plantao_node_base::work::blocking(move || {
+                    requests.0.earlier.is_new(&**requests.state(), times, request, not_after, Instant::now())
+                });
+                if asked.await.map_err(|_| Error::Damaged)?? {
+                    envelope.not_after = translated(times);
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,346 @@
+#![allow(clippy::unwrap_used)]
+
+use super::*;
+use plantao_domain::cluster::NodeDescription;
+use plantao_domain::command::{Actor, Sealed, Tag, WrappedKey};
+use plantao_domain::{ActorId, ClusterId, Command, KeyId, LogId, MemView, NodeId, Role, UnitId, apply};
+use plantao_node_raft::consensus::steady::{Clocks, Deadline, SteadyClock};
+use proptest::prelude::*;
+use std::collections::BTreeMap;
+
+const MINUTE: i64 = 60_000;
+const HOUR: i64 = 60 * MINUTE;
+/// 2026-11-23T12:00:00Z.
+const START: i64 = 1_795_435_200_000;
+
+fn time(ms: i64) -> ClusterTime {
+    ClusterTime::from_millis(ms).unwrap()
+}
+
+fn request(number: u8) -> RequestId {
+    RequestId::from_bytes([number + 1; 16])
+}
+
+fn wrapped() -> WrappedKey {
+    WrappedKey { key_id: KeyId::from_bytes([1; 16]), epoch: 1, frame: Sealed(vec![1]) }
+}
+
+fn envelope(request_id: RequestId, not_after: i64, role: Role, command: Command) -> Envelope {
+    let actor = Actor { id: ActorId::from_bytes([9; 16]), role, unit: None, through: None };
+    let (via, content_tag) = (NodeId(1), Tag([0; 32]));
+    Envelope { request_id, content_tag, actor, via, not_after: time(not_after), proposed_at: time(START), command }
+}
+
+fn register(number: u8, not_after: i64) -> Envelope {
+    let command = Command::RegisterUnit {
+        unit: UnitId::from_bytes([number + 1; 16]),
+        slug: format!("unidade-{number}"),
+        key: wrapped(),
+        content: Sealed(vec![number]),
+    };
+    envelope(request(number), not_after, Role::Manager, command)
+}
+
+/// The rows of one node, as the state machine writes them.
+#[derive(Clone, Default)]
+struct Rows {
+    view: MemView,
+    time: i64,
+    index: u64,
+}
+
+impl Rows {
+    fn apply(&mut self, entry: &Envelope) -> plantao_domain::Applied {
+        self.time = self.time.max(entry.proposed_at.millis());
+        self.index += 1;
+        let entry = Envelope { proposed_at: time(self.time), ..entry.clone() };
+        let applied = apply(&self.view, LogId { term: 1, index: self.index }, &entry).unwrap();
+        self.view.write(&applied.changes);
+        applied
+    }
+}
+
+/// A network with one log and two nodes that take requests; the second lags. All durations in milliseconds.
+struct World {
+    /// The right time, which programs have.
+    now: i64,
+    /// How far the clocks of the majority are off.
+    off: i64,
+    begun: Instant,
+    steady: SteadyClock,
+    log: Vec<Envelope>,
+    nodes: [Rows; 2],
+    memories: [DecidedRequestsCache; 2],
+    /// Copies on their way to the leader, and when they arrive.
+    under_way: Vec<(i64, Envelope)>,
+    /// The naive model: how often each request was decided by the rules.
+    decided: BTreeMap<RequestId, u32>,
+    fillers: u64,
+}
+
+impl World {
+    fn new() -> Self {
+        let first_node = NodeDescription {
+            name: "centro".into(),
+            site: "sp".into(),
+            country: "BR".into(),
+            medium: "ssd".into(),
+            peer_address: "127.0.0.1:7000".into(),
+            keyed: true,
+            voter: true,
+        };
+        let create = Command::CreateCluster {
+            cluster_id: ClusterId::from_bytes([1; 16]),
+            name: "rede".into(),
+            recovery_slot: Sealed(vec![1]),
+            epoch_key: Sealed(vec![1]),
+            search_key: wrapped(),
+            tag_key: wrapped(),
+            first_node,
+            level: None,
+        };
+        let mut world = Self {
+            now: START,
+            off: 0,
+            begun: Instant::now(),
+            steady: SteadyClock::default(),
+            log: Vec::new(),
+            nodes: [Rows::default(), Rows::default()],
+            memories: [DecidedRequestsCache::default(), DecidedRequestsCache::default()],
+            under_way: Vec::new(),
+            decided: BTreeMap::new(),
+            fillers: 0,
+        };
+        world.lead(envelope(RequestId::from_bytes([255; 16]), START + MINUTE, Role::Node, create));
+        world
+    }
+
+    fn instant(&self) -> Instant {
+        self.begun + Duration::from_millis(u64::try_from(self.now - START).unwrap())
+    }
+
+    /// The leader stamps and the first node applies at once.
+    fn lead(&mut self, mut entry: Envelope) -> Outcome {
+        let last_ms = self.nodes[0].time.max(START - HOUR);
+        let clocks = Clocks { clock_ms: self.now + self.off, last_ms, skew_max: Duration::from_secs(5) };
+        entry.proposed_at = time(self.steady.stamp(self.instant(), clocks, Deadline::of(&entry)));
+        let applied = self.nodes[0].apply(&entry);
+        if applied.audit.iter().any(|entry| is_decision(entry.refusal)) {
+            *self.decided.entry(entry.request_id).or_default() += 1;
+        }
+        self.log.push(entry);
+        applied.outcome
+    }
+
+    /// What nodes write for themselves; it purges outcomes that are over.
+    fn fill(&mut self, count: u64) {
+        for _ in 0..count {
+            self.fillers += 1;
+            let mut id = [200; 16];
+            id[..8].copy_from_slice(&self.fillers.to_be_bytes());
+            let until = self.nodes[0].time.max(self.now + self.off) + 5 * MINUTE;
+            self.lead(envelope(RequestId::from_bytes(id), until, Role::Node, Command::ExpireIntents));
+        }
+    }
+
+    fn catch_up(&mut self) {
+        let from = usize::try_from(self.nodes[1].index).unwrap();
+        for entry in &self.log[from..] {
+            self.nodes[1].apply(entry);
+        }
+    }
+
+    /// What the node makes of a request that arrives now, as `Requests::in_network_time` does. Its own clock is 3 s off.
+    fn take(&mut self, node: usize, mut envelope: Envelope) -> Result<Envelope, Outcome> {
+        let day = self.now + self.off + if node == 0 { 0 } else { 3_000 };
+        let rows = &self.nodes[node];
+        let times = Times { network: time(rows.time), day: time(day) };
+        match limit(&rows.view, times, envelope.request_id, envelope.not_after).unwrap() {
+            Limit::AsItCame => {}
+            Limit::NotAfter(limit) => envelope.not_after = limit,
+            Limit::Decided(kept) => return Err(kept.outcome),
+            Limit::Doubtful => {
+                let (request, not_after, now) = (envelope.request_id, envelope.not_after, self.instant());
+                if self.memories[node].is_new(&rows.view, times, request, not_after, now).unwrap() {
+                    envelope.not_after = translated(times);
+                }
+            }
+        }
+        Ok(envelope)
+    }
+
+    fn pass(&mut self, ms: i64) {
+        let end = self.now + ms;
+        self.under_way.sort_by_key(|(at, _)| *at);
+        while self.under_way.first().is_some_and(|(at, _)| *at <= end) {
+            let (at, entry) = self.under_way.remove(0);
+            self.now = at;
+            self.lead(entry);
+        }
+        self.now = end;
+    }
+
+    /// All nodes stop; nobody remembers a steady time, and copies under way are gone.
+    fn restart(&mut self) {
+        self.steady = SteadyClock::default();
+        self.under_way.clear();
+        self.memories = [DecidedRequestsCache::default(), DecidedRequestsCache::default()];
+    }
+
+    fn send_now(&mut self, node: usize, number: u8, lifetime: i64) -> Outcome {
+        let envelope = register(number, self.now + lifetime);
+        match self.take(node, envelope) {
+            Ok(envelope) => self.lead(envelope),
+            Err(outcome) => outcome,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    /// A program sends a request, for the first time or again, while its limit lasts.
+    Send {
+        number: u8,
+        node: usize,
+        delay: i64,
+    },
+    Pass(i64),
+    Fill(u64),
+    /// The second node catches up.
+    CatchUp,
+    /// The clocks of a majority are off by so much from now on; `true`: all nodes stop and start meanwhile.
+    Clocks(i64, bool),
+}
+
+fn steps() -> impl Strategy<Value = Vec<Step>> {
+    let off = prop_oneof![Just(0), Just(HOUR), Just(8 * HOUR), Just(-HOUR), Just(24 * HOUR), -9 * MINUTE..9 * MINUTE];
+    let step = prop_oneof![
+        6 => (0_u8..20, 0_usize..2, 0_i64..20_000).prop_map(|(number, node, delay)| Step::Send { number, node, delay }),
+        4 => (0_i64..3 * MINUTE).prop_map(Step::Pass),
+        3 => (1_u64..70).prop_map(Step::Fill),
+        2 => Just(Step::CatchUp),
+        2 => (off, any::<bool>()).prop_map(|(off, stops)| Step::Clocks(off, stops)),
+    ];
+    prop::collection::vec(step, 1..80)
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() })]
+
+    /// Clocks jump while the network runs and while it stands, requests come again through another node, late, and with any
+    /// life; the model counts how often the rules decided each.
+    #[test]
+    fn no_request_is_ever_applied_twice_and_writes_go_on_once_the_clocks_are_right(steps in steps()) {
+        let mut world = World::new();
+        let mut limits: BTreeMap<u8, i64> = BTreeMap::new();
+        for step in steps {
+            match step {
+                Step::Send { number, node, delay } => {
+                    let lifetime = [20_000, MINUTE, 2 * MINUTE, 10 * MINUTE][usize::from(number % 4)];
+                    let not_after = *limits.entry(number).or_insert(world.now + lifetime);
+                    // A program gives up when its limit has passed.
+                    if world.now <= not_after && let Ok(envelope) = world.take(node, register(number, not_after)) {
+                        world.under_way.push((world.now + delay, envelope));
+                        world.pass(0);
+                    }
+                }
+                Step::Pass(ms) => world.pass(ms),
+                Step::Fill(count) => world.fill(count),
+                Step::CatchUp => world.catch_up(),
+                Step::Clocks(off, stops) => {
+                    world.off = off;
+                    if stops {
+                        world.restart();
+                    }
+                }
+            }
+            let twice = world.decided.iter().find(|(_, count)| **count > 1);
+            prop_assert_eq!(twice, None);
+        }
+        world.off = 0;
+        world.pass(10 * MINUTE);
+        world.fill(1);
+        world.catch_up();
+        for node in 0..2 {
+            let outcome = world.send_now(node, 100 + u8::try_from(node).unwrap(), MINUTE);
+            prop_assert!(matches!(outcome, Outcome::Confirmed { .. }), "{:?}", outcome);
+        }
+    }
+}
+
+/// The clocks were eight hours ahead for a while, and enough was written to purge everything of before.
+fn world_that_was_ahead() -> World {
+    let mut world = World::new();
+    assert!(matches!(world.send_now(0, 1, 2 * MINUTE), Outcome::Confirmed { changed: true, .. }));
+    world.restart();
+    world.off = 8 * HOUR;
+    world.fill(100);
+    world.pass(10_000);
+    world.restart();
+    world.off = 0;
+    assert!(rows::outcome(&world.nodes[0].view, request(1)).unwrap().is_none(), "forgotten");
+    world
+}
+
+#[test]
+fn writes_go_on_at_once_after_clocks_that_were_ahead_and_an_old_request_is_still_known() {
+    let mut world = world_that_was_ahead();
+    assert!(matches!(world.send_now(0, 2, MINUTE), Outcome::Confirmed { changed: true, .. }));
+    let again = world.take(0, register(1, START + 2 * MINUTE)).unwrap();
+    assert_eq!(world.lead(again), Outcome::Rejected(Rejection::Expired));
+    assert_eq!(world.decided[&request(1)], 1);
+}
+
+#[test]
+fn where_the_trail_is_too_long_to_read_a_request_counts_as_new_once_no_program_can_have_sent_it_before() {
+    let world = world_that_was_ahead();
+    let rows = &world.nodes[0];
+    let times = Times { network: time(rows.time), day: time(world.now) };
+    let whole = DecidedRequests::read(&rows.view, times, world.instant(), EARLIER_MAX).unwrap();
+    let part = DecidedRequests::read(&rows.view, times, world.instant(), 1).unwrap();
+    let not_after = time(world.now + MINUTE);
+    let is_new = |earlier: &DecidedRequests, seconds| {
+        earlier.is_new(times, request(7), not_after, earlier.read_at + Duration::from_secs(seconds))
+    };
+    assert!(whole.is_whole && is_new(&whole, 0));
+    assert!(!part.is_whole && !is_new(&part, 590) && is_new(&part, 601));
+    assert!(!whole.is_new(times, request(1), not_after, whole.read_at + Duration::from_secs(3_600)));
+}
+
+#[test]
+fn an_answer_that_is_still_kept_is_given_again() {
+    let mut world = World::new();
+    let first = world.send_now(0, 1, 2 * MINUTE);
+    world.restart();
+    world.off = 8 * HOUR;
+    world.fill(1);
+    world.restart();
+    world.off = 0;
+    assert_eq!(world.take(0, register(1, START + 2 * MINUTE)).unwrap_err(), first);
+}
+
+#[test]
+fn what_is_over_by_the_time_of_day_or_lives_too_long_stays_as_it_came() {
+    let world = world_that_was_ahead();
+    let rows = &world.nodes[0];
+    let times = Times { network: time(rows.time), day: time(world.now) };
+    for left in [-1, 11 * MINUTE + 1, 9 * HOUR] {
+        assert_eq!(limit(&rows.view, times, request(3), time(world.now + left)).unwrap(), Limit::AsItCame, "{left}");
+    }
+    let close = Times { day: time(rows.time - AHEAD_MS_MIN + 1), ..times };
+    assert_eq!(limit(&rows.view, close, request(3), time(rows.time - 1)).unwrap(), Limit::AsItCame);
+}
+
+/// The answer to a first copy was lost, and the second came after the limit: it must not be told that nothing was done.
+#[test]
+fn a_late_copy_of_what_was_done_is_known() {
+    let mut world = World::new();
+    assert!(matches!(world.send_now(0, 1, MINUTE), Outcome::Confirmed { changed: true, .. }));
+    world.pass(2 * MINUTE);
+    world.fill(50);
+    let was_never_decided = |number| {
+        crate::requests::pipeline::late::was_never_decided(&world.nodes[0].view, request(number), time(START + MINUTE))
+            .unwrap()
+    };
+    assert!(!was_never_decided(1) && was_never_decided(2));
+}

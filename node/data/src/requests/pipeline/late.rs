@@ -1,0 +1,79 @@
+//! Recognises requests that were rejected for their time limit only because the client's clock is wrong. The answer
+//! names both times. It also gives the network's clock if the client may resend the request under the same id.
+
+use crate::deadline;
+use crate::requests::Requests;
+use plantao_domain::command::Envelope;
+use plantao_domain::rows;
+use plantao_domain::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault};
+use std::time::Duration;
+
+/// How long a refusal waits until this node's rows have it.
+const APPLIED_TIME_MAX: Duration = Duration::from_secs(1);
+const PAGE: usize = 1_000;
+/// Entries of the trail that are looked through: far more than a busy clinic writes while a request may be repeated.
+const ENTRIES_MAX: usize = 20_000;
+
+/// The two times of such a refusal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Late {
+    /// The request's limit.
+    pub not_after: ClusterTime,
+    /// The clocks of the network.
+    pub now: ClusterTime,
+}
+
+impl Requests {
+    /// The times, if the limit is why a request was refused, and no copy of it was done: the answer to a first one may have been
+    /// lost on the way.
+    pub(in crate::requests) async fn late(
+        &self,
+        request: RequestId,
+        not_after: ClusterTime,
+        (outcome, index): (&Outcome, u64),
+    ) -> Option<Late> {
+        let late = Late { not_after, now: self.consensus().clock_time() };
+        match outcome {
+            // What is too far ahead now was so before.
+            Outcome::Rejected(Rejection::LifetimeTooLong) => Some(late),
+            Outcome::Rejected(Rejection::Expired) if not_after < late.now => {
+                self.consensus().wait_applied(index, deadline::bounded(APPLIED_TIME_MAX)).await.ok()?;
+                let requests = self.clone();
+                let asked = plantao_node_base::work::blocking(move || {
+                    was_never_decided(&**requests.state(), request, not_after)
+                });
+                asked.await.ok()?.ok()?.then_some(late)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Whether the audit trail has no decision on the request. The search stops early, because an earlier decision cannot
+/// be older than this copy's time limit allows.
+pub(in crate::requests) fn was_never_decided(
+    view: &dyn View,
+    request: RequestId,
+    not_after: ClusterTime,
+) -> Result<bool, ViewFault> {
+    let oldest = not_after.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
+    let mut before = None;
+    for _ in 0..ENTRIES_MAX / PAGE {
+        let page = rows::audit_newest(view, before, PAGE)?;
+        for (place, entry) in &page {
+            before = Some(*place);
+            // Reads have the times of the nodes that served them.
+            let Some(decided) = entry.request_id else { continue };
+            if entry.at.millis() < oldest {
+                return Ok(true);
+            }
+            if decided == request && super::clock_ahead::is_decision(entry.refusal) {
+                return Ok(false);
+            }
+        }
+        if page.len() < PAGE {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

@@ -1,0 +1,146 @@
+//! Opens the content of any row, without access checks and without audit entries. `plantaod extract` uses it, whose
+//! caller has the paper passphrase, and so do drills, which show the content to nobody.
+
+use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
+use super::keys;
+use super::seal::{Binding, ENCAIXE_VERSION};
+use crate::requests::Error;
+use crate::requests::clinic::computers::{ComputerSecrets, FILE_VERSION};
+use crate::requests::clinic::images::{CONTENT_VERSION, FOUND_VERSION, REASON_VERSION};
+use crate::requests::outbox::{Entry, step_binding};
+use crate::requests::people::{self, PROFILE, Profile};
+use bytes::Bytes;
+use minicbor::Decode;
+use plantao_domain::command::{KeyOwner, Sealed};
+use plantao_domain::computers::ComputerRow;
+use plantao_domain::rows::{self, ImageRow, PendingRow, PersonRow};
+use plantao_domain::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
+use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// Rows with their keys. Each method fails if the rows cannot be read or a frame does not open.
+pub struct Plaintext<'a> {
+    keyring: &'a Keyring,
+    view: &'a dyn View,
+}
+
+impl<'a> Plaintext<'a> {
+    /// `keyring` has the root key.
+    pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> Result<Self, ViewFault> {
+        keys::install(keyring, view)?;
+        Ok(Self { keyring, view })
+    }
+
+    /// The rows.
+    pub fn view(&self) -> &'a dyn View {
+        self.view
+    }
+
+    /// A unit, or one of its professionals or rooms.
+    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
+        decoded(&self.open(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
+    }
+
+    /// One version of a patient.
+    pub fn demographics(&self, patient: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent, Error> {
+        decoded(&self.of_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
+    }
+
+    /// The login and the name of a person of the page.
+    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.profile_in(row.id, &row.profile)
+    }
+
+    /// The same from its frame, which a person whom a program named has too.
+    pub fn profile_in(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
+        let key = people::people_key(self.keyring).map_err(|_| Error::Damaged)?;
+        let context = people::binding(&person, PROFILE).context(self.keyring.cluster());
+        decoded(&self.keyring.open(&key, &context, frame).map_err(|_| Error::Damaged)?)
+    }
+
+    /// Why a booking may overlap others.
+    pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, Kind::Reason, frame)
+    }
+
+    /// What describes an image, with the SHA-256 of its bytes.
+    pub fn image(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
+        let open = |version, frame| self.open(row.owner(), id.as_bytes(), version, Kind::Image, frame);
+        let mut image: ImageContent = decoded(&open(CONTENT_VERSION, &row.content)?)?;
+        if let Some(found) = &row.found {
+            image.sha256 = decoded::<ImageFound>(&open(FOUND_VERSION, found)?)?.sha256;
+        }
+        Ok(image)
+    }
+
+    /// Why an image or a document was withdrawn; empty if it was not, or without a reason.
+    pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>, Error> {
+        match row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref()) {
+            Some(frame) => self.open(row.owner(), id.as_bytes(), REASON_VERSION, Kind::Image, frame),
+            None => Ok(Zeroizing::default()),
+        }
+    }
+
+    /// The requests that a pending item holds, in their order.
+    pub fn pending_steps(&self, item: &PendingRow) -> Result<Vec<Entry>, Error> {
+        let open = |step: rows::StepRow| {
+            let context = step_binding(step.owner, &step.request).context(self.keyring.cluster());
+            decoded(&self.keyring.open(&*self.key(step.owner)?, &context, &step.content).map_err(|_| Error::Damaged)?)
+        };
+        rows::pending_steps(self.view, item.id)?.into_iter().map(open).collect()
+    }
+
+    /// The passwords of a computer.
+    pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+        let (owner, account) = (KeyOwner::Unit(row.unit), &row.account);
+        decoded(&self.open(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
+    }
+
+    /// The config, a key or a lock of a computer's repository.
+    pub fn small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, Kind::Computer, frame)
+    }
+
+    /// A piece of an image or a document.
+    pub fn chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
+        let key = self.key(owner)?;
+        open_chunk(self.keyring.cluster(), owner, &key, frame).map_err(|_| Error::Damaged)
+    }
+
+    /// A document or a reason; empty if the frame is.
+    pub fn of_patient(
+        &self,
+        patient: PatientId,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.open(KeyOwner::Patient(patient), object, version, kind, frame)
+    }
+
+    fn open(
+        &self,
+        owner: KeyOwner,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        if frame.0.is_empty() {
+            return Ok(Zeroizing::default());
+        }
+        let context = Binding { owner: owner.into(), object, version, kind }.context(self.keyring.cluster());
+        self.keyring.open(&*self.key(owner)?, &context, frame).map_err(|_| Error::Damaged)
+    }
+
+    fn key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+        let wrapped = keys::usable(self.view, owner)?.ok_or(Error::Damaged)?;
+        self.keyring.data_key(owner, &wrapped).map_err(|_| Error::Damaged)
+    }
+}
+
+fn decoded<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Error> {
+    content::decode(bytes).ok_or(Error::Damaged)
+}

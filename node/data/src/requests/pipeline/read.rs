@@ -1,0 +1,583 @@
+//! Linearizable and local reads. The node checks the caller's rights, and records a read for the audit trail before it
+//! returns content.
+
+use super::content::{DemographicsContent, DirectoryContent};
+use crate::deadline;
+use crate::requests::Caller;
+use crate::requests::people::or_erased;
+use crate::requests::{Error, REQUEST_TIME_MAX, Requests};
+use futures_util::future::BoxFuture;
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
+use plantao_domain::outcome::What;
+use plantao_domain::planted::{Bug, planted};
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, RecordCursor};
+use plantao_domain::view::Order;
+use plantao_domain::*;
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::journal::Read;
+
+/// How fresh an answer must be.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Consistency {
+    /// Sees every write acknowledged before the read began.
+    Linearizable,
+    /// As this node has it, if it heard from a leader within so many milliseconds; `None`: however old.
+    Local {
+        /// The bound.
+        staleness_ms_max: Option<u64>,
+    },
+}
+
+/// The log position that an answer reflects.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Reading {
+    /// Applied up to here.
+    pub index: u64,
+    /// The cluster's time then.
+    pub time: ClusterTime,
+    /// As asked.
+    pub consistency: Consistency,
+    /// Milliseconds since a leader was heard; 0 for linearizable.
+    pub staleness_ms: u64,
+    /// The answer shows a forecast.
+    pub is_provisional: bool,
+}
+
+/// A patient, opened.
+pub struct OpenPatient {
+    pub id: PatientId,
+    /// Registered where.
+    pub unit: UnitId,
+    /// Which version this is.
+    pub version: u32,
+    /// Demographics.
+    pub content: DemographicsContent,
+    /// The main registration, if this one is a duplicate.
+    pub merged_into: Option<PatientId>,
+    /// The registrations that were merged into this one.
+    pub duplicates: Vec<PatientId>,
+    /// `content` without its document, completed by the duplicates; `None` if there are none.
+    pub combined: Option<DemographicsContent>,
+}
+
+/// A version of a record, opened.
+pub struct OpenRecord {
+    pub id: RecordId,
+    /// Its head.
+    pub row: rows::RecordRow,
+    /// Which version this is.
+    pub version: u32,
+    /// When it was written.
+    pub written_at: ClusterTime,
+    pub author: ActorId,
+    /// At this version, it is not part of the chart.
+    pub is_withdrawn: bool,
+    /// When a unit that was cut off took this version.
+    pub made_at: Option<ClusterTime>,
+    /// Of an amendment.
+    pub reason: String,
+    /// The sender's bytes.
+    pub document: Vec<u8>,
+}
+
+/// A booking with its id.
+pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
+
+impl Requests {
+    /// Waits until this node has applied what any node had committed when the call began. A forecast does not wait.
+    pub(in crate::requests) async fn catch_up(&self) -> Result<u64, Error> {
+        if self.is_local() {
+            return Ok(self.consensus().progress().index);
+        }
+        let deadline = deadline::bounded(REQUEST_TIME_MAX);
+        let index = self
+            .0
+            .parts
+            .forwarder
+            .read_index(deadline)
+            .await
+            .map_err(|_| Error::Unavailable { why: "no leader answers, so a linearizable read is not possible" })?;
+        if planted(Bug::ReadWithoutWaiting) {
+            return Ok(index);
+        }
+        self.consensus()
+            .wait_applied(index, deadline)
+            .await
+            .map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        Ok(index)
+    }
+
+    /// Makes this node fresh enough.
+    ///
+    /// # Errors
+    /// No leader answers, or this node is older than allowed.
+    pub fn settle(&self, consistency: Consistency) -> BoxFuture<'_, Result<Reading, Error>> {
+        Box::pin(async move {
+            let any_age = Consistency::Local { staleness_ms_max: None };
+            let consistency =
+                if self.is_local() && consistency == Consistency::Linearizable { any_age } else { consistency };
+            let staleness_ms = match consistency {
+                Consistency::Linearizable if planted(Bug::ReadWithoutIndex) => 0,
+                Consistency::Linearizable => {
+                    self.catch_up().await?;
+                    0
+                }
+                Consistency::Local { staleness_ms_max } => {
+                    let age = self.consensus().leader_contact();
+                    let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+                    match staleness_ms_max {
+                        Some(bound_ms) if age_ms > bound_ms => return Err(Error::TooStale { age_ms, bound_ms }),
+                        _ => age_ms,
+                    }
+                }
+            };
+            let mut progress = self.consensus().progress();
+            if planted(Bug::AsOfAhead) {
+                progress.index += 20;
+            }
+            let is_provisional = self.is_provisional();
+            let consistency = if is_provisional { any_age } else { consistency };
+            Ok(Reading { index: progress.index, time: progress.time, consistency, staleness_ms, is_provisional })
+        })
+    }
+
+    /// Refuses, and notes the refusal, unless the caller may read this.
+    ///
+    /// # Errors
+    /// `Denied`.
+    pub async fn may_read(
+        &self,
+        actor: &Actor,
+        module: Module,
+        unit: Option<UnitId>,
+        object: Object,
+        patient: Option<PatientId>,
+    ) -> Result<(), Error> {
+        let is_chart = actor.through.is_some()
+            && actor.role == Role::Clinician
+            && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
+        let is_allowed = match patient.filter(|_| is_chart) {
+            // Nobody treats an erased patient, and a refusal would offer an emergency access.
+            Some(patient) => self.check_not_erased(patient).and_then(|()| self.treats(actor, patient))?,
+            None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
+        };
+        // A clinician's right depends on the patient, so it is never a fallback.
+        let may_instead = |other: &Actor| {
+            other.role != Role::Clinician && decide(other, module, Action::Read, unit) == Decision::Allowed
+        };
+        if !is_allowed && !self.in_other_roles(actor)?.iter().any(may_instead) {
+            self.note(actor, object, patient, None).await?;
+            return Err(Error::Denied);
+        }
+        // The list of a chart tells a person something already.
+        if is_chart && matches!(object, Object::Patient(_)) {
+            self.note(actor, Object::Many, patient, Some(0)).await?;
+        }
+        Ok(())
+    }
+
+    /// A list without content still tells a program that this patient was treated, and when. An incident must find that.
+    async fn note_list_of_program(&self, actor: &Actor, object: Object, patient: PatientId) -> Result<(), Error> {
+        if actor.through.is_some() || self.level()? < upgrade::LEVEL_HISTORIES {
+            return Ok(());
+        }
+        self.note(actor, object, Some(patient), Some(0)).await
+    }
+
+    /// Refuses a patient who is erased, or whom a doubted erasure hides.
+    pub(in crate::requests) fn check_not_erased(&self, patient: PatientId) -> Result<(), Error> {
+        if is_erased_or_hidden(self.view(), patient)? { Err(Error::Erased) } else { Ok(()) }
+    }
+
+    /// Whether the chart is open to this professional today.
+    pub(in crate::requests) fn treats(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
+        let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
+        let now = self.consensus().time();
+        Ok(plantao_domain::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?
+            || self.has_pending_booking(actor, patient, reach_ms)?)
+    }
+
+    /// `shown` is the version that the answer opens; `None`: the read is refused.
+    pub(in crate::requests) async fn note(
+        &self,
+        actor: &Actor,
+        object: Object,
+        patient: Option<PatientId>,
+        shown: Option<u32>,
+    ) -> Result<(), Error> {
+        if planted(Bug::ReadNotNoted) {
+            return Ok(());
+        }
+        let read = Read { actor: *actor, at: self.consensus().time(), object, patient, shown };
+        Ok(self.journal().note(read).await?)
+    }
+
+    /// A unit's name and what describes it. Directory content is about staff, not patients: rights yes, note no.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
+        self.open_directory(unit, object, frame)
+    }
+
+    /// One patient; `version` 0 is the current one.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<OpenPatient, Error> {
+        let row = rows::patient(self.view(), id)?;
+        let unit = row.as_ref().map(|row| row.unit);
+        self.may_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
+        let row = row.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(id)?;
+        let version = shown(What::Patient, version, row.version)?;
+        self.note(actor, Object::Patient(id), Some(id), Some(version)).await?;
+        if version == row.version { self.open_with_duplicates(id, &row) } else { self.open_patient(id, &row, version) }
+    }
+
+    /// The current version of a registration, with what its duplicates add.
+    pub(in crate::requests) fn open_with_duplicates(
+        &self,
+        id: PatientId,
+        row: &rows::PatientRow,
+    ) -> Result<OpenPatient, Error> {
+        let (view, mut open) = (self.view(), self.open_patient(id, row, row.version)?);
+        if open.merged_into.is_some() {
+            return Ok(open);
+        }
+        for duplicate in rows::same_person(view, id)?.into_iter().skip(1) {
+            let row = rows::patient(view, duplicate)?.ok_or(Error::Damaged)?;
+            let other = or_erased(self.open_patient(duplicate, &row, row.version).map(|other| other.content))?;
+            let own = || DemographicsContent { document: Vec::new(), ..open.content.clone() };
+            open.combined.get_or_insert_with(own).complete(other);
+            open.duplicates.push(duplicate);
+        }
+        Ok(open)
+    }
+
+    pub(in crate::requests) fn open_patient(
+        &self,
+        id: PatientId,
+        row: &rows::PatientRow,
+        version: u32,
+    ) -> Result<OpenPatient, Error> {
+        let Some(kept) = rows::patient_version(self.view(), id, version)? else {
+            return self.check_not_erased(id).and(Err(Error::NotFound(What::Patient)));
+        };
+        let content = self.open_demographics(id, version, &kept.content)?;
+        let merged_into = rows::same_person(self.view(), id)?.first().copied().filter(|main| *main != id);
+        Ok(OpenPatient { id, unit: row.unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
+    }
+
+    /// Patients without content.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn list_patients(
+        &self,
+        actor: &Actor,
+        mut after: Option<PatientId>,
+        limit: usize,
+    ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
+        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let (view, mut visible) = (self.view(), Vec::new());
+        // A short page ends the list, so others take the places of hidden patients.
+        while visible.len() < limit.min(rows::PAGE_ROWS_MAX) {
+            let page = rows::patients(view, after, limit - visible.len())?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(*last);
+            for (id, row) in page {
+                visible.extend((!rows::is_hidden(view, id)?).then_some((id, row)));
+            }
+        }
+        Ok(visible)
+    }
+
+    /// A booking, with its document and service when `content`. These need the right to read patients.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn appointment(
+        &self,
+        actor: &Actor,
+        id: AppointmentId,
+        content: bool,
+    ) -> Result<(rows::AppointmentRow, Vec<u8>, String), Error> {
+        let row = rows::appointment(self.view(), id)?;
+        let unit = row.as_ref().map(|row| row.slot.unit);
+        self.may_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
+        let row = row.ok_or(Error::NotFound(What::Appointment))?;
+        if !content {
+            return Ok((row, Vec::new(), String::new()));
+        }
+        // The document names the treatment, and often the patient.
+        self.may_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
+        self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
+        let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
+        let service = self.service_of(id, &row, row.service.as_ref())?;
+        Ok((row, document, service))
+    }
+
+    /// A page of an agenda, without content, and its last booking when there may be more: bookings of other units are
+    /// left out for a caller of one unit, so a page may be shorter than asked.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn agenda(
+        &self,
+        actor: &Actor,
+        of: AgendaOf,
+        interval: Interval,
+        after: Option<AgendaCursor>,
+        limit: usize,
+    ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
+        let view = self.view();
+        let unit = match of {
+            AgendaOf::Unit(unit) => Some(unit),
+            AgendaOf::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
+            AgendaOf::Room(id) => rows::room(view, id)?.map(|row| row.unit),
+            // Their bookings may be in several units: each one that is shown is checked below.
+            AgendaOf::Patient(_) => actor.unit,
+        };
+        self.may_read(actor, Module::Agenda, unit, Object::Many, None).await?;
+        if let (AgendaOf::Patient(patient), None) = (of, after) {
+            self.note_list_of_program(actor, Object::Patient(patient), patient).await?;
+        }
+        // At one index: a page is many reads, and a booking that is moved or cancelled between them would show twice, or as
+        // it never was beside the others.
+        let mut page = Ok(Vec::new());
+        self.read_at_once(&mut |view| {
+            let list = |of| rows::agenda(view, of, interval, AgendaShow::All, after, limit);
+            page = match of {
+                AgendaOf::Patient(patient) => of_person(
+                    view,
+                    patient,
+                    (Order::Ascending, limit),
+                    |id| list(AgendaOf::Patient(id)),
+                    |(id, row)| (row.slot.interval.start, *id),
+                ),
+                other => list(other),
+            };
+        });
+        #[cfg(feature = "planted")]
+        if planted(Bug::AgendaOfTwoTimes) {
+            let held = rows::agenda(view, of, interval, AgendaShow::Held, after, limit)?;
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+            page = rows::agenda(view, of, interval, AgendaShow::All, after, limit).map(|mut all| {
+                all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
+                all.extend(held);
+                all
+            });
+        }
+        let mut found = page?;
+        let last = found.last().filter(|_| found.len() == limit).cloned();
+        if actor.unit.is_some() {
+            // A professional who works in two units: the other unit's bookings are not this caller's to see.
+            found.retain(|(_, row)| {
+                decide(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == Decision::Allowed
+            });
+        }
+        Ok((found, last))
+    }
+
+    /// One version of a record as this node has it; `version` 0 is the current one. Noted, synced, then opened.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn record(&self, actor: &Actor, id: RecordId, version: u32) -> Result<OpenRecord, Error> {
+        let (row, version) = self.record_to_show(actor, id, version).await?;
+        self.note(actor, Object::Record(id), Some(row.patient), Some(version)).await?;
+        self.open_record(id, row, version)
+    }
+
+    /// As [`Requests::begin`] and [`Requests::record`] one after the other, and faster: what the answer will show unless the record
+    /// changes right now is noted while the leader is asked. If it did change, both versions are in the trail; if no leader
+    /// answers, a read is that came to nothing. Neither is ever missing there.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn fresh_record(
+        &self,
+        caller: &Caller,
+        consistency: Consistency,
+        id: RecordId,
+        version: u32,
+    ) -> Result<(OpenRecord, Reading), Error> {
+        let is_asked =
+            caller.person.is_none() && consistency == Consistency::Linearizable && self.consensus().leader().is_some();
+        let foreseen = if is_asked { self.foreseen(caller, id, version)? } else { None };
+        let noting = async {
+            match foreseen {
+                Some((actor, patient, version)) => {
+                    self.note(&actor, Object::Record(id), Some(patient), Some(version)).await
+                }
+                None => Ok(()),
+            }
+        };
+        let (asked, noted) = tokio::join!(self.begin(caller, consistency), noting);
+        let (actor, reading) = asked?;
+        noted?;
+        let (row, version) = self.record_to_show(&actor, id, version).await?;
+        if foreseen != Some((actor, row.patient, version)) {
+            self.note(&actor, Object::Record(id), Some(row.patient), Some(version)).await?;
+        }
+        Ok((self.open_record(id, row, version)?, reading))
+    }
+
+    /// Who will see which version of whose record, as far as this node's rows tell.
+    fn foreseen(&self, caller: &Caller, id: RecordId, version: u32) -> Result<Option<(Actor, PatientId, u32)>, Error> {
+        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(self.view(), id)?) else {
+            return Ok(None);
+        };
+        let is_allowed = decide(&actor, Module::Records, Action::Read, Some(row.unit)) == Decision::Allowed;
+        let version = shown(What::Record, version, row.version).ok().filter(|_| is_allowed);
+        Ok(version.map(|version| (actor, row.patient, version)))
+    }
+
+    /// A record and the version of it that the caller sees, if he may.
+    async fn record_to_show(&self, actor: &Actor, id: RecordId, version: u32) -> Result<(rows::RecordRow, u32), Error> {
+        let row = rows::record(self.view(), id)?;
+        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
+        self.may_read(actor, Module::Records, unit, Object::Record(id), patient).await?;
+        let row = row.ok_or(Error::NotFound(What::Record))?;
+        let mut version = shown(What::Record, version, row.version)?;
+        if planted(Bug::OlderVersionShown) && version > 1 && self.consensus().progress().index.is_multiple_of(16) {
+            version -= 1;
+        }
+        Ok((row, version))
+    }
+
+    pub(in crate::requests) fn open_record(
+        &self,
+        id: RecordId,
+        row: rows::RecordRow,
+        version: u32,
+    ) -> Result<OpenRecord, Error> {
+        let kept = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Record))?;
+        let document = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
+        let reason = match &kept.reason {
+            Some(reason) => {
+                let text = self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Reason, reason)?;
+                String::from_utf8(text).map_err(|_| Error::Damaged)?
+            }
+            None => String::new(),
+        };
+        let is_withdrawn = kept.withdrawn_in.is_some();
+        let (written_at, made_at, author) = (kept.at, kept.made_at, kept.by);
+        Ok(OpenRecord { id, row, version, written_at, made_at, author, is_withdrawn, reason, document })
+    }
+
+    /// A page of a patient's records, without content.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn records(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        order: Order,
+        after: Option<RecordCursor>,
+        limit: usize,
+    ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
+        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
+        self.may_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
+        unit.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(patient)?;
+        if after.is_none() {
+            self.note_list_of_program(actor, Object::Many, patient).await?;
+        }
+        let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
+        Ok(of_person(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
+    }
+
+    /// The step of a record that its head names: when it was written, and by whom. Its content stays sealed.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn record_step(&self, id: RecordId, version: u32) -> Result<rows::RecordVersionRow, Error> {
+        rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(What::Record))
+    }
+
+    /// A consent with its document.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn consent(&self, actor: &Actor, id: ConsentId) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
+        let row = rows::consent(self.view(), id)?;
+        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
+        self.may_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
+        let row = row.ok_or(Error::NotFound(What::Consent))?;
+        self.note(actor, Object::Consent(id), Some(row.patient), Some(row.version)).await?;
+        let kept = rows::consent_version(self.view(), id, 1)?.ok_or(Error::NotFound(What::Consent))?;
+        let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &kept.content)?;
+        Ok((row, document))
+    }
+
+    /// A page of a patient's consents, without documents.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn consents(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        after: Option<ConsentId>,
+        limit: usize,
+    ) -> Result<Vec<(ConsentId, rows::ConsentRow)>, Error> {
+        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
+        self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
+        unit.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(patient)?;
+        let list = |id| rows::consents_of_patient(self.view(), id, after, limit);
+        Ok(of_person(self.view(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
+    }
+}
+
+/// Whether the caller sees the texts of an agenda: names, services and reasons. Any of them may reveal a treatment.
+pub(in crate::requests) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> bool {
+    decide(actor, Module::Patients, Action::Read, Some(unit)) == Decision::Allowed
+}
+
+/// The version that an answer shows: the one that was asked for, or with 0 the current one.
+fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
+    match asked {
+        0 => Ok(current),
+        // Versions count from 1 without gaps.
+        asked if asked <= current => Ok(asked),
+        _ => Err(Error::NotFound(what)),
+    }
+}
+
+/// The registrations of a person. An erasure list may have erased or hidden only some of them.
+pub(in crate::requests) fn readable_registrations(
+    view: &dyn View,
+    patient: PatientId,
+) -> Result<Vec<PatientId>, ViewFault> {
+    let mut readable = Vec::new();
+    for id in rows::same_person(view, patient)? {
+        readable.extend((!is_erased_or_hidden(view, id)?).then_some(id));
+    }
+    Ok(readable)
+}
+
+/// One page of a list over all registrations of a person. `place` is what the list's cursor holds.
+pub(in crate::requests) fn of_person<T, P: Ord>(
+    view: &dyn View,
+    patient: PatientId,
+    (order, limit): (Order, usize),
+    list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
+    place: impl Fn(&T) -> P,
+) -> Result<Vec<T>, ViewFault> {
+    let mut all = Vec::new();
+    for id in readable_registrations(view, patient)? {
+        all.extend(list(id)?);
+    }
+    all.sort_by_key(place);
+    if order == Order::Descending {
+        all.reverse();
+    }
+    all.truncate(limit);
+    Ok(all)
+}

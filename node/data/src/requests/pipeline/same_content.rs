@@ -1,0 +1,112 @@
+//! Checks whether the stored content equals the content of a request. Creating an object a second time under the same
+//! id changes nothing, whatever its content is, because the rules see only sealed bytes and cannot compare them. Only a
+//! node with keys can tell a harmless repetition from a correction that was ignored.
+
+use crate::deadline;
+use crate::requests::{DirectoryContent, Draft, Error, REQUEST_TIME_MAX, Requests};
+use plantao_domain::rows;
+use plantao_node_store::crypto::Kind;
+
+impl Requests {
+    /// Whether the content under the draft's id is the draft's, as it was first written or as it is now. Called after the
+    /// write of `draft` was confirmed at `index` without a change. `None`: there is nothing to compare, or it cannot be
+    /// opened here. The caller learns nothing but that the two are equal, so this is no read of a patient's data.
+    pub async fn is_kept(&self, index: u64, draft: &Draft) -> Option<bool> {
+        self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX)).await.ok()?;
+        self.compare(draft).unwrap_or_else(|error| {
+            tracing::warn!(%error, code = error.code(), "content that is there already could not be compared");
+            None
+        })
+    }
+
+    pub(in crate::requests) fn compare(&self, draft: &Draft) -> Result<Option<bool>, Error> {
+        let view = self.view();
+        Ok(match draft {
+            Draft::Unit { id, content, .. } => match rows::unit(view, *id)? {
+                Some(row) => Some(is_same(self.open_directory(*id, id.as_bytes(), &row.content)?, content)),
+                None => None,
+            },
+            Draft::Practitioner { id, content, .. } => match rows::practitioner(view, *id)? {
+                Some(row) => Some(is_same(self.open_directory(row.unit, id.as_bytes(), &row.content)?, content)),
+                None => None,
+            },
+            Draft::Room { id, content, .. } => match rows::room(view, *id)? {
+                Some(row) => Some(is_same(self.open_directory(row.unit, id.as_bytes(), &row.content)?, content)),
+                None => None,
+            },
+            Draft::Patient { id, content, .. } => {
+                let current = rows::patient(view, *id)?.map_or(0, |row| row.version);
+                self.any_version(current, |version| {
+                    let Some(row) = rows::patient_version(view, *id, version)? else { return Ok(false) };
+                    let mut kept = self.open_demographics(*id, version, &row.content)?;
+                    // Somebody who corrects a name by hand sends no document with it. Two people may have one name.
+                    let is_told = !content.cpf.is_empty() || !content.birth_date.is_empty();
+                    if kept.document.is_empty() && is_told {
+                        kept.document.clone_from(&content.document);
+                    }
+                    // Below level 5, an import left the social name in the document alone.
+                    if kept.social_name.is_none() && !kept.document.is_empty() {
+                        kept.social_name.clone_from(&content.social_name);
+                    }
+                    Ok(kept == *content)
+                })?
+            }
+            Draft::Record { id, document, .. } => {
+                let Some(row) = rows::record(view, *id)? else { return Ok(None) };
+                self.any_version(row.version, |version| {
+                    let Some(kept) = rows::record_version(view, *id, version)? else { return Ok(false) };
+                    let kept =
+                        self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
+                    Ok(kept == *document)
+                })?
+            }
+            Draft::Consent { id, patient, document, .. } => match rows::consent_version(view, *id, 1)? {
+                Some(row) => {
+                    Some(self.open_of_patient(*patient, id.as_bytes(), 1, Kind::Consent, &row.content)? == *document)
+                }
+                None => None,
+            },
+            Draft::Book { id, patient, document, .. } => match rows::appointment(view, *id)? {
+                Some(row) => Some(
+                    self.open_of_patient(*patient, id.as_bytes(), 1, Kind::Appointment, &row.content)? == *document,
+                ),
+                None => None,
+            },
+            Draft::AmendPatient { .. }
+            | Draft::Plain(_)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::BreakGlass(..)
+            | Draft::Hold(..)
+            | Draft::Block(..)
+            | Draft::WithdrawFile(..)
+            | Draft::Move { .. }
+            | Draft::State { .. }
+            | Draft::Service { .. }
+            | Draft::AmendRecord { .. }
+            | Draft::WithdrawRecord { .. }
+            | Draft::RevokeConsent { .. } => None,
+        })
+    }
+
+    /// Compares the current version, then the first: what was imported once and amended since is no news.
+    fn any_version(&self, current: u32, holds: impl Fn(u32) -> Result<bool, Error>) -> Result<Option<bool>, Error> {
+        Ok(match current {
+            0 => None,
+            1 => Some(holds(1)?),
+            current => Some(holds(current)? || holds(1)?),
+        })
+    }
+}
+
+/// Somebody who registered a unit by hand sent no document with it. A source may still have a name from before a renaming.
+fn is_same(mut kept: DirectoryContent, asked: &DirectoryContent) -> bool {
+    if kept.document.is_empty() {
+        kept.document.clone_from(&asked.document);
+    }
+    if kept.former_names.take().into_iter().flatten().any(|former| former.name == asked.name) {
+        kept.name.clone_from(&asked.name);
+    }
+    kept == *asked
+}

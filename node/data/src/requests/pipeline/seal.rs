@@ -1,0 +1,361 @@
+//! Turns a draft into a command. This module seals and opens all content that names or describes a person.
+
+use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
+use crate::requests::people::EMERGENCY_VERSION;
+use crate::requests::{Draft, Error, Requests};
+use plantao_domain::bounds::NO_TOKEN;
+use plantao_domain::command::{Command, KeyOwner, Overlap, Sealed, Tag, WrappedKey};
+use plantao_domain::outcome::What;
+use plantao_domain::people::BreakGlass;
+use plantao_domain::*;
+use plantao_node_store::crypto::{Context, DataKey, Kind, Owner, SearchTerm};
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// What a frame is bound to, apart from the cluster.
+#[derive(Clone, Copy)]
+pub(in crate::requests) struct Binding<'a> {
+    pub(in crate::requests) owner: Owner,
+    pub(in crate::requests) object: &'a [u8; 16],
+    pub(in crate::requests) version: u32,
+    pub(in crate::requests) kind: Kind,
+}
+
+/// The reason of an encaixe stays the same frame whatever version the appointment gets.
+pub(in crate::requests) const ENCAIXE_VERSION: u32 = 0;
+
+impl<'a> Binding<'a> {
+    pub(in crate::requests) fn context(self, cluster: ClusterId) -> Context<'a> {
+        let Self { owner, object, version, kind } = self;
+        Context { cluster, owner, object, object_version: version.into(), kind, schema: SCHEMA }
+    }
+}
+
+impl Requests {
+    pub(in crate::requests) fn seal(&self, key: &DataKey, binding: Binding<'_>, plaintext: &[u8]) -> Sealed {
+        self.keyring().seal(key, &binding.context(self.keyring().cluster()), plaintext)
+    }
+
+    /// An empty text stays an empty frame: there is nothing to hide in it, and rules ask whether it is empty.
+    pub(in crate::requests) fn seal_text(&self, key: &DataKey, binding: Binding<'_>, text: &str) -> Sealed {
+        if text.is_empty() { Sealed::default() } else { self.seal(key, binding, text.as_bytes()) }
+    }
+
+    pub(in crate::requests) fn open(
+        &self,
+        key: &DataKey,
+        binding: Binding<'_>,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.keyring().open(key, &binding.context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
+    }
+
+    /// Whether `reason` is the one that an import gives an encaixe. It only chooses a label, so a frame that does not open
+    /// counts as another reason.
+    pub(in crate::requests) fn is_imported_encaixe(
+        &self,
+        unit: UnitId,
+        id: AppointmentId,
+        reason: Option<&Sealed>,
+    ) -> bool {
+        let Some(frame) = reason else { return false };
+        let Ok(Some(key)) = self.key(KeyOwner::Unit(unit)) else { return false };
+        let binding =
+            Binding { owner: Owner::Unit(unit), object: id.as_bytes(), version: ENCAIXE_VERSION, kind: Kind::Reason };
+        self.open(&key, binding, frame).is_ok_and(|text| *text == crate::requests::imports::ENCAIXE_REASON.as_bytes())
+    }
+
+    pub(in crate::requests) fn open_directory(
+        &self,
+        unit: UnitId,
+        object: &[u8; 16],
+        frame: &Sealed,
+    ) -> Result<DirectoryContent, Error> {
+        let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(What::Unit))?;
+        let binding = Binding { owner: Owner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        content::decode(&self.open(&key, binding, frame)?).ok_or(Error::Damaged)
+    }
+
+    pub(in crate::requests) fn open_demographics(
+        &self,
+        patient: PatientId,
+        version: u32,
+        frame: &Sealed,
+    ) -> Result<DemographicsContent, Error> {
+        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(What::Patient))?;
+        let binding =
+            Binding { owner: Owner::Patient(patient), object: patient.as_bytes(), version, kind: Kind::Demographics };
+        content::decode(&self.open(&key, binding, frame)?).ok_or(Error::Damaged)
+    }
+
+    pub(in crate::requests) fn open_of_patient(
+        &self,
+        patient: PatientId,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Vec<u8>, Error> {
+        if frame.0.is_empty() {
+            return Ok(Vec::new());
+        }
+        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(What::Patient))?;
+        let binding = Binding { owner: Owner::Patient(patient), object, version, kind };
+        Ok(self.open(&key, binding, frame)?.to_vec())
+    }
+
+    /// The key of an existing owner. This node may lag behind the one that registered it, so absence is certain only at
+    /// the read index.
+    pub(in crate::requests) async fn existing_key(&self, owner: KeyOwner, what: What) -> Result<Arc<DataKey>, Error> {
+        if let Some(key) = self.key(owner)? {
+            return Ok(key);
+        }
+        let index = self.catch_up().await?;
+        self.key(owner)?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
+    }
+
+    /// The patient of an object that must exist.
+    pub(in crate::requests) async fn patient_of<T>(
+        &self,
+        what: What,
+        find: impl Fn(&dyn View) -> Result<Option<T>, ViewFault>,
+    ) -> Result<T, Error> {
+        if let Some(found) = find(self.view())? {
+            return Ok(found);
+        }
+        let index = self.catch_up().await?;
+        find(self.view())?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
+    }
+
+    /// The row of a version that the caller saw, perhaps on a node that is ahead of this one.
+    pub(in crate::requests) async fn seen_row<T>(
+        &self,
+        version: u32,
+        find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
+    ) -> Result<Option<T>, Error> {
+        if let Some(found) = find(self.view(), version)? {
+            return Ok(Some(found));
+        }
+        self.catch_up().await?;
+        Ok(find(self.view(), version)?)
+    }
+
+    /// An empty social name is none. Any other needs level 5, because an older node would drop it at the next amendment.
+    fn settle_social_name(&self, content: &mut DemographicsContent) -> Result<(), Error> {
+        content.social_name.take_if(|name| name.is_empty());
+        if content.social_name.is_none() {
+            return Ok(());
+        }
+        let (needs, level) = (upgrade::LEVEL_HISTORIES, self.level()?);
+        if level < needs {
+            return Err(Error::Rejected(Rejection::LevelTooLow { needs, level }, self.consensus().progress().index));
+        }
+        Ok(())
+    }
+
+    fn tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
+        let mut tokens = Vec::with_capacity(1 + content.phones.len());
+        // The first token is the unique one: without a CPF, a mark takes its place.
+        tokens.push(if content.cpf.is_empty() {
+            NO_TOKEN
+        } else {
+            self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, &content.cpf))?
+        });
+        for phone in &content.phones {
+            let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Phone, phone))?;
+            if !tokens.contains(&token) {
+                tokens.push(token);
+            }
+        }
+        Ok(tokens)
+    }
+
+    pub(in crate::requests) async fn overlap(
+        &self,
+        unit: UnitId,
+        appointment: AppointmentId,
+        reason: Option<String>,
+    ) -> Result<Overlap, Error> {
+        let Some(reason) = reason else { return Ok(Overlap::Refuse) };
+        let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+        let binding = Binding {
+            owner: Owner::Unit(unit),
+            object: appointment.as_bytes(),
+            version: ENCAIXE_VERSION,
+            kind: Kind::Reason,
+        };
+        Ok(Overlap::Encaixe { reason: self.seal_text(&key, binding, &reason) })
+    }
+
+    /// Seals a draft. Needs the root key.
+    pub(in crate::requests) async fn command(&self, draft: Draft) -> Result<Command, Error> {
+        match self.seal_draft(draft).await {
+            // A write needs an outcome. Clients repeat one that gets the status of a failed read.
+            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
+            sealed => sealed,
+        }
+    }
+
+    async fn seal_draft(&self, draft: Draft) -> Result<Command, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        Ok(match draft {
+            Draft::Plain(command) => command,
+            Draft::Invite(invite, profile) => self.invite_command(invite, profile).await?,
+            Draft::AmendPerson(amend, name) => self.amend_command(amend, name).await?,
+            Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
+            Draft::BreakGlass(patient, reason) => {
+                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+                let binding = of_patient(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
+                Command::BreakGlass(BreakGlass(patient, self.seal_text(&key, binding, &reason)))
+            }
+            Draft::Hold(patient, reason) => self.hold_command(patient, &reason).await?,
+            Draft::Block(mut blocking, name) => {
+                let unit = self.patient_of(What::Practitioner, |view| blocking.unit(view)).await?;
+                let (key, content) = (
+                    self.existing_key(KeyOwner::Unit(unit), What::Unit).await?,
+                    DirectoryContent { name, ..DirectoryContent::default() },
+                );
+                blocking.block.reason = self.seal_directory(&key, unit, blocking.block.id.as_bytes(), &content);
+                Command::BlockTime(blocking)
+            }
+
+            Draft::Unit { id, slug, content } => {
+                // A unit that is registered again keeps its key: the frame must open with what the state holds.
+                let (key, wrapped) = self.key_to_register(KeyOwner::Unit(id), None)?;
+                let content = self.seal_directory(&key, id, id.as_bytes(), &content);
+                Command::RegisterUnit { unit: id, slug, key: wrapped, content }
+            }
+            Draft::Practitioner { id, unit, content } => {
+                let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+                let content = self.seal_directory(&key, unit, id.as_bytes(), &content);
+                Command::RegisterPractitioner { practitioner: id, unit, content }
+            }
+            Draft::Room { id, unit, content } => {
+                let key = self.existing_key(KeyOwner::Unit(unit), What::Unit).await?;
+                let content = self.seal_directory(&key, unit, id.as_bytes(), &content);
+                Command::RegisterRoom { room: id, unit, content }
+            }
+            Draft::Patient { id, unit, content } => self.registration(id, unit, content, None)?,
+            Draft::AmendPatient { id, seen_version, mut content, reason } => {
+                let key = self.existing_key(KeyOwner::Patient(id), What::Patient).await?;
+                if content.social_name.is_none() {
+                    // Programs that know nothing of social names must not remove one.
+                    let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
+                    if let Some(seen) = seen.await? {
+                        content.social_name = self.open_demographics(id, seen_version, &seen.content)?.social_name;
+                    }
+                }
+                self.settle_social_name(&mut content)?;
+                let tokens = self.tokens(&content)?;
+                let version = seen_version.saturating_add(1);
+                let content = self.seal_demographics(&key, id, version, &content);
+                let binding = of_patient(id, id.as_bytes(), version, Kind::Reason);
+                let reason = (!reason.is_empty()).then(|| self.seal_text(&key, binding, &reason));
+                Command::AmendPatient { patient: id, seen_version, tokens, content, reason }
+            }
+            Draft::Book { id, patient, slot, encaixe_reason, document } => {
+                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+                let binding = of_patient(patient, id.as_bytes(), 1, Kind::Appointment);
+                let content = if document.is_empty() { Sealed::default() } else { self.seal(&key, binding, &document) };
+                let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
+                Command::Book { appointment: id, patient, slot, overlap, content }
+            }
+            Draft::Move { id, seen_version, slot, encaixe_reason } => {
+                let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
+                Command::MoveAppointment { appointment: id, seen_version, slot, overlap }
+            }
+            Draft::State { id, seen_version, state, reason } => {
+                let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                let reason = self.seal_text(&key, binding, &reason);
+                Command::ChangeAppointmentState { appointment: id, seen_version, state, reason }
+            }
+            Draft::Service { id, seen_version, service } => {
+                let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
+                let amendment = agenda::Amendment::Service(self.seal_text(&key, binding, &service));
+                Command::AmendAppointment(agenda::AmendAppointment { appointment: id, seen_version, amendment })
+            }
+            Draft::Record { id, patient, unit, kind, authored_at, document } => {
+                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+                let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Record), &document);
+                Command::AddRecord { record: id, patient, unit, kind, authored_at, content }
+            }
+            Draft::AmendRecord { id, seen_version, reason, document } => {
+                let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let version = seen_version.saturating_add(1);
+                let binding = |kind| of_patient(row.patient, id.as_bytes(), version, kind);
+                let reason = self.seal_text(&key, binding(Kind::Reason), &reason);
+                let content = self.seal(&key, binding(Kind::Record), &document);
+                Command::AmendRecord { record: id, seen_version, reason, content }
+            }
+            Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
+                let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let binding = |version, kind| of_patient(row.patient, id.as_bytes(), version, kind);
+                let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
+                let Some(seen) = seen.await? else {
+                    let stale = Rejection::StaleVersion { current: row.version };
+                    return Err(Error::Rejected(stale, self.consensus().progress().index));
+                };
+                let document = self.open(&key, binding(document_of, Kind::Record), &seen.content)?;
+                let version = seen_version.saturating_add(1);
+                let reason = self.seal_text(&key, binding(version, Kind::Reason), &reason);
+                let content = self.seal(&key, binding(version, Kind::Record), &document);
+                Command::WithdrawRecord(records::Withdraw { record: id, seen_version, reason, content, undo })
+            }
+            Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
+                let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+                let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Consent), &document);
+                Command::GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, content }
+            }
+            Draft::WithdrawFile(image, reason) => self.withdrawal(image, &reason).await?,
+            Draft::RevokeConsent { id, seen_version, reason } => {
+                let row = self.patient_of(What::Consent, |view| rows::consent(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                Command::RevokeConsent { consent: id, seen_version, reason: self.seal_text(&key, binding, &reason) }
+            }
+        })
+    }
+
+    /// A patient who is registered again keeps their key. A new one gets `made`, or a fresh key.
+    pub(in crate::requests) fn registration(
+        &self,
+        id: PatientId,
+        unit: UnitId,
+        mut content: DemographicsContent,
+        made: Option<WrappedKey>,
+    ) -> Result<Command, Error> {
+        self.settle_social_name(&mut content)?;
+        let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
+        let tokens = self.tokens(&content)?;
+        let content = self.seal_demographics(&key, id, 1, &content);
+        Ok(Command::RegisterPatient { patient: id, unit, key: wrapped, tokens, content })
+    }
+
+    pub(in crate::requests) fn seal_directory(
+        &self,
+        key: &DataKey,
+        unit: UnitId,
+        object: &[u8; 16],
+        content: &DirectoryContent,
+    ) -> Sealed {
+        let binding = Binding { owner: Owner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        self.seal(key, binding, &Zeroizing::new(content::encode(content)))
+    }
+
+    fn seal_demographics(&self, key: &DataKey, id: PatientId, version: u32, content: &DemographicsContent) -> Sealed {
+        let binding = of_patient(id, id.as_bytes(), version, Kind::Demographics);
+        self.seal(key, binding, &Zeroizing::new(content::encode(content)))
+    }
+}
+
+pub(in crate::requests) fn of_patient(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> Binding<'_> {
+    Binding { owner: Owner::Patient(patient), object, version, kind }
+}

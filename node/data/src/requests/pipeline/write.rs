@@ -1,0 +1,205 @@
+//! Writes: from a draft to the outcome that all nodes agree on.
+
+use crate::deadline;
+use crate::requests::Caller;
+use crate::requests::outbox::{Offer, Taken};
+use crate::requests::{Draft, Error, Late, REQUEST_TIME_MAX, Requests};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use plantao_domain::command::{Envelope, Tag};
+use plantao_domain::outcome::Field;
+use plantao_domain::planted::{Bug, planted};
+use plantao_domain::{
+    Actor, ClusterTime, Command, ImportId, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade,
+};
+use plantao_node_base::entropy::random;
+use plantao_node_raft::consensus::ForwardError;
+use plantao_node_store::crypto::Keyring;
+
+/// The id and time limit that make a request safe to retry.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Header {
+    /// Made by the client.
+    pub request_id: RequestId,
+    /// Last instant at which it may be applied.
+    pub not_after: ClusterTime,
+}
+
+/// A decided request.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Written {
+    /// What became of it.
+    pub outcome: Outcome,
+    /// Where in the log.
+    pub index: u64,
+    /// For a refusal that the caller's clock explains.
+    pub late: Option<Late>,
+    /// Only the forecast of this node has said so.
+    pub is_provisional: bool,
+}
+
+impl Written {
+    pub(crate) fn new(outcome: Outcome, index: u64) -> Self {
+        Self { outcome, index, late: None, is_provisional: false }
+    }
+
+    pub(crate) fn provisional(outcome: Outcome) -> Self {
+        Self { is_provisional: true, ..Self::new(outcome, 0) }
+    }
+
+    /// The version, for callers who treat a refusal as an error.
+    ///
+    /// # Errors
+    /// The rules refused.
+    pub fn confirmed(self) -> Result<u32, Error> {
+        match self.outcome {
+            Outcome::Confirmed { version, .. } => Ok(version),
+            Outcome::ConfirmedWithConflict { .. } => Ok(1),
+            Outcome::Batch(_) => Err(Error::Unknown),
+            Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, self.index)),
+        }
+    }
+}
+
+impl Requests {
+    /// Seals, proposes and waits. `canonical` is the whole request as it came, so that a retry with another content is
+    /// noticed; the method and the caller are part of it.
+    ///
+    /// # Errors
+    /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
+    pub fn write<'a>(
+        &'a self,
+        caller: &'a Caller,
+        header: Header,
+        method: &'static str,
+        canonical: &'a [u8],
+        draft: Draft,
+    ) -> BoxFuture<'a, Result<Written, Error>> {
+        Box::pin(async move {
+            let _permit = self.admit()?;
+            let actor = self.caller(caller).await?;
+            let canonical = caller.canonical(canonical);
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
+            match self.send_or_keep(caller, Offer { header, tag, actor, draft }).await {
+                // Found out by reading at the read index: the same answer as from the log, without an entry.
+                Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
+                other => other,
+            }
+        })
+    }
+
+    pub(in crate::requests) async fn send_or_keep(&self, caller: &Caller, offer: Offer) -> Result<Written, Error> {
+        match self.offer(caller, offer).await? {
+            Taken::Answered(written) => Ok(written),
+            Taken::Passed(offer) => self.without_forecast().send(*offer, caller.import).await,
+        }
+    }
+
+    pub(in crate::requests) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
+        let Offer { header, tag, actor, draft } = offer;
+        let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| draft.clone());
+        let command = self.command(draft).await?;
+        if let Command::MergePatients(merge) = &command {
+            Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
+        }
+        let written = self.propose(envelope(self.node(), header, tag, actor, command.within(import))).await?;
+        let old_key = Outcome::Rejected(Rejection::Invalid { field: Field::Content });
+        let Some(draft) = with_new_key.filter(|_| written.outcome == old_key) else { return Ok(written) };
+        // A rotation has ended the epoch of the new key. The first id keeps its refusal, so this takes another one. The
+        // caller's retry comes here again, and then finds the registration.
+        self.applied(written).await?;
+        let command = self.command(draft).await?.within(import);
+        let header = Header { request_id: RequestId::from_bytes(random(&*self.0.parts.entropy)), ..header };
+        self.propose(envelope(self.node(), header, tag, actor, command)).await
+    }
+
+    /// Proposes a finished envelope, here or at the leader.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub fn propose(&self, mut envelope: Envelope) -> BoxFuture<'_, Result<Written, Error>> {
+        Box::pin(async move {
+            let (request, not_after) = (envelope.request_id, envelope.not_after);
+            self.choose_role(&mut envelope)?;
+            if let Some(written) = self.in_network_time(&mut envelope).await? {
+                return Ok(written);
+            }
+            // Every proposal of this node passes here: what older programs do not read must not enter the log, for they would
+            // stop at it. Rows that lag know a lower level at most.
+            if let Err(rejection) = upgrade::admits(&**self.state(), &envelope.command)? {
+                return Err(Error::Rejected(rejection, self.consensus().progress().index));
+            }
+            // What nodes write for themselves is little, and operators must be able to mend it.
+            if !matches!(envelope.actor.role, Role::Node | Role::Operator)
+                && let Some(low) = self.consensus().disks_stop_writes()
+            {
+                let members = self.consensus().status().members;
+                let voters = members.iter().filter(|member| member.voter).count();
+                return Err(Error::DisksFull { low: low.len(), voters });
+            }
+            let bytes = codec::encode_envelope(&envelope);
+            if bytes.len() > codec::ENTRY_BYTES_MAX {
+                return Err(match envelope.command {
+                    Command::Batch(_) => {
+                        Error::Invalid { field: "writes", why: "are too large for one log entry: send two batches" }
+                    }
+                    _ => Error::Invalid { field: "document", why: "too large for one log entry" },
+                });
+            }
+            let deadline = deadline::bounded(REQUEST_TIME_MAX);
+            let applied =
+                self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
+                    ForwardError::NoLeader => Error::Unavailable { why: "no leader takes writes at the moment" },
+                    ForwardError::Busy => Error::Busy,
+                    ForwardError::Malformed(_) => {
+                        Error::Invalid { field: "request", why: "too large for one log entry" }
+                    }
+                    ForwardError::Unknown => Error::Unknown,
+                })?;
+            // Applied everywhere the same: if this node does not read it, its version is too old to say what happened.
+            let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
+            let outcome = match outcome {
+                Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {
+                    Outcome::Confirmed { version: 1, changed: true, node: None }
+                }
+                outcome => outcome,
+            };
+            let index = applied.index - u64::from(planted(Bug::EarlierIndexTold));
+            let late = self.late(request, not_after, (&outcome, index)).await;
+            Ok(Written { late, ..Written::new(outcome, index) })
+        })
+    }
+}
+
+pub(in crate::requests) fn tag(
+    keyring: &Keyring,
+    actor: &Actor,
+    method: &str,
+    canonical: &[u8],
+) -> Result<Tag, plantao_node_store::crypto::KeyError> {
+    let mut bytes = Vec::with_capacity(canonical.len() + 64);
+    bytes.extend_from_slice(actor.id.as_bytes());
+    bytes.extend_from_slice(&(method.len() as u64).to_be_bytes());
+    bytes.extend_from_slice(method.as_bytes());
+    bytes.extend_from_slice(canonical);
+    keyring.content_tag(&bytes)
+}
+
+pub(in crate::requests) fn envelope(
+    via: NodeId,
+    header: Header,
+    content_tag: Tag,
+    actor: Actor,
+    command: Command,
+) -> Envelope {
+    Envelope {
+        request_id: header.request_id,
+        content_tag,
+        actor,
+        via,
+        not_after: header.not_after,
+        // The leader stamps the time; this keeps the field valid until then.
+        proposed_at: ClusterTime::default(),
+        command,
+    }
+}

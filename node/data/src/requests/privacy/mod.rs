@@ -1,0 +1,266 @@
+//! Retention, legal holds and the erasure list: rights, the sealed reasons of holds, and signatures.
+//!
+//! The modules below serve the data protection officer, and the rotation of keys.
+
+pub mod accesses;
+pub mod oversight;
+pub mod patient_copy;
+pub(super) mod rotation;
+
+use super::people::or_erased;
+use super::{Error, Requests};
+use crate::requests::pipeline::seal::of_patient;
+use plantao_client_core::Id;
+use plantao_client_core::archive::{ErasedKey, ErasureList, PublicKey};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::command::{KeyOwner, Tag};
+use plantao_domain::outcome::What;
+use plantao_domain::privacy::{self, HoldRow, LISTED_MAX, Listed, LoadList, Retention, SetHold};
+use plantao_domain::rows::{self, ListSignature};
+use plantao_domain::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault};
+use plantao_node_base::work::blocking;
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::archive_seal::ArchiveKeys;
+use std::collections::BTreeMap;
+
+/// No version of a patient has this number, so no other reason opens in a hold's place.
+const HOLD_VERSION: u32 = u32::MAX;
+/// Patients that one page of expired people looks at: a second or two.
+const SCANNED_MAX: usize = 20_000;
+
+/// A legal hold with its reason.
+pub struct OpenHold {
+    pub patient: PatientId,
+    pub row: HoldRow,
+    pub reason: String,
+}
+
+/// What loading an erasure list did.
+#[derive(Default)]
+pub struct Loaded {
+    pub is_verified: bool,
+    pub until_ms: i64,
+    /// The numbers of the erasures that it opened.
+    pub erasures: Vec<u32>,
+    pub patients: usize,
+    /// Those of a verified list who are only hidden, because they changed after a restore.
+    pub hidden: usize,
+}
+
+impl Requests {
+    /// The actor in a role that has this right of the area. A refusal is audited.
+    ///
+    /// # Errors
+    /// `Denied`.
+    pub async fn may_in_privacy(&self, actor: &Actor, action: Action) -> Result<Actor, Error> {
+        let actor = self.in_role_for(actor, Module::Privacy, action)?;
+        if decide(&actor, Module::Privacy, action, None) == Decision::Denied {
+            self.note(&actor, Object::Many, None, None).await?;
+            return Err(Error::Denied);
+        }
+        Ok(actor)
+    }
+
+    /// The term of a person with their holds, or the time of their erasure.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn retention(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+    ) -> Result<Result<(Retention, Vec<OpenHold>), ClusterTime>, Error> {
+        let actor = self.may_in_privacy(actor, Action::Review).await?;
+        let row = rows::patient(self.view(), patient)?.ok_or(Error::NotFound(What::Patient))?;
+        let Some(term) = privacy::retention(self.view(), patient)? else {
+            return Ok(Err(row.erased_at.unwrap_or_default()));
+        };
+        let mut holds = Vec::new();
+        for id in &term.registrations {
+            if let Some(row) = rows::hold(self.view(), *id)? {
+                holds.push(self.open_hold(&actor, *id, row).await?);
+            }
+        }
+        Ok(Ok((term, holds)))
+    }
+
+    /// People whose term is over, and the patient after whom the next page goes on.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn expired(
+        &self,
+        actor: &Actor,
+        after: Option<PatientId>,
+        limit: usize,
+    ) -> Result<(Vec<Retention>, Option<PatientId>), Error> {
+        self.may_in_privacy(actor, Action::Review).await?;
+        let (state, now) = (self.state().clone(), self.consensus().time());
+        Ok(blocking(move || expired(&*state, now, after, limit)).await.map_err(|_| Error::Busy)??)
+    }
+
+    /// Each reason is an audited read.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn holds(&self, actor: &Actor, after: Option<PatientId>, limit: usize) -> Result<Vec<OpenHold>, Error> {
+        let (actor, mut holds) = (self.may_in_privacy(actor, Action::Review).await?, Vec::new());
+        for (patient, row) in rows::holds(self.view(), after, limit)? {
+            holds.push(self.open_hold(&actor, patient, row).await?);
+        }
+        Ok(holds)
+    }
+
+    async fn open_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<OpenHold, Error> {
+        self.note(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
+        let reason = self.open_of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason, &row.reason);
+        Ok(OpenHold { patient, reason: String::from_utf8_lossy(&or_erased(reason)?).into_owned(), row })
+    }
+
+    pub(super) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
+        let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+        let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        Ok(Command::SetHold(SetHold(patient, self.seal_text(&key, binding, reason))))
+    }
+
+    /// The network's current keys for signing.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub fn signing_keys(&self) -> Result<ArchiveKeys, Error> {
+        self.with_keys(|| self.keyring().archive_keys())
+    }
+
+    /// The erasure list as the rows have it, signed as complete up to `until`.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub fn sign_erasure_list(&self, until: ClusterTime) -> Result<ErasureList, Error> {
+        let keys = self.signing_keys()?;
+        let mut list = self.erasure_list(keys.signer().public(), until)?;
+        list.signature = keys.signer().sign(list.signed_text().as_bytes());
+        Ok(list)
+    }
+
+    /// The list with the signature that a unit has put into the rows, if that still covers it. It needs no root key.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn signed_erasure_list(&self) -> Result<Option<ErasureList>, Error> {
+        let Some(ListSignature { until, network_key: Tag(key), signature, .. }) =
+            rows::privacy_head(&**self.state())?.signature
+        else {
+            return Ok(None);
+        };
+        let list = ErasureList { signature: signature.to_vec(), ..self.erasure_list(PublicKey(key), until)? };
+        Ok(list.is_signed_by(&list.network_key).then_some(list))
+    }
+
+    fn erasure_list(&self, network_key: PublicKey, until: ClusterTime) -> Result<ErasureList, Error> {
+        Ok(ErasureList {
+            network_id: Id::from_bytes(*self.keyring().cluster().as_bytes()),
+            network_key,
+            until_ms: until.millis(),
+            keys: erased_keys(&**self.state())?,
+            signature: Vec::new(),
+        })
+    }
+
+    /// Loads the file of a list, part by part; loading it again changes nothing. An empty one says that no newer list exists.
+    ///
+    /// # Errors
+    /// The file is no list of this network; or as [`Requests::write`].
+    pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<Loaded, Error> {
+        let (actor, mut loaded) = (self.may_in_privacy(actor, Action::Restore).await?, Loaded::default());
+        let mut lines = Vec::new();
+        if !file.is_empty() {
+            let invalid = |why| Error::Invalid { field: "list", why };
+            let list = ErasureList::parse(file).ok_or(invalid("this file is no whole erasure list"))?;
+            if list.network_id.as_bytes() != self.keyring().cluster().as_bytes() {
+                return Err(invalid("this is the erasure list of another network"));
+            }
+            (loaded.is_verified, loaded.until_ms) =
+                (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);
+            let (state, keys) = (self.state().clone(), by_key(&list.keys));
+            lines = blocking(move || privacy::holders(&*state, &keys)).await.map_err(|_| Error::Busy)??;
+        }
+        if loaded.is_verified {
+            lines = self.hide_changed(actor, lines, &mut loaded).await?;
+        }
+        // The last, empty part ends the warning.
+        for part in lines.chunks(LISTED_MAX).chain([[].as_slice()]) {
+            let load = LoadList { lines: part.to_vec(), is_verified: loaded.is_verified };
+            let number =
+                self.applied(self.propose_once(actor, Command::LoadErasureList(load)).await?).await?.confirmed()?;
+            if let Some(row) = rows::erasure(self.view(), number)? {
+                loaded.erasures.push(number);
+                loaded.patients += row.patients.len();
+            }
+        }
+        Ok(loaded)
+    }
+
+    /// Gives the other lines. Each changed patient gets a doubted erasure of their own, because each is a decision of its own.
+    async fn hide_changed(&self, actor: Actor, lines: Vec<Listed>, loaded: &mut Loaded) -> Result<Vec<Listed>, Error> {
+        let state = self.state().clone();
+        let judging = blocking(move || {
+            let judge = |line| privacy::is_changed_since(&*state, &line).map(|is_changed| (line, is_changed));
+            lines.into_iter().map(judge).collect::<Result<Vec<_>, _>>()
+        });
+        let mut others = Vec::new();
+        for (line, is_changed) in judging.await.map_err(|_| Error::Busy)?? {
+            if is_changed {
+                let load = LoadList { lines: vec![line], is_verified: false };
+                self.applied(self.propose_once(actor, Command::LoadErasureList(load)).await?).await?.confirmed()?;
+                loaded.hidden += 1;
+            } else {
+                others.push(line);
+            }
+        }
+        Ok(others)
+    }
+
+    /// Wipes the keys of all patients, and the names of the erased ones, from this node's memory.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub async fn forget_patients(&self) -> Result<(), ViewFault> {
+        self.drop_erased_names().await;
+        self.keyring().forget_data_keys();
+        self.install_keys()
+    }
+}
+
+/// The erasure list of these rows.
+pub(crate) fn erased_keys(view: &dyn View) -> Result<Vec<ErasedKey>, ViewFault> {
+    let list = rows::erased_keys(view)?.into_iter();
+    Ok(list.map(|(key, at)| ErasedKey { key: *key.as_bytes(), at_ms: at.millis() }).collect())
+}
+
+pub(crate) fn by_key(keys: &[ErasedKey]) -> BTreeMap<KeyId, ClusterTime> {
+    keys.iter().map(|one| (KeyId::from_bytes(one.key), ClusterTime::saturating_from_millis(one.at_ms))).collect()
+}
+
+fn expired(
+    view: &dyn View,
+    now: ClusterTime,
+    mut after: Option<PatientId>,
+    limit: usize,
+) -> Result<(Vec<Retention>, Option<PatientId>), ViewFault> {
+    let mut found = Vec::new();
+    for _ in 0..SCANNED_MAX / rows::PAGE_ROWS_MAX {
+        let page = rows::every_patient(view, after, rows::PAGE_ROWS_MAX)?;
+        for patient in &page {
+            found.extend(privacy::expired(view, *patient, now)?);
+            after = Some(*patient);
+            if found.len() == limit {
+                return Ok((found, after));
+            }
+        }
+        if page.len() < rows::PAGE_ROWS_MAX {
+            return Ok((found, None));
+        }
+    }
+    Ok((found, after))
+}
