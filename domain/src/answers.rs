@@ -8,18 +8,11 @@
 
 use crate::id::RequestId;
 use crate::outcome::Outcome;
-use crate::row::{KeyRange, key, last_id, prefix_of, read};
+use crate::row::{KeyRange, key, last_id, prefix, prefix_of, read};
 use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const OUTCOME: u8 = 0x60;
-    pub const OUTCOME_EXPIRY: u8 = 0x61;
-}
 
 /// An answer, kept for those who ask again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

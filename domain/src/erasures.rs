@@ -8,22 +8,11 @@
 //! ```
 
 use crate::id::{CopyId, KeyId, NodeId, PatientId};
-use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, all, by_id, decode, each, key, last_id, read};
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, all, by_id, decode, each, key, last_id, prefix, read};
 use crate::terms::{Actor, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const HOLD: u8 = 0xe0;
-    pub const ERASURE: u8 = 0xe1;
-    pub const ERASURE_OF_PATIENT: u8 = 0xe2;
-    pub const PRIVACY_HEAD: u8 = 0xe3;
-    pub const DRAINED: u8 = 0xe4;
-    pub const ERASED_KEY: u8 = 0xe5;
-    pub const DESTROYED: u8 = 0xe7;
-}
 
 /// The least term of a chart, by Lei 13.787/2018, art. 6.
 pub const CHART_YEARS_MIN: u16 = 20;

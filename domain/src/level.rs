@@ -13,7 +13,7 @@
 
 use crate::id::ActorId;
 use crate::outcome::Rejection;
-use crate::row::{Edit, key, read};
+use crate::row::{Edit, key, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -60,12 +60,6 @@ pub struct LevelRow {
     /// Why, in clear, at most [`REASON_BYTES_MAX`](crate::bounds::REASON_BYTES_MAX) bytes; empty if the network began at it.
     #[n(3)]
     pub reason: String,
-}
-
-/// First bytes of keys: `1b`, the level's row.
-#[expect(missing_docs, reason = "said above")]
-pub(crate) mod prefix {
-    pub const LEVEL: u8 = 0x1b;
 }
 
 /// Key of the level's row.

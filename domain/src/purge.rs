@@ -8,18 +8,12 @@
 use crate::id::NodeId;
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::Rejection;
-use crate::row::{Edit, key, read};
+use crate::row::{Edit, key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const PURGE: u8 = 0xec;
-    pub const PURGED: u8 = 0xed;
-}
 
 /// What nodes have to catch up with.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]

@@ -1,9 +1,37 @@
-//! One row: how its key is built and its value read, for the `rows` of every area. Which rows there are is theirs to say.
+//! One row: how its key is built and its value read, for the `rows` of every area. `table` declares the kinds of rows.
+
+mod table;
 
 use crate::cbor;
 use crate::id::NodeId;
 use crate::view::{Changes, Order, Overlay, View, ViewFault};
 use minicbor::{Decode, Encode};
+
+pub(crate) use table::with_table;
+
+macro_rules! prefixes {
+    ($($name:ident = $byte:literal: $($($second:literal)? ($($declared:tt)*)),+;)*) => {
+        /// The first byte of a key. Only the table makes one, and the compiler refuses two with the same byte.
+        #[derive(Clone, Copy)]
+        #[repr(u8)]
+        #[expect(non_camel_case_types, clippy::upper_case_acronyms, reason = "the names of the public constants")]
+        pub(crate) enum Prefix {
+            $($name = $byte,)*
+        }
+    };
+}
+with_table!(prefixes);
+
+/// Each [`Prefix`] by its name. Other crates get the plain bytes from `rows::prefix`.
+pub(crate) mod prefix {
+    pub(crate) use super::Prefix::*;
+}
+
+impl Prefix {
+    pub(crate) const fn byte(self) -> u8 {
+        self as u8
+    }
+}
 
 /// A page holds at most this many rows, whatever was asked for.
 pub const PAGE_ROWS_MAX: usize = 1_000;
@@ -76,9 +104,9 @@ fn after_all_with(start: &[u8]) -> Vec<u8> {
     end
 }
 
-pub(crate) fn key(prefix: u8, parts: &[&[u8]]) -> Vec<u8> {
+pub(crate) fn key(prefix: Prefix, parts: &[&[u8]]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(1 + parts.iter().map(|part| part.len()).sum::<usize>());
-    bytes.push(prefix);
+    bytes.push(prefix.byte());
     for part in parts {
         bytes.extend_from_slice(part);
     }
@@ -113,7 +141,12 @@ pub(crate) fn last_id(key: &[u8]) -> Result<[u8; 16], ViewFault> {
 pub(crate) type Found = Vec<([u8; 16], Vec<u8>, Vec<u8>)>;
 
 /// Rows `prefix | id[16]` after one of them.
-pub(crate) fn by_id(view: &dyn View, prefix: u8, after: Option<[u8; 16]>, limit: usize) -> Result<Found, ViewFault> {
+pub(crate) fn by_id(
+    view: &dyn View,
+    prefix: Prefix,
+    after: Option<[u8; 16]>,
+    limit: usize,
+) -> Result<Found, ViewFault> {
     let mut range = KeyRange::with_start(key(prefix, &[]));
     if let Some(after) = after {
         range = range.after(&key(prefix, &[&after]));

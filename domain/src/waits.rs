@@ -5,18 +5,13 @@
 //! ee      u64: minutes
 //! ```
 
-use crate::row::{key, read};
+use crate::row::{key, prefix, read};
 use crate::view::{View, ViewFault};
 
 /// Minutes of a day.
 pub const DAY_MINUTES: u64 = 24 * 60;
 /// The leader reports the minutes in steps of this size. A change of leader loses less than one step.
 pub const STEP_MINUTES: u64 = 10;
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const WAIT_CLOCK: u8 = 0xee;
-}
 
 pub(crate) fn clock_key() -> Vec<u8> {
     key(prefix::WAIT_CLOCK, &[])

@@ -1,14 +1,13 @@
 //! Time without bookings: a break, a holiday, a repair. All blocks of one professional or room share a row, so a booking reads two rows
 //! more and scans nothing. An *encaixe* ignores them.
 
-use super::rows::prefix;
 use super::vacancy::first_overlap;
 use crate::bounds::hold;
 use crate::directory;
 use crate::id::{AppointmentId, RoomId, UnitId};
 use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection, Resource};
-use crate::row::{key, read};
+use crate::row::{key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::time::{ClusterTime, Interval};

@@ -15,7 +15,7 @@ use super::slot::{LENGTH_MS_MAX, Slot};
 use crate::id::{ActorId, AppointmentId, PatientId, PractitionerId, RoomId, UnitId};
 use crate::outcome::Resource;
 use crate::planted::{Bug, planted};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, delete, key, mark, prefix_of, put, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, delete, key, mark, prefix, prefix_of, put, read};
 use crate::rule::Case;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
@@ -28,17 +28,6 @@ pub use versions::{
     AppointmentVersionRow, LEVEL_OF_VERSIONS, RestoreRow, appointment_version, appointment_version_key, restore,
     restore_key,
 };
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub use super::versions::prefix::*;
-
-    pub const APPOINTMENT: u8 = 0x40;
-    pub const AGENDA: u8 = 0x41;
-    pub const LONG_BOOKINGS: u8 = 0x42;
-    pub const BLOCKS: u8 = 0x45;
-}
 
 /// Rows of one step of a search: more than a day of a busy professional.
 const SCAN_ROWS: usize = 64;
@@ -265,13 +254,13 @@ const WINDOW_BYTES: usize = 1 + 17 + 1 + 1 + 5;
 /// that a store may keep it at hand; `None` for rows that are not searched so. Keys with the same first bytes of that
 /// number are in one window, and every row in a window is a mark.
 pub fn window_bytes(key: &[u8]) -> Option<usize> {
-    (prefix_of(key) == prefix::AGENDA && key.len() >= WINDOW_BYTES).then_some(WINDOW_BYTES)
+    (prefix_of(key) == prefix::AGENDA.byte() && key.len() >= WINDOW_BYTES).then_some(WINDOW_BYTES)
 }
 
 /// Key of the row without which there is none under `key`: a mark in an agenda needs its booking, so that a store that knows of
 /// no such booking need not look for its marks. `None` for rows that need no other.
 pub fn owner_key(key: &[u8]) -> Option<Vec<u8>> {
-    if prefix_of(key) != prefix::AGENDA {
+    if prefix_of(key) != prefix::AGENDA.byte() {
         return None;
     }
     AgendaEntry::from_key(key).ok().map(|entry| appointment_key(entry.appointment))
@@ -344,7 +333,7 @@ pub fn agenda(
     entries
         .into_iter()
         .map(|entry| {
-            let row = appointment(view, entry.appointment)?.ok_or(ViewFault::Row { prefix: prefix::AGENDA })?;
+            let row = appointment(view, entry.appointment)?.ok_or(ViewFault::Row { prefix: prefix::AGENDA.byte() })?;
             Ok((entry.appointment, row))
         })
         .collect()

@@ -8,7 +8,7 @@
 //! ```
 
 use crate::id::{CopyId, NodeId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, prefix, read};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::Module;
 use crate::view::{Order, View, ViewFault};
@@ -18,15 +18,6 @@ use minicbor::{Decode, Encode};
 pub(super) const COPIES_MAX: usize = 100;
 /// After this time a drill counts as stopped, so that a node that burned during one does not block the next.
 pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const ARCHIVE_COPY: u8 = 0x1c;
-    pub const DRILL: u8 = 0x1d;
-    pub const IMAGE_WAIT: u8 = 0xb2;
-    pub const FORGOTTEN_COPY: u8 = 0xe6;
-}
 
 pub(super) fn image_wait_key() -> Vec<u8> {
     key(prefix::IMAGE_WAIT, &[])

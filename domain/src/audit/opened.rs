@@ -1,9 +1,9 @@
 //! Opening an agenda is one entry of the trail. The versions of bookings say whose names it showed.
 
-use super::rows::{AuditPlace, audit_by_day_key, prefix};
+use super::rows::{AuditPlace, audit_by_day_key};
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
 use crate::id::PatientId;
-use crate::row::{PAGE_ROWS_MAX, key, read, successor};
+use crate::row::{PAGE_ROWS_MAX, key, prefix, read, successor};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::{AuditEntry, Object};
 use crate::view::{Order, View, ViewFault};

@@ -9,21 +9,11 @@
 //! ```
 
 use crate::id::{JournalId, NodeId, PatientId, RequestId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix_of, read, successor};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, successor};
 use crate::time::ClusterTime;
 use crate::trail::{AuditEntry, Module};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const AUDIT: u8 = 0x70;
-    pub const AUDIT_BY_PATIENT: u8 = 0x71;
-    pub const TRAIL_HEAD: u8 = 0x72;
-    pub const JOURNAL: u8 = 0x73;
-    pub const AUDIT_BY_DAY: u8 = 0x74;
-}
 
 /// The end of the trail, and what else changes with every entry, so that it costs one row.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]

@@ -5,7 +5,7 @@
 //! 1f serial         CertificateRow
 //! ```
 
-use crate::row::{KeyRange, all, key, read};
+use crate::row::{KeyRange, all, key, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -16,12 +16,6 @@ pub const LEASE_DAYS: u32 = 90;
 pub(super) const CERTIFICATES_MAX: usize = 10_000;
 const DAYS_AT_ONCE_MAX: u32 = 31;
 const DAY_MS: i64 = 86_400_000;
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const LEASE_CLOCK: u8 = 0x1e;
-    pub const CERTIFICATE: u8 = 0x1f;
-}
 
 /// What ends a certificate, besides a revocation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]

@@ -10,7 +10,7 @@ use crate::archive;
 use crate::bounds::hold;
 use crate::images::{self, RESTORABLE_MS};
 use crate::outcome::{Field, Rejection, What};
-use crate::row::Edit;
+use crate::row::{Edit, prefix};
 use crate::rule::{Case, Done, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
@@ -172,7 +172,7 @@ impl Rule for RestoreDeleted {
         let mut restored = 0;
         for file in rows::deleted(case.view, computer.id, newest_first, RESTORED_MAX)? {
             let row = rows::file(case.view, computer.id, file)?;
-            let row = row.ok_or(ViewFault::Row { prefix: rows::prefix::REPOSITORY_DELETED })?;
+            let row = row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?;
             reinstate(&mut edit, &mut computer, file, row);
             restored += 1;
         }

@@ -13,23 +13,12 @@
 use crate::id::{ActorId, ComputerId, NodeId, UnitId, UploadId};
 use crate::images::RESTORABLE_MS;
 use crate::images::rows::StoreOf;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, last_node, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, last_node, prefix, read};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const COMPUTER: u8 = 0xb8;
-    pub const REPOSITORY_FILE: u8 = 0xb9;
-    pub const REPOSITORY_ARRIVAL: u8 = 0xba;
-    pub const REPOSITORY_DELETED: u8 = 0xbb;
-    pub const REPOSITORY_IN_USE: u8 = 0xbc;
-    pub const REPOSITORY_COPIED: u8 = 0xbd;
-    pub const REPOSITORY_SERVER: u8 = 0xbe;
-}
 
 /// A request for the passwords ends after a day, confirmed or not.
 const HANDOVER_MS: i64 = 24 * 60 * 60 * 1_000;
@@ -328,7 +317,7 @@ pub fn files(
     }
     let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     let named = |(key, value): &(Vec<u8>, Vec<u8>)| {
-        let sha256 = *key.last_chunk().ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_FILE })?;
+        let sha256 = *key.last_chunk().ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_FILE.byte() })?;
         Ok((FileName { kind, sha256 }, decode(key, value)?))
     };
     found.iter().map(named).collect()

@@ -10,21 +10,11 @@
 
 use crate::id::{ActorId, ConsentId, PatientId, UnitId};
 use crate::patients::rows::same_person;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix_of, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix, prefix_of, read};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const CONSENT: u8 = 0x58;
-    pub const CONSENT_VERSION: u8 = 0x59;
-    pub const CONSENT_BY_PATIENT: u8 = 0x5a;
-    pub const OBJECTION: u8 = 0x5b;
-    pub const CONSENT_UNDONE: u8 = 0x5c;
-}
 
 /// What a consent covers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]

@@ -12,23 +12,11 @@
 //! A unit's slug is public (it stands in certificates) and is the one text in a key.
 
 use crate::id::{ActorId, PractitionerId, RoomId, UnitId};
-use crate::row::{Found, KeyRange, PAGE_ROWS_MAX, by_id, decode, key, last_id, read};
+use crate::row::{Found, KeyRange, PAGE_ROWS_MAX, Prefix, by_id, decode, key, last_id, prefix, read};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const UNIT: u8 = 0x20;
-    pub const UNIT_SLUG: u8 = 0x21;
-    pub const PRACTITIONER: u8 = 0x22;
-    pub const PRACTITIONER_BY_UNIT: u8 = 0x23;
-    pub const ROOM: u8 = 0x24;
-    pub const ROOM_BY_UNIT: u8 = 0x25;
-    pub const UNIT_ZONE: u8 = 0x26;
-}
 
 /// A clinic.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -181,8 +169,8 @@ pub fn rooms(
 
 /// Rows `rows | id[16]`, each with one mark `marks | unit[16] | id[16]`.
 struct OfUnits {
-    rows: u8,
-    marks: u8,
+    rows: Prefix,
+    marks: Prefix,
 }
 
 const PRACTITIONERS: OfUnits = OfUnits { rows: prefix::PRACTITIONER, marks: prefix::PRACTITIONER_BY_UNIT };
@@ -208,7 +196,7 @@ impl OfUnits {
             .map(|(mark, _)| {
                 let id = last_id(&mark)?;
                 let row = key(self.rows, &[&id]);
-                let value = view.get(&row)?.ok_or(ViewFault::Row { prefix: self.marks })?;
+                let value = view.get(&row)?.ok_or(ViewFault::Row { prefix: self.marks.byte() })?;
                 Ok((id, row, value))
             })
             .collect()

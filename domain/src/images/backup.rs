@@ -11,7 +11,7 @@ use crate::bounds::{hold, ids};
 use crate::id::{ImageId, NodeId, UnitId, UploadId};
 use crate::members;
 use crate::outcome::{Field, Rejection, What};
-use crate::row::Edit;
+use crate::row::{Edit, prefix};
 use crate::rule::{Case, Stop};
 use crate::terms::Sealed;
 use crate::view::{Changes, ViewFault};
@@ -77,7 +77,7 @@ pub(crate) fn store_backup(case: &Case<'_>, new: &BackupUpload, unit: UnitId, by
     edit.write(put_receipts(&Case { view: &edit, ..*case }, &[new.receipt])?.changes);
 
     let of = PartOf { upload: id, part: 0 };
-    let part = rows::part(&edit, of)?.ok_or(ViewFault::Row { prefix: rows::prefix::PART })?;
+    let part = rows::part(&edit, of)?.ok_or(ViewFault::Row { prefix: prefix::PART.byte() })?;
     let (mut books, mut changes) = (Books::new(&edit), Changes::new());
     for node in &row.placement {
         books.expect(&mut changes, *node, case.at, of, &part)?;

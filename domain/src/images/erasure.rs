@@ -4,7 +4,7 @@ use super::placement::Books;
 use super::rows::{self, ImageRow, ImagesHead, PartOf, UploadRow, UploadState};
 use super::upload::close;
 use crate::id::{ImageId, UploadId};
-use crate::row::{PAGE_ROWS_MAX, delete, put};
+use crate::row::{PAGE_ROWS_MAX, delete, prefix, put};
 use crate::view::{Changes, View, ViewFault};
 
 /// Deletes a committed image or document.
@@ -25,7 +25,7 @@ pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> Result
 /// Closes a committed upload. No node has to hold its chunks from then on.
 pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, ViewFault> {
     let Some(upload @ UploadRow { state: UploadState::Committed(at), .. }) = rows::upload(view, id)? else {
-        return Err(ViewFault::Row { prefix: rows::prefix::UPLOAD });
+        return Err(ViewFault::Row { prefix: prefix::UPLOAD.byte() });
     };
     let (mut books, mut changes) = (Books::new(view), Changes::new());
     for (part, _) in rows::parts(view, id, None, PAGE_ROWS_MAX)? {

@@ -17,33 +17,13 @@ mod chunks;
 
 use super::manifest::{ChunkEntry, MediaType};
 use crate::id::*;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, last_id, last_node, prefix_of, read, successor};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, last_id, last_node, prefix, prefix_of, read, successor};
 use crate::terms::Sealed;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 pub use chunks::*;
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub use super::chunks::prefix::*;
-
-    pub const IMAGES_HEAD: u8 = 0x80;
-    pub const UPLOAD: u8 = 0x83;
-    pub const UPLOAD_LEASE: u8 = 0x84;
-    pub const UPLOAD_BY_PATIENT: u8 = 0x85;
-    pub const UPLOAD_CLOSED: u8 = 0x86;
-    pub const PART: u8 = 0x87;
-    pub const RECEIPT: u8 = 0x88;
-    pub const IMAGE: u8 = 0x89;
-    pub const IMAGE_CLAIM: u8 = 0x8a;
-    pub const IMAGE_BY_PATIENT: u8 = 0x8b;
-    pub const IMAGE_BY_UNIT: u8 = 0x8c;
-    pub const DOCUMENT_BY_PATIENT: u8 = 0xb0;
-    pub const DOCUMENT_BY_UNIT: u8 = 0xb1;
-}
 
 /// Counters of the area; all zero before the first command.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]

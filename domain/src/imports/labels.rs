@@ -3,12 +3,12 @@
 //! An importer finds such a registration by the patient's row: by its CPF, or by a person's decision. An erasure destroys what
 //! that search needs, and an import without the table of patients never has it. So the importer leaves a note, which holds ids only.
 
-use super::rows::{self, Subject, prefix};
+use super::rows::{self, Subject};
 use crate::bounds::{hold, ids};
 use crate::id::{ImportId, PatientId};
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Field, Rejection};
-use crate::row::{Edit, KeyRange, decode, each, key, last_id, put};
+use crate::row::{Edit, KeyRange, decode, each, key, last_id, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -134,7 +134,7 @@ pub(super) fn note_key(label: PatientId, patient: PatientId) -> Vec<u8> {
 
 /// Gives rows that are restored to an earlier time the `newest` notes that lead to erased patients.
 pub(crate) fn carry_notes(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
-    each(newest, KeyRange::with_start(vec![prefix::IMPORT_LABEL]), &mut |key, value| {
+    each(newest, KeyRange::with_start(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, value| {
         if patients::rows::is_erased(newest, PatientId::from_bytes(last_id(key)?))? {
             edit.put(key.to_vec(), &decode::<ImportId>(key, value)?);
         }

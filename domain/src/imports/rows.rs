@@ -11,24 +11,13 @@
 
 use crate::agenda::BlockTime;
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, prefix_of, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, prefix, prefix_of, read};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 pub use super::sources::{SOURCES_MAX, SourceRow, StoredSource, regular_sources};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const IMPORT: u8 = 0xc0;
-    pub const IMPORT_BY_TIME: u8 = 0xc1;
-    pub const IMPORT_MARK: u8 = 0xc2;
-    pub const IMPORT_ITEM: u8 = 0xc3;
-    pub const IMPORT_SOURCE: u8 = 0xc4;
-    pub const IMPORT_LABEL: u8 = 0xc5;
-}
 
 /// One run of an importer.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

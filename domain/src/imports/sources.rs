@@ -1,9 +1,9 @@
 //! Named sources, and when each is expected again.
 
-use super::rows::{ImportRow, prefix};
+use super::rows::ImportRow;
 use crate::bounds::hold;
 use crate::outcome::Field;
-use crate::row::{KeyRange, decode, delete, key, put, read};
+use crate::row::{KeyRange, decode, delete, key, prefix, put, read};
 use crate::rule::{Case, Stop};
 use crate::time::ClusterTime;
 use crate::view::{Changes, Order, View, ViewFault};

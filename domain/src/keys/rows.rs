@@ -9,21 +9,11 @@
 //! ```
 
 use crate::id::{KeyId, PatientId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, decode, key, prefix, read};
 use crate::terms::{Sealed, Tag};
 use crate::view::{Order, Row, View, ViewFault};
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const RECOVERY_SLOT: u8 = 0x11;
-    pub const EPOCH_KEY: u8 = 0x12;
-    pub const DATA_KEY: u8 = 0x13;
-    pub const REWRAP_CURSOR: u8 = 0xe8;
-    pub const NETWORK_KEYS: u8 = 0xe9;
-}
 
 /// What a data key belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
@@ -54,7 +44,7 @@ pub enum KeyOwner {
 impl KeyOwner {
     /// The inverse of [`data_key_key`]; `None` for the key of any other row.
     pub fn of_row(row: &[u8]) -> Option<Self> {
-        let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY])?.split_first()?;
+        let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY.byte()])?.split_first()?;
         let id: [u8; 16] = id.try_into().ok()?;
         let epoch = u32::try_from(u128::from_be_bytes(id)).ok();
         Some(match kind {
@@ -117,7 +107,7 @@ impl WrappedKey {
 }
 
 /// How the key of each patient's row in [`data_key_key`] begins.
-pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY, 0];
+pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
 
 /// Key of the recovery slot.
 pub fn recovery_slot_key() -> Vec<u8> {
@@ -162,7 +152,7 @@ pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, 
 pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::DATA_KEY, &[]));
     let found = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    let owner = |row: &[u8]| KeyOwner::of_row(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY });
+    let owner = |row: &[u8]| KeyOwner::of_row(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY.byte() });
     found.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
 }
 
@@ -173,7 +163,7 @@ pub fn network_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>,
 
 /// Every row that holds a key, in order: some 200 bytes for each patient.
 pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
-    let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY + 1] };
+    let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
     let mut found = Vec::new();
     for mut range in [wrapped, KeyRange::with_start(key(prefix::NETWORK_KEYS, &[]))] {
         loop {

@@ -7,18 +7,10 @@
 //! ```
 
 use crate::id::{ActorId, NodeId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const LEADERSHIP: u8 = 0x16;
-    pub const HANDOVER: u8 = 0x17;
-    pub const LEAD_POLICY: u8 = 0x18;
-}
 
 /// How long after its time a scheduled switchover is still tried: ten minutes. Later it counts as missed.
 pub const SCHEDULE_WINDOW_MS: i64 = 10 * 60 * 1000;

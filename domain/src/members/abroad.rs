@@ -6,17 +6,12 @@
 
 use crate::level::{LEVEL_HISTORIES, level};
 use crate::outcome::Rejection;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
 use crate::rule::Stop;
 use crate::view::{Order, View, ViewFault};
 
 /// It needs no basis.
 pub const HOME_COUNTRY: &str = "BR";
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const TRANSFER_BASIS: u8 = 0xaf;
-}
 
 pub(crate) fn basis_key(country: &str) -> Vec<u8> {
     key(prefix::TRANSFER_BASIS, &[country.as_bytes()])

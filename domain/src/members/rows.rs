@@ -9,7 +9,7 @@
 mod stores;
 
 use crate::id::{ActorId, ClusterId, NodeId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, prefix, read};
 use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
@@ -20,18 +20,6 @@ pub use stores::*;
 /// Nodes that one network ever has, those that left included: numbers are never used again. The rules of membership read no more, so
 /// another value would be a new format level.
 pub const NODES_MAX: usize = 1_000;
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub use super::stores::prefix::*;
-
-    pub const CLUSTER: u8 = 0x10;
-    pub const NODE: u8 = 0x14;
-    pub const JOIN_TOKEN: u8 = 0x15;
-    pub const STANDING: u8 = 0x19;
-    pub const LAYOUT: u8 = 0x1a;
-}
 
 /// What a node says of itself when it joins. Declared by its operator; not personal.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

@@ -1,13 +1,13 @@
 //! Reporting outages, and filling and emptying the outbox.
 
 use super::outbox::enqueue;
-use super::rows::{self, Mail, Notice, Outage, prefix};
+use super::rows::{self, Mail, Notice, Outage};
 use super::{Incident, Sensitive, announce};
 use crate::bounds::{hold, reason, times};
 use crate::id::NodeId;
 use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection};
-use crate::row::{delete, put};
+use crate::row::{delete, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
@@ -36,7 +36,7 @@ impl Rule for Outage {
         hold(self.node == case.via, Field::Node)?;
         let mut changes = Changes::new();
         let kept = rows::outage_key(ClusterTime::saturating_from_millis(case.at.millis() - OUTAGES_KEPT_MS), NodeId(0));
-        for (old, _) in case.view.range(&[prefix::OUTAGE], &kept, Order::Ascending, 2)? {
+        for (old, _) in case.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
             delete(&mut changes, old);
         }
         put(&mut changes, rows::outage_key(self.during.end, self.node), self);

@@ -8,7 +8,7 @@
 
 use super::{Incident, SensitiveChange};
 use crate::id::NodeId;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, prefix, read};
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -16,15 +16,6 @@ use minicbor::{Decode, Encode};
 /// A mail server that is away for months must not fill the disks.
 pub(super) const OUTBOX_MAX: usize = 500;
 const OUTAGES_READ_MAX: usize = 20_000;
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const MAIL: u8 = 0x90;
-    pub const INCIDENT: u8 = 0x91;
-    pub const NOTICE: u8 = 0x92;
-    pub const OUTAGE: u8 = 0x93;
-    pub const SENSITIVE_CHANGE: u8 = 0x94;
-}
 
 /// Where notices go.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]

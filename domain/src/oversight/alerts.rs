@@ -2,14 +2,13 @@
 //! the next leader reads the same entries again.
 
 use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on, saved};
-use super::prefix;
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, MatterId};
 use crate::level::LEVEL_HISTORIES;
 use crate::notices::{self, Notice};
 use crate::outcome::{Field, Rejection};
 use crate::people::rows::people;
-use crate::row::{Edit, KeyRange, all, key, read};
+use crate::row::{Edit, KeyRange, all, key, prefix, read};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling};
 use crate::terms::{Role, Sealed};
 use crate::time::ClusterTime;

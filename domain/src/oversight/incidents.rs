@@ -3,13 +3,12 @@
 use super::affected::Scope;
 use super::alerts::{self, AlertRow};
 use super::matter::{Matter, Signed, check_id, known, next_number, right_on, saved};
-use super::prefix;
 use super::settings::{Settings, settings};
 use crate::bounds::{hold, times};
 use crate::id::MatterId;
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Field, Rejection};
-use crate::row::{KeyRange, all, key, put};
+use crate::row::{KeyRange, all, key, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;

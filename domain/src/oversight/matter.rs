@@ -1,9 +1,8 @@
 //! What copy requests, alerts, incidents and reviews share: a number for people, and an id for the trail.
 
-use super::prefix;
 use crate::id::{ActorId, MatterId};
 use crate::outcome::{Rejection, What};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, prefix, read};
 use crate::rule::{Case, Done, Right, Stop};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};

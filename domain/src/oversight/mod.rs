@@ -8,6 +8,14 @@
 //! residency   SetBasis for a country ─► a node joins, DeclareCountry
 //! ```
 //! Nothing here is ever deleted. Deadlines need a calendar, so nodes compute them.
+//!
+//! ```text
+//! a8 kind u8 | number u32            CopyRow, AlertRow, IncidentRow or ReviewRow
+//! a9 incident u32 | entry u32        EntryRow            aa review u32 | place u32     Grantee
+//! ab kind u8 | actor[16] | time[8]   mark of an alert    ac program[16] | day u32      u32: charts in its busiest hour
+//! ad 0, 1, 2                         Settings, the sealed statement, Watch
+//! ae holder                          Residence
+//! ```
 
 mod affected;
 mod alerts;
@@ -30,23 +38,3 @@ pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed};
 pub use settings::{Holiday, SetSettings, SetStatement, Settings, settings, statement};
 
 pub use crate::members::abroad::{HOME_COUNTRY, bases, basis};
-
-/// First bytes of keys.
-///
-/// ```text
-/// a8 kind u8 | number u32            CopyRow, AlertRow, IncidentRow or ReviewRow
-/// a9 incident u32 | entry u32        EntryRow            aa review u32 | place u32     Grantee
-/// ab kind u8 | actor[16] | time[8]   mark of an alert    ac program[16] | day u32      u32: charts in its busiest hour
-/// ad 0, 1, 2                         Settings, the sealed statement, Watch
-/// ae holder                          Residence
-/// ```
-#[expect(missing_docs, reason = "the table says it")]
-pub(crate) mod prefix {
-    pub const MATTER: u8 = 0xa8;
-    pub const INCIDENT_ENTRY: u8 = 0xa9;
-    pub const REVIEWED: u8 = 0xaa;
-    pub const ALERT_MARK: u8 = 0xab;
-    pub const PROGRAM_PEAK: u8 = 0xac;
-    pub const DESK: u8 = 0xad;
-    pub const RESIDENCE: u8 = 0xae;
-}

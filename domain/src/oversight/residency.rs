@@ -1,7 +1,6 @@
 //! People confirm where each node and copy is, and record why data may leave Brazil.
 
 use super::matter::Signed;
-use super::prefix;
 use crate::archive::rows::archive_copies;
 use crate::bounds::{hold, reason};
 use crate::erasures::Holder;
@@ -9,7 +8,7 @@ use crate::level::LEVEL_HISTORIES;
 use crate::members::abroad::{HOME_COUNTRY, basis_key, check_basis, is_country};
 use crate::members::rows::node;
 use crate::outcome::{Field, Rejection, What};
-use crate::row::{key, read};
+use crate::row::{key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};

@@ -1,7 +1,6 @@
 //! The quarterly review of access. The rule itself records who has access, so a record cannot leave anybody out.
 
 use super::matter::{Matter, Signed, check_id, next_number, saved};
-use super::prefix;
 use crate::bounds::contents;
 use crate::certificates::rows::{Lease, Validity, certificates, lease_clock};
 use crate::id::{ActorId, MatterId};
@@ -9,7 +8,7 @@ use crate::level::LEVEL_HISTORIES;
 use crate::outcome::Rejection;
 use crate::people::Duties;
 use crate::people::rows::people;
-use crate::row::{KeyRange, all, key, put};
+use crate::row::{KeyRange, all, key, prefix, put};
 use crate::rule::{Case, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;

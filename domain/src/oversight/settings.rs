@@ -1,10 +1,9 @@
 //! What the officer sets: the limits of alerts, the calendar of deadlines, and the statement of the inventory.
 
-use super::prefix;
 use crate::bounds::{contents, hold};
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Field, Rejection};
-use crate::row::{key, read};
+use crate::row::{key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::trail::{Action, Module, Object};

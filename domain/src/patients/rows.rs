@@ -8,20 +8,11 @@
 //! ```
 
 use crate::id::{ActorId, PatientId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, last_id, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, last_id, prefix, read};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const PATIENT: u8 = 0x30;
-    pub const PATIENT_VERSION: u8 = 0x31;
-    pub const PATIENT_TOKEN: u8 = 0x32;
-    pub const SAME_PERSON: u8 = 0x33;
-}
 
 /// A patient: structure only. Demographics are in the row of each version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

@@ -7,7 +7,7 @@
 
 use super::duties::{Duties, Proposal};
 use crate::id::{ActorId, PatientId, PractitionerId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, all};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, prefix};
 use crate::row::{key, read};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::{ClusterTime, Interval};
@@ -18,14 +18,6 @@ use minicbor::{Decode, Encode};
 pub(super) const PEOPLE_MAX: usize = 20_000;
 const DAY_MS: i64 = 86_400_000;
 const REVIEW_EVERY_MS: i64 = 91 * DAY_MS;
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const PERSON: u8 = 0xa0;
-    pub const EMERGENCY: u8 = 0xa1;
-    pub const ASSERTED_NAME: u8 = 0xa2;
-    pub const FAILED_SIGN_INS: u8 = 0xa3;
-}
 
 /// A person. The row stays after they leave, so that the trail keeps their name.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

@@ -7,8 +7,8 @@ use crate::id::PatientId;
 use crate::level::LEVEL_HISTORIES;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
-use crate::provisional::rows::{self as provisional, PendingRow};
-use crate::row::{Edit, KeyRange, decode, each};
+use crate::provisional::rows::PendingRow;
+use crate::row::{Edit, KeyRange, decode, each, prefix};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Role;
 use crate::trail::{Action, Module, Object};
@@ -218,7 +218,7 @@ pub(super) fn choose(case: &Case<'_>, basis: Basis, people: &[PatientId]) -> Res
 /// A pending item may hold a chart entry that nobody has seen yet.
 fn with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault> {
     let mut patients = BTreeSet::new();
-    each(view, KeyRange::with_start(vec![provisional::prefix::PENDING]), &mut |key, value| {
+    each(view, KeyRange::with_start(vec![prefix::PENDING.byte()]), &mut |key, value| {
         let item: PendingRow = decode(key, value)?;
         patients.extend(item.patient.into_iter().chain(item.other_patient));
         Ok(())

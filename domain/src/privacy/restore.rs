@@ -3,16 +3,15 @@
 use super::left_behind::note_later;
 use super::list::{holders, visible};
 use super::request::undecide;
-use super::rows::{self, Basis, ErasureRow, Interruption, PrivacyHead, Stage, prefix};
+use super::rows::{self, Basis, ErasureRow, Interruption, PrivacyHead, Stage};
 use super::sweep::{destroy_key, list_key, sweep};
-use crate::archive::rows::prefix::FORGOTTEN_COPY;
 use crate::id::{KeyId, PatientId};
 use crate::imports::{self, Subject};
 use crate::keys::rows::{KeyOwner, data_key_key};
 use crate::level::{self, LEVEL_HISTORIES};
 use crate::patients::rows as patients;
 use crate::purge;
-use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, each, last_id};
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, each, key, last_id, prefix};
 use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,7 +81,7 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
         return Ok(Changes::new());
     }
     note_later(&mut edit, newest, at)?;
-    let of_kind = |prefix| KeyRange::with_start(vec![prefix]);
+    let of_kind = |prefix| KeyRange::with_start(key(prefix, &[]));
     let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
         Ok(())
@@ -92,7 +91,7 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
         if is_there { copy(&mut edit, key.to_vec()) } else { Ok(()) }
     })?;
     each(newest, of_kind(prefix::ERASURE), &mut |key, value| decode::<ErasureRow>(key, value)?.save(&mut edit))?;
-    each(newest, of_kind(patients::prefix::PATIENT), &mut |key, value| {
+    each(newest, of_kind(prefix::PATIENT), &mut |key, value| {
         let id = PatientId::from_bytes(last_id(key)?);
         if decode::<patients::PatientRow>(key, value)?.erased_at.is_some() && restored.get(key)?.is_none() {
             let stub =
@@ -102,11 +101,11 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
         Ok(())
     })?;
     imports::carry_notes(&mut edit, newest)?;
-    for prefix in [prefix::DESTROYED, FORGOTTEN_COPY] {
+    for prefix in [prefix::DESTROYED, prefix::FORGOTTEN_COPY] {
         each(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
     }
     if is_used {
-        each(newest, of_kind(purge::prefix::PURGED), &mut |key, _| copy(&mut edit, key.to_vec()))?;
+        each(newest, of_kind(prefix::PURGED), &mut |key, _| copy(&mut edit, key.to_vec()))?;
         copy(&mut edit, purge::wanted_key())?;
         let chart_years = rows::privacy_head(newest)?.chart_years;
         edit.put(rows::privacy_head_key(), &PrivacyHead { chart_years, ..rows::privacy_head(&edit)? });

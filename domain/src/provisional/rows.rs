@@ -9,22 +9,13 @@
 
 use crate::id::{NodeId, PatientId, RequestId, UnitId};
 use crate::keys::rows::KeyOwner;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, last_id, mark, put, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, all, key, last_id, mark, prefix, put, read};
 use crate::terms::{Actor, Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::Object;
 use crate::view::{Changes, Order, View, ViewFault};
 use crate::{directory, members};
 use minicbor::{Decode, Encode};
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const REQUEST_RESULT: u8 = 0xd0;
-    pub const PENDING: u8 = 0xd1;
-    pub const PENDING_BY_UNIT: u8 = 0xd2;
-    pub const PENDING_STEP: u8 = 0xd3;
-    pub const SERVED_UNIT: u8 = 0xd4;
-}
 
 /// What became of a provisional request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]

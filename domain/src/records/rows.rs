@@ -7,19 +7,11 @@
 //! ```
 
 use crate::id::{ActorId, PatientId, RecordId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix_of, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix, prefix_of, read};
 use crate::terms::Sealed;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const RECORD: u8 = 0x50;
-    pub const RECORD_VERSION: u8 = 0x51;
-    pub const RECORD_BY_PATIENT: u8 = 0x52;
-}
 
 /// A record: structure only. The document is in the row of each version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

@@ -8,7 +8,7 @@
 
 use crate::id::{KeyId, NodeId};
 use crate::members::rows::cluster;
-use crate::row::{key, read};
+use crate::row::{key, prefix, read};
 use crate::terms::{Actor, Sealed};
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
@@ -17,13 +17,6 @@ use minicbor::{Decode, Encode};
 
 /// A loss of the paper is noticed within a year.
 const PAPER_CHECK_EVERY_MS: i64 = 365 * 86_400_000;
-
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const ROTATION: u8 = 0xea;
-    pub const ROOT_HELD: u8 = 0xeb;
-    pub const PAPER_CHECKED: u8 = 0xef;
-}
 
 /// Why the keys change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]

@@ -7,12 +7,7 @@ use plantao_domain::codec::*;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::images::ChunkEpoch;
 use plantao_domain::outcome::{Field, Resource, What};
-use plantao_domain::rows::{
-    AppointmentRow, AppointmentVersionRow, ChunkRow, ConsentRow, ConsentVersionRow, CopyRow, DrillRow, ExpectedRow,
-    ImageRow, ImagesHead, PartRow, PatientRow, PatientTokenRow, PatientVersionRow, PractitionerRow, ReceiptRow,
-    RecordRow, RecordVersionRow, RestoreRow, RoomRow, StoreRow, StoredOutcome, TombstoneRow, TrailHead, UnitRow,
-    UploadRow, prefix,
-};
+use plantao_domain::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_domain::*;
 use proptest::prelude::*;
 use std::fmt::Write;
@@ -126,131 +121,18 @@ fn a_note_of_a_read_is_read_back_with_and_without_a_version() {
     }
 }
 
-fn check<T>(bytes: &[u8])
-where
-    T: PartialEq + std::fmt::Debug + minicbor::Encode<()> + for<'b> minicbor::Decode<'b, ()>,
-{
-    let value: T = decode_row(bytes).unwrap();
-    assert_eq!(encode_row(&value), bytes, "one value, one encoding");
-    assert_total(bytes, &value, decode_row::<T>);
+/// Holds the value of a row to its declared type. If several kinds share the first byte, one of them must fit.
+pub(crate) fn check_row(first: u8, value: &[u8]) {
+    let kind = RowKind::with_prefix(first).find(|kind| is_value_of(kind, value));
+    let kind = kind.unwrap_or_else(|| panic!("no kind {first:#04x} writes {}", hexadecimal(value)));
+    if !kind.is_mark {
+        assert_total(value, &value.to_vec(), |bytes| Ok(kind.reencode(bytes)?.bytes));
+    }
 }
 
-/// Holds the value of a row to its kind's own decoder.
-pub(crate) fn check_row(first: u8, value: &[u8]) {
-    match first {
-        prefix::MATTER | prefix::DESK => crate::oversight::check_shared_row(value),
-        prefix::INCIDENT_ENTRY => check::<oversight::EntryRow>(value),
-        prefix::REVIEWED => check::<oversight::Grantee>(value),
-        prefix::PROGRAM_PEAK => check::<u32>(value),
-        prefix::RESIDENCE => check::<oversight::Residence>(value),
-        prefix::TRANSFER_BASIS => check::<String>(value),
-        prefix::CLUSTER => check::<cluster::ClusterRow>(value),
-        prefix::RECOVERY_SLOT | prefix::EPOCH_KEY => check::<Sealed>(value),
-        prefix::DATA_KEY => check::<command::WrappedKey>(value),
-        prefix::NODE => check::<cluster::NodeRow>(value),
-        prefix::JOIN_TOKEN => check::<cluster::JoinTokenRow>(value),
-        prefix::LEADERSHIP => check::<lead::LeadershipRow>(value),
-        prefix::HANDOVER => check::<lead::HandoverRow>(value),
-        prefix::LEAD_POLICY => check::<lead::LeadPolicy>(value),
-        prefix::UNIT => check::<UnitRow>(value),
-        prefix::UNIT_SLUG => check::<UnitId>(value),
-        prefix::PRACTITIONER => check::<PractitionerRow>(value),
-        prefix::ROOM => check::<RoomRow>(value),
-        prefix::PATIENT => check::<PatientRow>(value),
-        prefix::PATIENT_VERSION => check::<PatientVersionRow>(value),
-        prefix::PATIENT_TOKEN => check::<PatientTokenRow>(value),
-        prefix::APPOINTMENT => check::<AppointmentRow>(value),
-        prefix::LONG_BOOKINGS => check::<u64>(value),
-        prefix::APPOINTMENT_VERSION => check::<AppointmentVersionRow>(value),
-        prefix::RESTORE => check::<RestoreRow>(value),
-        prefix::RECORD => check::<RecordRow>(value),
-        prefix::RECORD_VERSION => check::<RecordVersionRow>(value),
-        prefix::CONSENT => check::<ConsentRow>(value),
-        prefix::CONSENT_VERSION => check::<ConsentVersionRow>(value),
-        prefix::OUTCOME => check::<StoredOutcome>(value),
-        prefix::AUDIT => check::<audit::AuditEntry>(value),
-        prefix::TRAIL_HEAD => check::<TrailHead>(value),
-        prefix::JOURNAL => check::<u64>(value),
-        prefix::STANDING => check::<layout::StandingRow>(value),
-        prefix::LAYOUT => check::<layout::LayoutRow>(value),
-        prefix::LEVEL => check::<upgrade::LevelRow>(value),
-        prefix::IMAGES_HEAD => check::<ImagesHead>(value),
-        prefix::STORE => check::<StoreRow>(value),
-        prefix::STORE_INCARNATION => check::<NodeId>(value),
-        prefix::UPLOAD => check::<UploadRow>(value),
-        prefix::PART => check::<PartRow>(value),
-        prefix::RECEIPT => check::<ReceiptRow>(value),
-        prefix::IMAGE => check::<ImageRow>(value),
-        prefix::IMAGE_CLAIM => check::<UploadId>(value),
-        prefix::CHUNK => check::<ChunkRow>(value),
-        prefix::TOMBSTONE => check::<TombstoneRow>(value),
-        prefix::EXPECTED => check::<ExpectedRow>(value),
-        prefix::ARCHIVE_COPY => check::<CopyRow>(value),
-        prefix::DRILL => check::<DrillRow>(value),
-        prefix::LEASE_CLOCK => check::<rows::LeaseClock>(value),
-        prefix::CERTIFICATE => check::<rows::CertificateRow>(value),
-        prefix::MAIL => check::<rows::Mail>(value),
-        prefix::INCIDENT => check::<plantao_domain::notices::Incident>(value),
-        prefix::NOTICE => check::<rows::Notice>(value),
-        prefix::SENSITIVE_CHANGE => check::<plantao_domain::notices::SensitiveChange>(value),
-        prefix::PERSON => check::<rows::PersonRow>(value),
-        prefix::EMERGENCY => check::<rows::EmergencyRow>(value),
-        prefix::ASSERTED_NAME => check::<plantao_domain::Sealed>(value),
-        prefix::FAILED_SIGN_INS => check::<u32>(value),
-        prefix::BLOCKS => check::<Vec<plantao_domain::agenda::Block>>(value),
-        prefix::OUTAGE => check::<rows::Outage>(value),
-        prefix::SAME_PERSON => check::<Vec<plantao_domain::PatientId>>(value),
-        prefix::UNIT_ZONE => check::<String>(value),
-        prefix::REQUEST_RESULT => check::<rows::ResultRow>(value),
-        prefix::PENDING => check::<rows::PendingRow>(value),
-        prefix::PENDING_STEP => check::<rows::StepRow>(value),
-        prefix::SERVED_UNIT => check::<plantao_domain::UnitId>(value),
-        prefix::OBJECTION => check::<rows::ObjectionRow>(value),
-        prefix::IMPORT => check::<rows::ImportRow>(value),
-        prefix::IMPORT_MARK => check::<rows::ImportMark>(value),
-        prefix::IMPORT_ITEM => check::<rows::ImportItem>(value),
-        prefix::IMPORT_SOURCE => check::<rows::StoredSource>(value),
-        prefix::IMPORT_LABEL => check::<ImportId>(value),
-        prefix::HOLD => check::<privacy::HoldRow>(value),
-        prefix::ERASURE => check::<privacy::ErasureRow>(value),
-        prefix::ERASURE_OF_PATIENT => check::<u32>(value),
-        prefix::PRIVACY_HEAD => check::<rows::PrivacyHead>(value),
-        prefix::DRAINED => check::<rows::Drained>(value),
-        prefix::ERASED_KEY | prefix::DESTROYED | prefix::PAPER_CHECKED => check::<ClusterTime>(value),
-        prefix::FORGOTTEN_COPY => check::<CopyRow>(value),
-        prefix::REWRAP_CURSOR => check::<minicbor::bytes::ByteVec>(value),
-        prefix::NETWORK_KEYS => check::<rows::NetworkKeys>(value),
-        prefix::ROTATION => check::<rotation::RotationRow>(value),
-        prefix::ROOT_HELD => check::<KeyId>(value),
-        prefix::PURGE => check::<purge::PurgeRow>(value),
-        prefix::PURGED => check::<purge::Purged>(value),
-        prefix::WAIT_CLOCK => check::<u64>(value),
-        prefix::COMPUTER => check::<computers::ComputerRow>(value),
-        prefix::REPOSITORY_FILE => check::<computers::FileRow>(value),
-        prefix::REPOSITORY_ARRIVAL => check::<computers::Arrival>(value),
-        prefix::REPOSITORY_DELETED => check::<computers::FileName>(value),
-        prefix::REPOSITORY_IN_USE => check::<ClusterTime>(value),
-        prefix::REPOSITORY_COPIED => check::<computers::rows::Copied>(value),
-        prefix::REPOSITORY_SERVER => check::<computers::ServerRow>(value),
-        prefix::UPLOAD_LEASE
-        | prefix::IMPORT_BY_TIME
-        | prefix::PENDING_BY_UNIT
-        | prefix::UPLOAD_BY_PATIENT
-        | prefix::UPLOAD_CLOSED
-        | prefix::IMAGE_BY_PATIENT
-        | prefix::DOCUMENT_BY_PATIENT
-        | prefix::DOCUMENT_BY_UNIT
-        | prefix::IMAGE_BY_UNIT
-        | prefix::PRACTITIONER_BY_UNIT
-        | prefix::ROOM_BY_UNIT
-        | prefix::RECORD_BY_PATIENT
-        | prefix::CONSENT_BY_PATIENT
-        | prefix::CONSENT_UNDONE
-        | prefix::OUTCOME_EXPIRY
-        | prefix::AGENDA
-        | prefix::AUDIT_BY_PATIENT => assert!(value.is_empty(), "its key says everything"),
-        other => panic!("a row of kind {other:#04x}"),
-    }
+/// Whether the kind reads these bytes and writes the same ones again.
+pub(crate) fn is_value_of(kind: &RowKind, value: &[u8]) -> bool {
+    kind.reencode(value).is_ok_and(|again| again.is_same_value && again.bytes == value)
 }
 
 /// Rows as the rules write them: each kind of prefix, through its own decoder.
@@ -424,13 +306,9 @@ proptest! {
         }
         let _ = decode_envelope(&bytes);
         let _ = decode_outcome(&bytes);
-        let _ = decode_row::<audit::AuditEntry>(&bytes);
-        let _ = decode_row::<AppointmentRow>(&bytes);
-        let _ = decode_row::<PatientVersionRow>(&bytes);
-        let _ = decode_row::<ConsentRow>(&bytes);
-        let _ = decode_row::<UploadRow>(&bytes);
-        let _ = decode_row::<PartRow>(&bytes);
-        let _ = decode_row::<TombstoneRow>(&bytes);
+        for kind in ROW_KINDS {
+            let _ = kind.reencode(&bytes);
+        }
     }
 }
 

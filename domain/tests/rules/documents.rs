@@ -57,6 +57,11 @@ fn block(world: &World, n: u8) -> Option<Rejection> {
     read_block(&world.rows, &row(world, n), time(world.now)).unwrap()
 }
 
+/// Stores a document that belongs to no patient.
+pub(crate) fn store_for_unit(world: &mut World) {
+    store(world, who(Role::Integration, None), 2, open(2, of_unit));
+}
+
 pub(crate) fn samples() -> Vec<Command> {
     vec![open(1, term), commit(1), withdraw(1, Some("another patient")), reinstate(1), open(2, of_unit)]
 }

@@ -1,5 +1,6 @@
 //! Retention, holds and erasure: who may erase whom and when, and what cancels it.
 
+mod declared;
 mod lists;
 mod rows_left;
 

@@ -33,6 +33,7 @@ mod replicas;
 mod requests;
 mod restore;
 mod rotation;
+mod row_kinds;
 mod trail;
 mod upgrade;
 mod upkeep;

@@ -1,7 +1,6 @@
 //! The officer's desk: copies, alerts, incidents, reviews and countries.
 
 use crate::erasure::{clinic, done, manager, officer};
-use crate::released::cbor;
 use crate::world::*;
 use plantao_domain::audit::{Object, ReadNote};
 use plantao_domain::command::Overlap;
@@ -72,23 +71,6 @@ pub(crate) fn samples() -> Vec<Command> {
         allow("PT", "Resolução 32/2026"),
         declare("PT"),
     ]
-}
-
-/// Rows of several types share a first byte. One of them must give these very bytes again.
-pub(crate) fn check_shared_row(value: &[u8]) {
-    fn is<T: minicbor::Encode<()> + for<'b> minicbor::Decode<'b, ()>>(value: &[u8]) -> bool {
-        minicbor::decode::<T>(value).is_ok_and(|row| cbor(&row) == value)
-    }
-    let types = [
-        is::<CopyRow>,
-        is::<AlertRow>,
-        is::<IncidentRow>,
-        is::<ReviewRow>,
-        is::<Settings>,
-        is::<SetStatement>,
-        is::<Watch>,
-    ];
-    assert!(matches!(value, [1, row @ ..] if types.iter().any(|is| is(row))), "{value:?}");
 }
 
 /// Reaches each new refusal.

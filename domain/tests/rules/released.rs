@@ -80,11 +80,9 @@ fn every_command_and_every_refusal_has_its_line() {
     assert_eq!(numbers::<Rejection>(), refusals.collect());
 }
 
-/// One of everything, as it is written today.
-fn items() -> BTreeSet<String> {
-    let mut items = BTreeSet::new();
-    let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
-    let stories: [_; _] = [
+/// The samples of every area, each with the world in which they are done.
+pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
+    vec![
         (World::empty(), samples()),
         (imaging(), image_samples()),
         (crate::documents::network(), crate::documents::samples()),
@@ -109,8 +107,14 @@ fn items() -> BTreeSet<String> {
         (crate::erasure::clinic(), crate::computers::samples()),
         (World::begun_at(5), crate::batches::samples()),
         (crate::erasure::clinic(), crate::oversight::samples()),
-    ];
-    for (mut world, commands) in stories {
+    ]
+}
+
+/// One of everything, as it is written today.
+fn items() -> BTreeSet<String> {
+    let mut items = BTreeSet::new();
+    let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
+    for (mut world, commands) in stories() {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
         for command in furniture.into_iter().chain(commands) {
             items.insert(format!("command {}", hexadecimal(&cbor(&command))));
@@ -130,6 +134,16 @@ fn items() -> BTreeSet<String> {
     items.extend(all.map(|outcome| format!("outcome {}", hexadecimal(&encode_outcome(&outcome)))));
     items.extend(rows.iter().map(|((prefix, _), value)| format!("row {prefix:02x} {}", hexadecimal(value))));
     items
+}
+
+/// The fuzzer begins with these lines too.
+#[test]
+fn every_kind_of_row_with_a_value_has_its_line() {
+    let lines: Vec<Vec<u8>> = golden("row").iter().map(|line| bytes_of(&line.replace(' ', ""))).collect();
+    for kind in rows::ROW_KINDS.iter().filter(|kind| !kind.is_mark) {
+        let is_of_kind = |line: &Vec<u8>| line[0] == kind.prefix && crate::bytes::is_value_of(kind, &line[1..]);
+        assert!(lines.iter().any(is_of_kind), "no line for {kind}");
+    }
 }
 
 /// Every value that refusals name.

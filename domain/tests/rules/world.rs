@@ -311,6 +311,11 @@ impl World {
             assert!(has(&owner) || !has(key), "stores do not look for it either");
         }
         self.rows.write(&applied.changes);
+        let level = upgrade::level(&self.rows).unwrap();
+        for (key, _) in applied.changes.iter().filter(|(_, value)| value.is_some()) {
+            let kind = rows::RowKind::of(key).unwrap_or_else(|| panic!("no kind is declared for {key:02x?}"));
+            assert!(kind.level <= level, "{kind} is written at level {level}");
+        }
         applied
     }
 

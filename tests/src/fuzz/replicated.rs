@@ -3,7 +3,7 @@
 
 use super::input::{Input, assert_settled};
 use super::world;
-use plantao_domain::rows::prefix;
+use plantao_domain::rows::{Reencoded, RowKind, prefix};
 use plantao_domain::*;
 
 /// The lines `kind … hexadecimal` of the files that freeze the formats.
@@ -17,6 +17,7 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../domain/tests/archive.golden"),
         include_str!("../../../domain/tests/privacy.golden"),
         include_str!("../../../domain/tests/computers.golden"),
+        include_str!("../../../domain/tests/released.golden"),
     ];
     let bytes = |text: &str| -> Vec<u8> {
         let digit = |c: &u8| char::from(*c).to_digit(16).and_then(|digit| u8::try_from(digit).ok()).unwrap_or(0);
@@ -24,7 +25,7 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     };
     let lines =
         files.iter().flat_map(|file| file.lines()).filter_map(|line| line.strip_prefix(kind)?.strip_prefix(' '));
-    lines.map(|line| line.split_once(' ').unwrap_or((line, ""))).map(|(name, of)| (bytes(name), bytes(of))).collect()
+    lines.map(|line| line.split_once(' ').unwrap_or(("", line))).map(|(name, of)| (bytes(name), bytes(of))).collect()
 }
 
 /// A log entry.
@@ -85,96 +86,21 @@ pub(super) mod row {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let Some((kind, value)) = data.split_first() else { return };
-        macro_rules! check {
-            ($row:ty) => {{
-                let Ok(row) = codec::decode_row::<$row>(value) else { return };
-                let made = codec::encode_row(&row);
-                assert!(made.len() <= value.len(), "it grew from {} to {} bytes", value.len(), made.len());
-                assert!(codec::decode_row::<$row>(&made).as_ref() == Ok(&row), "another value is read back");
-                assert_eq!(codec::encode_row(&codec::decode_row::<$row>(&made).unwrap()), made);
-                for end in [0, made.len() / 2, made.len() - 1] {
-                    assert!(codec::decode_row::<$row>(&made[..end]).is_err(), "{end} of {} bytes", made.len());
-                }
-            }};
+        let Some((first, value)) = data.split_first() else { return };
+        for kind in RowKind::with_prefix(*first).filter(|kind| !kind.is_mark) {
+            check(value, |bytes| kind.reencode(bytes));
         }
-        match *kind {
-            prefix::CLUSTER => check!(cluster::ClusterRow),
-            prefix::RECOVERY_SLOT | prefix::EPOCH_KEY => check!(Sealed),
-            prefix::DATA_KEY => check!(command::WrappedKey),
-            prefix::NODE => check!(cluster::NodeRow),
-            prefix::JOIN_TOKEN => check!(cluster::JoinTokenRow),
-            prefix::LEADERSHIP => check!(lead::LeadershipRow),
-            prefix::HANDOVER => check!(lead::HandoverRow),
-            prefix::LEAD_POLICY => check!(lead::LeadPolicy),
-            prefix::UNIT => check!(rows::UnitRow),
-            prefix::UNIT_SLUG => check!(UnitId),
-            prefix::PRACTITIONER => check!(rows::PractitionerRow),
-            prefix::ROOM => check!(rows::RoomRow),
-            prefix::PATIENT => check!(rows::PatientRow),
-            prefix::PATIENT_VERSION => check!(rows::PatientVersionRow),
-            prefix::PATIENT_TOKEN => check!(rows::PatientTokenRow),
-            prefix::APPOINTMENT => check!(rows::AppointmentRow),
-            prefix::LONG_BOOKINGS | prefix::JOURNAL => check!(u64),
-            prefix::RECORD => check!(rows::RecordRow),
-            prefix::RECORD_VERSION => check!(rows::RecordVersionRow),
-            prefix::CONSENT => check!(rows::ConsentRow),
-            prefix::CONSENT_VERSION => check!(rows::ConsentVersionRow),
-            prefix::OUTCOME => check!(rows::StoredOutcome),
-            prefix::AUDIT => check!(audit::AuditEntry),
-            prefix::TRAIL_HEAD => check!(rows::TrailHead),
-            prefix::IMAGES_HEAD => check!(rows::ImagesHead),
-            prefix::STORE => check!(rows::StoreRow),
-            prefix::UPLOAD => check!(rows::UploadRow),
-            prefix::PART => check!(rows::PartRow),
-            prefix::RECEIPT => check!(rows::ReceiptRow),
-            prefix::IMAGE => check!(rows::ImageRow),
-            prefix::CHUNK => check!(rows::ChunkRow),
-            prefix::TOMBSTONE => check!(rows::TombstoneRow),
-            prefix::EXPECTED => check!(rows::ExpectedRow),
-            prefix::ARCHIVE_COPY => check!(rows::CopyRow),
-            prefix::DRILL => check!(rows::DrillRow),
-            prefix::LEASE_CLOCK => check!(rows::LeaseClock),
-            prefix::CERTIFICATE => check!(rows::CertificateRow),
-            prefix::MAIL => check!(rows::Mail),
-            prefix::INCIDENT => check!(plantao_domain::notices::Incident),
-            prefix::NOTICE => check!(rows::Notice),
-            prefix::SENSITIVE_CHANGE => check!(plantao_domain::notices::SensitiveChange),
-            prefix::PERSON => check!(rows::PersonRow),
-            prefix::EMERGENCY => check!(rows::EmergencyRow),
-            prefix::ASSERTED_NAME => check!(plantao_domain::Sealed),
-            prefix::FAILED_SIGN_INS => check!(u32),
-            prefix::BLOCKS => check!(Vec<plantao_domain::agenda::Block>),
-            prefix::OUTAGE => check!(rows::Outage),
-            prefix::SAME_PERSON => check!(Vec<plantao_domain::PatientId>),
-            prefix::UNIT_ZONE => check!(String),
-            prefix::REQUEST_RESULT => check!(rows::ResultRow),
-            prefix::PENDING => check!(rows::PendingRow),
-            prefix::PENDING_STEP => check!(rows::StepRow),
-            prefix::SERVED_UNIT => check!(UnitId),
-            prefix::IMPORT_LABEL => check!(ImportId),
-            prefix::HOLD => check!(privacy::HoldRow),
-            prefix::ERASURE => check!(privacy::ErasureRow),
-            prefix::ERASURE_OF_PATIENT => check!(u32),
-            prefix::PRIVACY_HEAD => check!(rows::PrivacyHead),
-            prefix::DRAINED => check!(rows::Drained),
-            prefix::ERASED_KEY | prefix::DESTROYED | prefix::PAPER_CHECKED => check!(ClusterTime),
-            prefix::FORGOTTEN_COPY => check!(rows::CopyRow),
-            prefix::REWRAP_CURSOR => check!(Sealed),
-            prefix::NETWORK_KEYS => check!(rows::NetworkKeys),
-            prefix::ROTATION => check!(rotation::RotationRow),
-            prefix::ROOT_HELD => check!(KeyId),
-            prefix::PURGE => check!(purge::PurgeRow),
-            prefix::PURGED => check!(purge::Purged),
-            prefix::WAIT_CLOCK => check!(u64),
-            prefix::COMPUTER => check!(computers::ComputerRow),
-            prefix::REPOSITORY_FILE => check!(computers::FileRow),
-            prefix::REPOSITORY_ARRIVAL => check!(computers::Arrival),
-            prefix::REPOSITORY_DELETED => check!(computers::FileName),
-            prefix::REPOSITORY_IN_USE => check!(ClusterTime),
-            prefix::REPOSITORY_COPIED => check!(computers::rows::Copied),
-            prefix::REPOSITORY_SERVER => check!(computers::ServerRow),
-            _ => check!(command::ReadNote),
+        // A node's journal encodes its notes like rows.
+        check(value, Reencoded::of::<command::ReadNote>);
+    }
+
+    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, codec::DecodeError>) {
+        let Ok(Reencoded { bytes: made, is_same_value }) = reencode(value) else { return };
+        assert!(made.len() <= value.len(), "it grew from {} to {} bytes", value.len(), made.len());
+        assert!(is_same_value, "another value is read back");
+        assert_eq!(reencode(&made).unwrap().bytes, made);
+        for end in [0, made.len() / 2, made.len() - 1] {
+            assert!(reencode(&made[..end]).is_err(), "{end} of {} bytes", made.len());
         }
     }
 }

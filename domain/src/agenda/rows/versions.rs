@@ -11,7 +11,7 @@ use super::{AppointmentRow, Service};
 use crate::agenda::Slot;
 use crate::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::level;
-use crate::row::{key, put, read};
+use crate::row::{key, prefix, put, read};
 use crate::rule::Case;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::ClusterTime;
@@ -20,13 +20,6 @@ use minicbor::{Decode, Encode};
 
 /// The format level from which on each change of a booking adds a version.
 pub const LEVEL_OF_VERSIONS: u32 = 3;
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const APPOINTMENT_VERSION: u8 = 0x43;
-    pub const RESTORE: u8 = 0x44;
-}
 
 /// One version of a booking; never written again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

@@ -9,20 +9,12 @@
 use super::{PartOf, UploadState, upload};
 use crate::id::{ChunkId, NodeId, PatientId, StoreIncarnation, UploadId};
 use crate::members::rows::Amount;
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix_of, read, successor};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, successor};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const CHUNK: u8 = 0x8d;
-    pub const TOMBSTONE: u8 = 0x8e;
-    pub const EXPECTED: u8 = 0x8f;
-}
 
 /// A chunk that may be deleted.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -268,7 +260,7 @@ impl PlacedChunks {
         if let Some(known) = self.placed.get(&id) {
             return Ok(Arc::clone(known));
         }
-        let row = upload(view, id)?.ok_or(ViewFault::Row { prefix: prefix::CHUNK })?;
+        let row = upload(view, id)?.ok_or(ViewFault::Row { prefix: prefix::CHUNK.byte() })?;
         let nodes = if matches!(row.state, UploadState::Committed(_)) { row.placement } else { Vec::new() };
         let nodes: Arc<[NodeId]> = nodes.into();
         if self.placed.len() >= PLACEMENTS_MAX {

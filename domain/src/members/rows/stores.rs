@@ -6,17 +6,10 @@
 //! ```
 
 use crate::id::{DiskId, NodeId, StoreIncarnation};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// First bytes of keys; see the module's table.
-#[expect(missing_docs, reason = "the table above says it")]
-pub(crate) mod prefix {
-    pub const STORE: u8 = 0x81;
-    pub const STORE_INCARNATION: u8 = 0x82;
-}
 
 /// Parts, chunks and bytes. A chunk that two parts name counts twice.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]

@@ -1,26 +1,16 @@
 //! After an erasure the rows are those of a network that never had the patient, but for a stub and the records of the erasure.
 
+use super::declared::{clean_up, mentions};
 use super::*;
 use plantao_domain::consents::NoteObjection;
 use plantao_domain::images::{MediaType, Withdraw};
 use plantao_domain::imports::{NoteImport, Subject};
-use plantao_domain::rows::prefix;
+use plantao_domain::rows::{OnErasure, RowKind, prefix};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 
 /// Two registrations of the person who is erased.
 const LEAVING: [u8; 2] = [3, 5];
-/// What stays of them. Tombstones go once the nodes have deleted the chunks, and kept answers after some minutes.
-const LASTING: [u8; 8] = [
-    prefix::OUTCOME,
-    prefix::PATIENT,
-    prefix::DATA_KEY,
-    prefix::IMPORT_MARK,
-    prefix::ERASURE,
-    prefix::AUDIT,
-    prefix::AUDIT_BY_PATIENT,
-    prefix::TOMBSTONE,
-];
 
 fn import() -> ImportId {
     ImportId::from_bytes(id(17, 1))
@@ -75,18 +65,6 @@ fn objects(world: &World) -> BTreeMap<Vec<u8>, Vec<u8>> {
     world.objects().into_iter().filter(|(key, _)| is_compared(key[0])).collect()
 }
 
-fn mentions(row: (&Vec<u8>, &Vec<u8>), id: &[u8; 16]) -> bool {
-    [row.0, row.1].iter().any(|bytes| bytes.windows(16).any(|window| window == id))
-}
-
-fn drop_parts(world: &mut World) {
-    for (id, row) in rows::closed_uploads(&world.rows, 100).unwrap() {
-        if LEAVING.iter().any(|n| row.patient == Some(patient(*n))) {
-            done(world, [Command::DropPart { upload: id, part: 0 }]);
-        }
-    }
-}
-
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
@@ -110,13 +88,15 @@ proptest! {
         let before = objects(&world);
         let number = destroy(&mut world, &[5]);
         sweep(&mut world, number);
-        drop_parts(&mut world);
+        clean_up(&mut world);
 
         let objects_of = |n: u8| (0..4).map(move |k| n * 16 + k).chain([n]).flat_map(|k| [5, 6, 7, 13, 14].map(|kind| id(kind, k)));
         let gone: Vec<[u8; 16]> = LEAVING.into_iter().flat_map(|n| objects_of(n).chain([id(4, n)])).collect();
         let is_theirs = |row: (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| mentions(row, id));
         for row in world.rows.rows().iter().filter(|row| is_theirs(*row)) {
-            prop_assert!(LASTING.contains(&row.0[0]), "a row {:#04x} is left", row.0[0]);
+            let kind = RowKind::of(row.0).unwrap();
+            let may_stay = matches!(kind.on_erasure, OnErasure::PartlyDeleted | OnErasure::Stub | OnErasure::Kept);
+            prop_assert!(may_stay, "a row {} is left", kind);
         }
         prop_assert!(rows::import_mark(&world.rows, Subject::Patient(patient(5))).unwrap().is_some());
         prop_assert_eq!(&rows::erasure(&world.rows, number).unwrap().unwrap().sources, &["antigo"]);
