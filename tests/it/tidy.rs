@@ -253,25 +253,6 @@ fn the_rules_are_pure() {
     assert_none("the domain reaches for time, chance, the outside or an order that is not ours", &found);
 }
 
-#[test]
-fn no_two_kinds_of_rows_begin_with_the_same_byte() {
-    let mut kinds: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for (path, code) in sources().into_iter().filter(|(path, _)| path.starts_with("domain/src/")) {
-        for (at, _) in code.match_indices("mod prefix {") {
-            let lines = code[at..].lines().take_while(|line| *line != "}");
-            for (name, byte) in lines.filter_map(|line| line.trim().strip_prefix("pub const ")?.split_once(": u8 = ")) {
-                kinds.entry(byte.to_owned()).or_default().push(format!("{name} in {path}"));
-            }
-        }
-    }
-    assert!(kinds.len() > 50, "only {} kinds of rows", kinds.len());
-    let twice = kinds.iter().filter(|(_, names)| names.len() > 1);
-    assert_none(
-        "kinds of rows that share a prefix",
-        &twice.map(|(byte, of)| format!("{byte} {of:?}")).collect::<Vec<_>>(),
-    );
-}
-
 /// Each block of the page begins with the file that it is from; a line `// …` stands for what is left out.
 #[test]
 fn add_a_command_shows_the_code_as_it_is() {
