@@ -39,7 +39,7 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("chaos/measure", vec!["chaos/common", "client", "node", "node/local", "proto"]),
         ("chaos", vec!["chaos/common", "chaos/measure", "client", "domain", "node", "proto"]),
         ("tests/features", vec!["client/core"]),
-        ("tests", vec!["cli", "client", "client/core", "domain", "node", "proto", "web"]),
+        ("tests", vec!["cli", "client", "client/core", "domain", "node", "proto", "text", "web"]),
     ]);
     for (at, layer) in NODE_LAYERS.into_iter().enumerate() {
         // Never `client`: an edit in the importer must not rebuild the node. `text` embeds pages of the manual.
