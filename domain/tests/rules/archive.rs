@@ -120,11 +120,15 @@ fn a_failure_lasts_until_a_success_and_a_connection_until_the_next_one() {
     assert_eq!(send(CopyEvent::Unplugged, true), (None, None, false));
 }
 
+pub(crate) fn reports() -> (World, Vec<Command>) {
+    let events = [attached("1f", 1), CopyEvent::Unplugged, CopyEvent::PluggedIn, CopyEvent::Failed(9080)];
+    (at_level(5), events.map(|event| report(1, event, false)).into())
+}
+
 #[test]
 fn formats_of_reports_are_total_and_the_golden_ones() {
-    let events = [attached("1f", 1), CopyEvent::Unplugged, CopyEvent::PluggedIn, CopyEvent::Failed(9080)];
-    let (commands, mut world) = (events.map(|event| report(1, event, false)), at_level(5));
-    let mut text = printed(commands.to_vec(), Vec::new());
+    let (mut world, commands) = reports();
+    let mut text = printed(commands.clone(), Vec::new());
     for command in commands {
         world.send(command);
     }

@@ -37,7 +37,7 @@ pub(crate) fn cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
 }
 
 /// The numbers up to 255 that an enum has. Another one is told as such before its fields are looked at.
-fn numbers<T: for<'b> Decode<'b, ()>>() -> BTreeSet<u8> {
+pub(crate) fn numbers<T: for<'b> Decode<'b, ()>>() -> BTreeSet<u8> {
     let is_known = |number: &u8| match minicbor::decode::<T>(&cbor(&(*number, [0_u8; 0]))) {
         Ok(_) => true,
         Err(fault) => !fault.is_unknown_variant(),
@@ -80,11 +80,9 @@ fn every_command_and_every_refusal_has_its_line() {
     assert_eq!(numbers::<Rejection>(), refusals.collect());
 }
 
-/// One of everything, as it is written today.
-fn items() -> BTreeSet<String> {
-    let mut items = BTreeSet::new();
-    let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
-    let stories: [_; _] = [
+/// The samples up to level 5, each list with the network that takes it. `replay.golden` freezes what they do.
+fn released_stories() -> Vec<(World, Vec<Command>)> {
+    vec![
         (World::empty(), samples()),
         (imaging(), image_samples()),
         (crate::documents::network(), crate::documents::samples()),
@@ -109,8 +107,36 @@ fn items() -> BTreeSet<String> {
         (crate::erasure::clinic(), crate::computers::samples()),
         (World::begun_at(5), crate::batches::samples()),
         (crate::erasure::clinic(), crate::oversight::samples()),
-    ];
-    for (mut world, commands) in stories {
+        crate::archive::reports(),
+    ]
+}
+
+/// All samples. Those of a level that is not released are added here.
+pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
+    released_stories()
+}
+
+/// A node that replays a released log must reach the answers and the rows of the node that wrote it.
+#[test]
+fn released_commands_give_the_answers_and_rows_that_they_gave() {
+    let mut text = String::from("a digest of the answers and rows of each story; lines may only be added\n");
+    for (mut world, commands) in released_stories() {
+        let mut written = Vec::new();
+        let furniture = if world.index == 0 { furniture() } else { Vec::new() };
+        for command in furniture.into_iter().chain(commands) {
+            let outcome = world.send(command);
+            written.extend(digest::of_bytes(&cbor(&(outcome, world.rows.rows()))));
+        }
+        text += &format!("{}\n", hexadecimal(&digest::of_bytes(&written)));
+    }
+    assert!(text == include_str!("../replay.golden"), "a released rule has changed; the digests now:\n{text}");
+}
+
+/// One of everything, as it is written today.
+fn items() -> BTreeSet<String> {
+    let mut items = BTreeSet::new();
+    let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
+    for (mut world, commands) in stories() {
         let furniture: Vec<Command> = if world.index == 0 { furniture() } else { Vec::new() };
         for command in furniture.into_iter().chain(commands) {
             items.insert(format!("command {}", hexadecimal(&cbor(&command))));
