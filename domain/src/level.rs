@@ -8,7 +8,8 @@
 //! level 3   versions of bookings; ReturnAppointments (40); AmendPatient has a reason; CreateCluster has a level;
 //!           copies and drills (41 to 43)
 //! level 4   commands 44 to 59; any unit amends a patient; a no-show can be taken back
-//! level 5   commands from 60 on; a restored history has an identity and a parent
+//! level 5   commands from 60 to 181; a restored history has an identity and a parent
+//! level 6   an agreement to lift a legal hold ends with the person's access; the rows of former levels stay
 //! ```
 
 use crate::id::ActorId;
@@ -20,12 +21,14 @@ use minicbor::{Decode, Encode};
 
 /// The level of a network that was never raised; there is no row then.
 pub const LEVEL_FIRST: u32 = 1;
-/// The newest level that this program reads and writes.
-pub const LEVEL_NEWEST: u32 = 5;
+/// The newest level that this program reads and writes. A new level needs a new version (`domain/tests/levels.golden`).
+pub const LEVEL_NEWEST: u32 = 6;
 /// The level of leases, notices, merged patients, time zones and people.
 pub const LEVEL_PEOPLE: u32 = 4;
-/// The level of histories with an identity, and of everything else that the next release adds.
+/// The level of histories with an identity, provisional work, imports, batches, erasure and key rotation.
 pub const LEVEL_HISTORIES: u32 = 5;
+/// The level from which an agreement to lift a legal hold counts only while the person is entitled to give it.
+pub const LEVEL_APPROVALS: u32 = 6;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {
@@ -76,6 +79,26 @@ pub fn level_key() -> Vec<u8> {
 /// The level's row; `None` while it is the first.
 pub fn level_row(view: &dyn View) -> Result<Option<LevelRow>, ViewFault> {
     read(view, &level_key())
+}
+
+/// Key of the row that a level had until it was raised. Levels below [`LEVEL_HISTORIES`] leave none.
+pub(crate) fn former_level_key(level: u32) -> Vec<u8> {
+    key(prefix::LEVEL, &[&level.to_be_bytes()])
+}
+
+/// Since when the network has the features of `level`, which is [`LEVEL_HISTORIES`] or later; `None` while it is below.
+/// Deadlines and warnings count from this time, so a later upgrade must not move it.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn reached_at(view: &dyn View, level: u32) -> Result<Option<ClusterTime>, ViewFault> {
+    let Some(current) = level_row(view)?.filter(|row| row.level >= level) else { return Ok(None) };
+    for former in level..current.level.min(LEVEL_NEWEST) {
+        if let Some(row) = read::<LevelRow>(view, &former_level_key(former))? {
+            return Ok(Some(row.raised_at));
+        }
+    }
+    Ok(Some(current.raised_at))
 }
 
 /// The level that log and rows have now.

@@ -110,18 +110,60 @@ fn no_command_of_ours_needs_more_than_this_program_reads() {
     assert_eq!(upgrade::level_needed(&raise(2, 3, &[])), 3, "a level that this program does not know");
 }
 
-/// The last command of each level, from the first on. A program of that level stops at a later one.
-/// The newest level is not released, so it has no last command.
-const LAST_COMMANDS: [u8; LEVEL_NEWEST as usize] = [38, 39, 43, 59, u8::MAX];
+/// The numbers in each line of `levels.golden` that begins with `kind`.
+fn golden_levels(kind: &str) -> Vec<Vec<u32>> {
+    let lines = include_str!("../levels.golden").lines().filter_map(|line| line.strip_prefix(kind));
+    lines.map(|line| line.trim().split([' ', '.']).map(|number| number.parse().unwrap()).collect()).collect()
+}
 
+/// A program stops at a command that came after its level.
 #[test]
 fn a_command_that_came_after_a_level_needs_the_next_one() {
+    let levels = golden_levels("commands");
+    let frozen = levels.last().unwrap()[0];
+    assert!(frozen + 1 >= LEVEL_NEWEST, "list the commands of level {} in levels.golden", frozen + 1);
     for bytes in released::commands() {
-        let number = released::number(&bytes);
-        let level = 1 + LAST_COMMANDS.iter().filter(|last| number > **last).count();
+        let number = released::number(&bytes).into();
+        let level = levels.iter().find(|line| line[1..].contains(&number)).map_or(frozen + 1, |line| line[0]);
         let command: Command = minicbor::decode(&bytes).unwrap();
-        assert!(upgrade::level_needed(&command) as usize >= level, "{command:?} is of level {level}");
+        assert!((level..=LEVEL_NEWEST).contains(&upgrade::level_needed(&command)), "{command:?} is of level {level}");
     }
+}
+
+/// A program that is too old tells the operator which version to install, so two levels must not share a version.
+#[test]
+fn a_new_level_needs_a_new_version() {
+    let versions = golden_levels("version");
+    for pair in versions.windows(2) {
+        assert!(pair[0][..3] < pair[1][..3] && pair[0][3] <= pair[1][3], "raise the version in Cargo.toml: {pair:?}");
+    }
+    let [major, minor, patch, level] = versions.last().unwrap()[..] else { panic!("{versions:?}") };
+    assert_eq!(
+        (format!("{major}.{minor}.{patch}").as_str(), level),
+        (env!("CARGO_PKG_VERSION"), LEVEL_NEWEST),
+        "a new level needs a new version in Cargo.toml, and each version a new line in levels.golden"
+    );
+}
+
+/// Raises a network of up to four nodes.
+pub(crate) fn finalize(world: &mut World, to: u32) {
+    let seen = upgrade::level(&world.rows).unwrap();
+    assert_eq!(world.send(raise(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to, true));
+}
+
+#[test]
+fn a_later_upgrade_keeps_the_time_at_which_a_level_was_reached() {
+    let reached = |world: &World| [5, 6].map(|level| upgrade::reached_at(&world.rows, level).unwrap());
+    let (mut stepwise, mut at_once) = (World::begun_at(4), World::begun_at(4));
+    assert_eq!(reached(&stepwise), [None, None]);
+    finalize(&mut stepwise, 5);
+    let first = Some(time(stepwise.now));
+    assert_eq!(reached(&stepwise), [first, None]);
+    assert_eq!(stepwise.rows.rows().keys().filter(|key| key[0] == prefix::LEVEL).count(), 1, "as 0.2.0 writes it");
+    finalize(&mut stepwise, 6);
+    assert_eq!(reached(&stepwise), [first, Some(time(stepwise.now))]);
+    finalize(&mut at_once, 6);
+    assert_eq!(reached(&at_once), [Some(time(at_once.now)); 2]);
 }
 
 pub(crate) fn samples_of_level() -> Vec<Command> {

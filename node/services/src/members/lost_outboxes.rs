@@ -9,7 +9,7 @@ use crate::links;
 use crate::outages::earlier;
 use plantao_client_core::identity::Identity;
 use plantao_domain::rows::{self, Standing};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
 use plantao_domain::{ClusterTime, Interval, NodeId, View};
 use plantao_node_data::requests::{Error, Requests};
 use std::collections::BTreeMap;
@@ -63,7 +63,7 @@ impl LostOutboxes {
         let requests = self.requests.clone();
         let Some(leader) = requests.consensus().status().leader else { return Ok(()) };
         let view = &**requests.state();
-        let Some(level) = rows::level(view)?.filter(|row| row.level >= LEVEL_HISTORIES) else { return Ok(()) };
+        let Some(since) = reached_at(view, LEVEL_HISTORIES)? else { return Ok(()) };
         if requests.keyring().is_sealed() {
             return Ok(());
         }
@@ -75,7 +75,7 @@ impl LostOutboxes {
             };
             let Some(Interval { start, end }) = self.silence(node, departure)? else { continue };
             // No node took provisional work before it joined, or at an older level.
-            let period = Interval { start: start.max(row.joined_at).max(level.raised_at), end };
+            let period = Interval { start: start.max(row.joined_at).max(since), end };
             if period.start < period.end && !requests.has_noted_lost_outbox(node)? {
                 requests.note_lost_outbox(&self.identity, node, unit, period).await?;
                 info!(node = node.0, "a silent node has left the network; its provisional work may be lost");

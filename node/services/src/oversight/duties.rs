@@ -5,7 +5,7 @@ use super::places::places;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
 use plantao_domain::oversight::{self, CopyRow, Decision, IncidentRow, Matter, ReviewRow, Settings, matters};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, rows};
 use plantao_node_store::chunks::zone::Zone;
 
@@ -76,7 +76,7 @@ impl<'a> Deadlines<'a> {
 
 /// The most urgent first.
 pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<Vec<Duty>, ViewFault> {
-    let Some(level) = rows::level(view)?.filter(|row| row.level >= LEVEL_HISTORIES) else { return Ok(Vec::new()) };
+    let Some(since) = reached_at(view, LEVEL_HISTORIES)? else { return Ok(Vec::new()) };
     let (deadlines, mut found) = (Deadlines::new(view, zone)?, Vec::new());
     let duty = |kind, number, day: Option<Date>| {
         let deadline = day.map(|day| (day, (day - deadlines.day(now)).get_days()));
@@ -100,7 +100,7 @@ pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<V
     for (kind, last, days) in
         [(DutyKind::AccessReview, reviewed, REVIEW_DAYS), (DutyKind::Practice, practised, PRACTICE_DAYS)]
     {
-        let day = deadlines.day(last.unwrap_or(level.raised_at)).saturating_add(days.days());
+        let day = deadlines.day(last.unwrap_or(since)).saturating_add(days.days());
         found.push(Duty { is_due: day <= deadlines.day(now), ..duty(kind, 0, Some(day)) });
     }
     let unsettled = places(view)?.iter().map(|place| u32::from(!place.is_in_order())).sum();

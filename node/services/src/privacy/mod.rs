@@ -16,6 +16,7 @@ pub use purger::Purger;
 pub use settings::PrivacySettings;
 pub use steward::Steward;
 
+use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
 use plantao_domain::{ActorId, ClusterTime, Role, View, ViewFault, rows};
 use plantao_node_base::config::address::is_loopback;
 use plantao_node_data::requests::Requests;
@@ -23,15 +24,13 @@ use plantao_node_data::requests::Requests;
 /// Whether the officer still has to say that no erasure list is newer than the archive or the node that the network came
 /// back from. A network that never had an officer has erased nobody.
 pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
-    let (Some(cluster), Some(level), head) = (rows::cluster(view)?, rows::level(view)?, rows::privacy_head(view)?)
+    let (Some(cluster), Some(since), head) =
+        (rows::cluster(view)?, reached_at(view, LEVEL_HISTORIES)?, rows::privacy_head(view)?)
     else {
         return Ok(false);
     };
-    let is_recent = cluster.recoveries.iter().flatten().any(|recovery| recovery.at >= level.raised_at);
-    if !is_recent
-        || level.level < plantao_domain::upgrade::LEVEL_HISTORIES
-        || head.list_checked_in == cluster.incarnation()
-    {
+    let is_recent = cluster.recoveries.iter().flatten().any(|recovery| recovery.at >= since);
+    if !is_recent || head.list_checked_in == cluster.incarnation() {
         return Ok(false);
     }
     Ok(head.listed > 0 || rows::people(view)?.iter().any(|row| row.duties().roles().contains(&Role::Dpo)))
