@@ -90,7 +90,7 @@ pub struct HoldRow {
     /// Sealed under the patient's key.
     #[n(2)]
     pub reason: Sealed,
-    /// The first of the two people who lift it.
+    /// The first of the two people who lift it. `privacy::first_lifter` says whether that agreement still counts.
     #[n(3)]
     pub lifted_by: Option<Actor>,
 }

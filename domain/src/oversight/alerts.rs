@@ -8,10 +8,10 @@ use crate::id::{ActorId, MatterId};
 use crate::level::LEVEL_HISTORIES;
 use crate::notices::{self, Notice};
 use crate::outcome::{Field, Rejection};
-use crate::people::rows::people;
+use crate::people::check_another_reviewer;
 use crate::row::{Edit, KeyRange, all, key, read};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling};
-use crate::terms::{Role, Sealed};
+use crate::terms::Sealed;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -262,14 +262,10 @@ impl Rule for ReviewAlert {
     }
 }
 
-/// Ends the wait of an alert. An owner who works alone reviews her own, because it could otherwise never end.
+/// Ends the wait of an alert.
 pub(super) fn review(case: &Case<'_>, row: AlertRow, explanation: Sealed) -> Ruling {
-    if row.found.actor == Some(case.actor.id) {
-        let reviews = |role: &Role| matches!(role, Role::Manager | Role::Dpo);
-        let mut others = people(case.view)?.into_iter().filter(|one| one.id != case.actor.id && one.ended_at.is_none());
-        if others.any(|one| one.duties().roles().iter().any(reviews)) {
-            return Err(Rejection::NeedsSecondPerson.into());
-        }
+    if let Some(reviewed) = row.found.actor {
+        check_another_reviewer(case, reviewed, |_| true)?;
     }
     let (state, mut done) =
         (watch(case.view)?, saved(&AlertRow { reviewed: Some((Signed::of(case), explanation)), ..row }));

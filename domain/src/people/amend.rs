@@ -3,9 +3,10 @@
 //! New duties need the agreement that an invitation to them needs. Until a second person gives it, they wait as a
 //! proposal and the person works as before.
 
+use super::approval::{Party, check_another_person};
 use super::duties::{Duties, Proposal};
 use super::is_staff;
-use super::manage::{check_oversees, check_units, current, has_other_manager, is_one_human, is_only_manager, ticket};
+use super::manage::{check_oversees, check_units, current, has_other_manager, is_only_manager, ticket};
 use super::rows::{self, Access, PersonRow};
 use crate::bounds::contents;
 use crate::directory;
@@ -129,10 +130,10 @@ impl Rule for Settle {
         }
         check_oversees(case, &proposal.duties.units)?;
         // A clinic with one manager has nobody else who could answer what an operator proposes for that manager.
-        let is_own = case.actor.id == row.id && !is_only_manager(case.view, &row)?;
-        if is_own || is_one_human(proposal.by, case.actor) {
-            return Err(Rejection::NeedsSecondPerson.into());
+        if !is_only_manager(case.view, &row)? {
+            check_another_person(case, Party::Login(row.id))?;
         }
+        check_another_person(case, Party::Caller(proposal.by))?;
         take_effect(case, row, proposal)
     }
 }

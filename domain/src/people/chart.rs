@@ -1,8 +1,9 @@
 //! Who opens a patient's whole chart: a clinician whose unit treats the patient, or who has declared an emergency.
 
+use super::approval::check_another_reviewer;
 use super::duties::includes;
 use super::manage::check_oversees;
-use super::rows::{self, EmergencyRow, PersonRow, later};
+use super::rows::{self, EmergencyRow, later};
 use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
 use crate::agenda::{Slot, check_in};
 use crate::bounds::contents;
@@ -14,7 +15,7 @@ use crate::records::rows as records;
 use crate::row::PAGE_ROWS_MAX;
 use crate::row::read;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
-use crate::terms::{Actor, AppointmentState, Role, Sealed};
+use crate::terms::{Actor, AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
@@ -156,19 +157,9 @@ impl Rule for ReviewEmergency {
         let key = rows::emergency_key(self.0, self.1);
         let row: EmergencyRow = read(case.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
         check_oversees(case, row.actor.unit.as_slice())?;
-        if case.actor.id == row.actor.id && level(case.view)? >= LEVEL_HISTORIES && has_other_reviewer(case.view, &row)?
-        {
-            return Err(Rejection::NeedsSecondPerson.into());
+        if level(case.view)? >= LEVEL_HISTORIES {
+            check_another_reviewer(case, row.actor.id, |other| includes(&other.units, row.actor.unit.as_slice()))?;
         }
         Ok(Done::row(key, &EmergencyRow { reviewed_by: row.reviewed_by.or(Some(case.actor.id)), ..row }))
     }
-}
-
-/// An owner who works alone reviews her own access, because the warning could otherwise never end.
-fn has_other_reviewer(view: &dyn View, access: &EmergencyRow) -> Result<bool, ViewFault> {
-    let may_review = |row: &PersonRow| {
-        let reviews = row.duties().roles_by_use().iter().any(|role| matches!(role, Role::Manager | Role::Dpo));
-        reviews && row.ended_at.is_none() && includes(&row.units, access.actor.unit.as_slice())
-    };
-    Ok(rows::people(view)?.iter().any(|row| row.id != access.actor.id && may_review(row)))
 }

@@ -1,5 +1,6 @@
 //! Giving and ending access.
 
+use super::approval::{Party, check_another_person};
 use super::duties::{Duties, includes};
 use super::is_staff;
 use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
@@ -135,16 +136,17 @@ impl Rule for Manage {
             _ => current(case.view, self.0)?,
         };
         check_oversees(case, &row.units)?;
-        let is_same = |first: Actor| is_one_human(first, case.actor);
+        if self.1 != Change::Keep || !is_only_manager(case.view, &row)? {
+            check_another_person(case, Party::Login(row.id))?;
+        }
         let row = match self.1 {
-            Change::Keep if case.actor.id != row.id || is_only_manager(case.view, &row)? => {
-                PersonRow { reviewed_at: case.at, ..row }
-            }
-            _ if case.actor.id == row.id => return Err(Rejection::NeedsSecondPerson.into()),
-            Change::Confirm if !row.awaits_second_to.is_some_and(is_same) => {
+            Change::Keep => PersonRow { reviewed_at: case.at, ..row },
+            Change::Confirm => {
+                if let Some(first) = row.awaits_second_to {
+                    check_another_person(case, Party::Caller(first))?;
+                }
                 PersonRow { awaits_second_to: None, ..row }
             }
-            Change::Confirm | Change::Keep => return Err(Rejection::NeedsSecondPerson.into()),
             Change::Reset(invitation) => invited(case, row, invitation)?,
             Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },
         };
@@ -207,20 +209,6 @@ pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool
     Ok(own.is_some_and(|own| includes(&own, units)))
 }
 
-/// Refuses a certificate, and a person whom a program names: one human can hold several of those.
-pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), Stop> {
-    let is_signed_in = actor.through.is_some_and(|through| !through.is_asserted);
-    if !is_signed_in {
-        return Err(Rejection::NeedsOwnSession.into());
-    }
-    if has_role(view, actor.id, actor.role)? { Ok(()) } else { Err(Rejection::Denied.into()) }
-}
-
-/// Whether a person who has not left has this role, among others.
-pub(crate) fn has_role(view: &dyn View, id: ActorId, role: Role) -> Result<bool, ViewFault> {
-    Ok(rows::person(view, id)?.is_some_and(|row| row.ended_at.is_none() && row.duties().roles().contains(&role)))
-}
-
 /// Ends all sessions and invitations, and marks each authenticator as known to the holder of the former keys.
 pub(crate) fn expose_all(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
@@ -253,11 +241,6 @@ pub(super) fn current(view: &dyn View, id: ActorId) -> Result<PersonRow, Stop> {
 
 fn may_return(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
     Ok(row.ended_at.is_some() && level(view)? >= LEVEL_HISTORIES)
-}
-
-/// One human can hold two certificates, or an operator's certificate and an operator's login.
-pub(super) fn is_one_human(first: Actor, second: Actor) -> bool {
-    first.id == second.id || [first, second].iter().all(|actor| actor.through.is_none() || actor.role == Role::Operator)
 }
 
 pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {

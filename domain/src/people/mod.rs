@@ -10,6 +10,7 @@
 //! A node checks passwords and codes, which are sealed. The rules count failures and spend codes, so all nodes agree on both.
 
 mod amend;
+mod approval;
 mod chart;
 mod duties;
 mod manage;
@@ -17,7 +18,10 @@ mod rights;
 pub(crate) mod rows;
 mod sign_in;
 
-pub(crate) use manage::{check_own_session, expose_all, has_role};
+pub(crate) use approval::{
+    Party, SUPERVISORS, check_another_person, check_another_reviewer, check_own_session, is_entitled,
+};
+pub(crate) use manage::expose_all;
 pub(crate) use rights::scope;
 
 pub use amend::{Amend, Column, Settle};

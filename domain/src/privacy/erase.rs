@@ -58,7 +58,7 @@ impl Rule for Erase {
 fn obstacle(case: &Case<'_>, row: &ErasureRow) -> Result<Option<Interruption>, ViewFault> {
     let (officer, manager) = (row.requested_by, row.confirmed.map(|(manager, _)| manager));
     for (person, role) in [(officer, Role::Dpo), (manager, Role::Manager)] {
-        if !person.map_or(Ok(false), |person| people::has_role(case.view, person.id, role))? {
+        if !person.map_or(Ok(false), |person| people::is_entitled(case.view, person.id, &[role]))? {
             return Ok(Some(Interruption::AccessChanged));
         }
     }

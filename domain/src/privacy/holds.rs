@@ -3,12 +3,13 @@
 use super::rows::{self, HoldRow};
 use crate::bounds::contents;
 use crate::id::PatientId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_APPROVALS, LEVEL_HISTORIES, level};
 use crate::outcome::{Rejection, What};
 use crate::patients::rows::patient;
-use crate::people;
+use crate::people::{self, Party, SUPERVISORS};
+use crate::row::{KeyRange, decode, each, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
-use crate::terms::Sealed;
+use crate::terms::{Actor, Sealed};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -59,10 +60,40 @@ impl Rule for LiftHold {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         people::check_own_session(case.view, &case.actor)?;
         let row = rows::hold(case.view, self.0)?.ok_or(Rejection::NotThisStep)?;
-        match row.lifted_by {
-            None => Ok(Done::row(rows::hold_key(self.0), &HoldRow { lifted_by: Some(case.actor), ..row })),
-            Some(first) if first.id == case.actor.id => Err(Rejection::NeedsSecondPerson.into()),
-            Some(_) => Ok(Done::changed(2, Changes::from([(rows::hold_key(self.0), None)]))),
-        }
+        let Some(first) = first_lifter(case.view, &row)? else {
+            return Ok(Done::row(rows::hold_key(self.0), &HoldRow { lifted_by: Some(case.actor), ..row }));
+        };
+        people::check_another_person(case, Party::Login(first.id))?;
+        Ok(Done::changed(2, Changes::from([(rows::hold_key(self.0), None)])))
     }
+}
+
+/// The person whose agreement to lift this hold counts now. The row may name one who has lost the role, or who left
+/// before the network reached [`LEVEL_APPROVALS`].
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn first_lifter(view: &dyn View, hold: &HoldRow) -> Result<Option<Actor>, ViewFault> {
+    let Some(first) = hold.lifted_by else { return Ok(None) };
+    Ok((level(view)? < LEVEL_APPROVALS || people::is_entitled(view, first.id, SUPERVISORS)?).then_some(first))
+}
+
+/// Removes the agreements of a person whose access ends or begins anew, so that they do not count again when the person
+/// comes back. `apply` asks this after every command that succeeded.
+pub(crate) fn forget_agreements(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
+    let (Module::People, Action::Create | Action::Reset | Action::Revoke, Object::Person(person)) =
+        (right.module, right.action, right.object)
+    else {
+        return Ok(());
+    };
+    if level(case.view)? < LEVEL_APPROVALS {
+        return Ok(());
+    }
+    each(case.view, KeyRange::with_start(vec![rows::prefix::HOLD]), &mut |key, value| {
+        let row: HoldRow = decode(key, value)?;
+        if row.lifted_by.is_some_and(|first| first.id == person) {
+            put(&mut done.changes, key.to_vec(), &HoldRow { lifted_by: None, ..row });
+        }
+        Ok(())
+    })
 }

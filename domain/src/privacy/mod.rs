@@ -19,11 +19,12 @@ mod wait;
 
 use crate::erasures as rows;
 
+pub(crate) use holds::forget_agreements;
 pub(crate) use request::interrupt;
 pub(crate) use rights::scope;
 
 pub use erase::{DeclareDestroyed, Erase, Release, Sweep};
-pub use holds::{LiftHold, SetHold};
+pub use holds::{LiftHold, SetHold, first_lifter};
 pub use left_behind::{note_source, replace_computer};
 pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders, is_changed_since};
 pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};

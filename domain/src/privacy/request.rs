@@ -7,6 +7,7 @@ use crate::id::PatientId;
 use crate::level::LEVEL_HISTORIES;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
+use crate::people::Party;
 use crate::provisional::rows::{self as provisional, PendingRow};
 use crate::row::{Edit, KeyRange, decode, each};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
@@ -85,14 +86,15 @@ impl Rule for Confirm {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         people::check_own_session(case.view, &case.actor)?;
         let mut row = undecided(case.view, self.0)?;
-        let has_role = |role| people::has_role(case.view, case.actor.id, role);
+        let has_role = |role| people::is_entitled(case.view, case.actor.id, &[role]);
         match row.requested_by {
             _ if row.confirmed.is_some() => Ok(Done::unchanged(row.number)),
             None if has_role(Role::Dpo)? => {
                 (row.requested_by, row.cancelled_by) = (Some(case.actor), None);
                 step(case, &row, Some(Sensitive::ErasureRequested))
             }
-            Some(officer) if officer.id != case.actor.id && has_role(Role::Manager)? => {
+            Some(officer) if has_role(Role::Manager)? => {
+                people::check_another_person(case, Party::Login(officer.id))?;
                 row.confirmed = Some((case.actor, case.at));
                 row.stage = Stage::Waiting(waits::due_after(case.view, WAIT_DAYS)?);
                 step(case, &row, Some(Sensitive::ErasureWaits))
@@ -125,8 +127,7 @@ impl Rule for Cancel {
             people::check_own_session(case.view, &case.actor)?;
             match row.cancelled_by {
                 None => return step(case, &ErasureRow { cancelled_by: Some(case.actor), ..undecide(row) }, None),
-                Some(first) if first.id == case.actor.id => return Err(Rejection::NeedsSecondPerson.into()),
-                Some(_) => {}
+                Some(first) => people::check_another_person(case, Party::Login(first.id))?,
             }
         }
         let stage = Stage::Cancelled(case.at, Interruption::Person);

@@ -125,11 +125,11 @@ fn report_failure() -> Command {
     Command::ReportBackupFailure(ReportFailure { computer: NAME.into() })
 }
 
-fn ask() -> Command {
+pub(crate) fn ask() -> Command {
     Command::AskHandover(AskHandover { computer: NAME.into() })
 }
 
-fn decide(number: u32, is_confirmed: bool) -> Command {
+pub(crate) fn decide(number: u32, is_confirmed: bool) -> Command {
     Command::DecideHandover(DecideHandover { computer: NAME.into(), number, is_confirmed })
 }
 
@@ -142,7 +142,7 @@ fn note_server(address: &str, ca_pem: &str) -> Command {
 }
 
 /// A [`clinic`] with the computer [`NAME`], whose repository is empty.
-fn office() -> World {
+pub(crate) fn office() -> World {
     let mut world = clinic();
     done(&mut world, [add(NAME, id(18, 1))]);
     world

@@ -75,15 +75,15 @@ fn wait_out(world: &mut World) {
     drain(world, &UNITS);
 }
 
-fn ask(patients: &[u8], basis: Basis) -> Command {
+pub(crate) fn ask(patients: &[u8], basis: Basis) -> Command {
     Command::RequestErasure(Request { patients: patients.iter().copied().map(patient).collect(), basis })
 }
 
-fn confirm(number: u32) -> Command {
+pub(crate) fn confirm(number: u32) -> Command {
     Command::ConfirmErasure(Confirm(number))
 }
 
-fn cancel(number: u32) -> Command {
+pub(crate) fn cancel(number: u32) -> Command {
     Command::CancelErasure(Cancel(number))
 }
 
@@ -91,7 +91,7 @@ fn erase(number: u32) -> Command {
     Command::Erase(Erase(number))
 }
 
-fn hold(n: u8) -> Command {
+pub(crate) fn hold(n: u8) -> Command {
     Command::SetHold(SetHold(patient(n), sealed("processo")))
 }
 

@@ -4,6 +4,7 @@
 
 mod agenda;
 mod amendments;
+mod approvals;
 mod archive;
 mod batches;
 mod bytes;

@@ -24,7 +24,7 @@ fn open_copy(n: u8, clinician: ActorId) -> Command {
     Command::OpenCopy(OpenCopy { id: matter_id(n), patient: patient(1), clinician, received_at: ClusterTime::MAX })
 }
 
-fn raise(n: u8, who: u8, at: i64) -> Command {
+pub(crate) fn raise(n: u8, who: u8, at: i64) -> Command {
     let found = Use { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
     let alert = Some(Alert { id: matter_id(n), found, mail: ("assunto".into(), "texto".into()) });
     Command::NoteUse(NoteUse { from: 7, peaks: vec![Peak { program: actor(1), day: 100, charts: 9 }], alert })

@@ -15,16 +15,16 @@ fn root(epoch: u8) -> KeyId {
     key(200 + epoch)
 }
 
-fn propose(epoch: u8, cause: Cause) -> Command {
+pub(crate) fn propose(epoch: u8, cause: Cause) -> Command {
     let units = [1, 2, 4].map(NodeId).into();
     Command::ProposeRotation(Propose { root: root(epoch), recovery_slot: sealed("new slot"), cause, units })
 }
 
-fn type_paper(epoch: u8) -> Command {
+pub(crate) fn type_paper(epoch: u8) -> Command {
     Command::NotePaper(NotePaper { proposed: Some(root(epoch)) })
 }
 
-fn confirm(epoch: u8) -> Command {
+pub(crate) fn confirm(epoch: u8) -> Command {
     Command::ConfirmRotation(Confirm(root(epoch)))
 }
 

@@ -29,7 +29,7 @@ fn duties(roles: &[Role], units: &[u8]) -> Duties {
     Duties::new(roles, units.iter().copied().map(unit).collect()).unwrap()
 }
 
-fn invite(n: u8, roles: &[Role], units: &[u8]) -> Command {
+pub(crate) fn invite(n: u8, roles: &[Role], units: &[u8]) -> Command {
     let Duties { role, other_roles, units } = duties(roles, units);
     let other_roles = (!other_roles.is_empty()).then_some(other_roles);
     Command::InvitePerson(Invite {
@@ -46,15 +46,15 @@ fn amend(n: u8) -> Amend {
     Amend { id: person(n), profile: None, duties: None, invitation: tag(70), column: None }
 }
 
-fn assign(n: u8, roles: &[Role], units: &[u8]) -> Command {
+pub(crate) fn assign(n: u8, roles: &[Role], units: &[u8]) -> Command {
     Command::AmendPerson(Amend { duties: Some(duties(roles, units)), ..amend(n) })
 }
 
-fn settle(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
+pub(crate) fn settle(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
     Command::SettleDuties(Settle { id: person(n), duties: duties(roles, units), decline })
 }
 
-fn manage(n: u8, change: Change) -> Command {
+pub(crate) fn manage(n: u8, change: Change) -> Command {
     Command::ManagePerson(Manage(person(n), change))
 }
 

@@ -108,6 +108,7 @@ impl Requests {
     async fn open_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<OpenHold, Error> {
         self.note(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
         let reason = self.open_of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason, &row.reason);
+        let row = HoldRow { lifted_by: privacy::first_lifter(self.view(), &row)?, ..row };
         Ok(OpenHold { patient, reason: String::from_utf8_lossy(&or_erased(reason)?).into_owned(), row })
     }
 

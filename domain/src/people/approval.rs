@@ -1,0 +1,67 @@
+//! The checks that all approvals by two people share: "another person" and "still entitled" (docs/decisions/approvals.md).
+//! Each rule keeps its own steps and rows.
+
+use super::rows::{self, PersonRow};
+use crate::id::ActorId;
+use crate::outcome::Rejection;
+use crate::rule::{Case, Stop};
+use crate::terms::{Actor, Role};
+use crate::view::{View, ViewFault};
+
+/// The roles that review other people's access and lift legal holds.
+pub(crate) const SUPERVISORS: &[Role] = &[Role::Manager, Role::Dpo];
+
+/// The person from whom an approver must differ.
+#[derive(Clone, Copy)]
+pub(crate) enum Party {
+    /// The person concerned, or one who agreed in their own session.
+    Login(ActorId),
+    /// A caller who may have used a certificate. One human can hold two certificates, or an operator's certificate and an
+    /// operator's login, so all of those count as one person.
+    Caller(Actor),
+}
+
+/// Refuses an actor who is `party`.
+pub(crate) fn check_another_person(case: &Case<'_>, party: Party) -> Result<(), Rejection> {
+    let holds_certificates = |actor: Actor| actor.through.is_none() || actor.role == Role::Operator;
+    let is_same = match party {
+        Party::Login(id) => id == case.actor.id,
+        Party::Caller(first) => {
+            first.id == case.actor.id || (holds_certificates(first) && holds_certificates(case.actor))
+        }
+    };
+    if is_same { Err(Rejection::NeedsSecondPerson) } else { Ok(()) }
+}
+
+/// Refuses a review of the actor's own conduct while another supervisor is `in_charge`. An owner who works alone reviews
+/// her own, because the warning could otherwise never end.
+pub(crate) fn check_another_reviewer(
+    case: &Case<'_>,
+    reviewed: ActorId,
+    in_charge: impl Fn(&PersonRow) -> bool,
+) -> Result<(), Stop> {
+    let could_review = |row: &PersonRow| row.id != reviewed && has_any_role(row, SUPERVISORS) && in_charge(row);
+    match check_another_person(case, Party::Login(reviewed)) {
+        Err(refusal) if rows::people(case.view)?.iter().any(could_review) => Err(refusal.into()),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a person has not left, and still has one of these roles.
+pub(crate) fn is_entitled(view: &dyn View, id: ActorId, roles: &[Role]) -> Result<bool, ViewFault> {
+    Ok(rows::person(view, id)?.is_some_and(|row| has_any_role(&row, roles)))
+}
+
+/// Refuses a person who is no longer entitled to their role. Also refuses a certificate, and a person whom a program
+/// names: one human can hold several of those.
+pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), Stop> {
+    let is_signed_in = actor.through.is_some_and(|through| !through.is_asserted);
+    if !is_signed_in {
+        return Err(Rejection::NeedsOwnSession.into());
+    }
+    if is_entitled(view, actor.id, &[actor.role])? { Ok(()) } else { Err(Rejection::Denied.into()) }
+}
+
+fn has_any_role(row: &PersonRow, roles: &[Role]) -> bool {
+    row.ended_at.is_none() && row.duties().roles().iter().any(|role| roles.contains(role))
+}

@@ -1,0 +1,145 @@
+//! Every approval by two people, in one table.
+
+use crate::erasure::{self, done, manager, officer};
+use crate::upgrade::finalize;
+use crate::upkeep::{assign, invite, manage, settle};
+use crate::world::*;
+use crate::{computers, oversight, rotation};
+use plantao_domain::Role::{Clinician, Dpo, Manager, Operator, Reception};
+use plantao_domain::oversight::ReviewAlert;
+use plantao_domain::people::{BreakGlass, Change, ReviewEmergency};
+use plantao_domain::privacy::{self, Basis, LiftHold};
+use plantao_domain::rotation::Cause;
+use plantao_domain::{Actor, Command, Outcome, Rejection, rows};
+
+const LEVELS: [u32; 2] = [5, 6];
+/// A manager, officer and clinician, whom no lack of rights keeps from taking both steps.
+const OWNER: u8 = 4;
+const OPERATOR: u8 = 5;
+
+struct Approval {
+    /// The network after the first step.
+    world: World,
+    first: Actor,
+    second_step: Command,
+    /// The level from which the first step stops counting when that person leaves.
+    lapses_from: Option<u32>,
+}
+
+fn clinic(level: u32) -> World {
+    let mut world = computers::office();
+    let people = [invite(OWNER, &[Manager, Dpo, Clinician], &[]), invite(OPERATOR, &[Operator], &[])];
+    done(&mut world, people.into_iter().chain([erasure::hold(1), oversight::raise(1, OWNER, START)]));
+    // Erasure 1 is a doubted one.
+    let (hidden, _) = privacy::hide(&world.rows, &[(key(3), time(START))].into(), time(START)).unwrap();
+    world.rows.write(&hidden);
+    if level > 5 {
+        finalize(&mut world, level);
+    }
+    world
+}
+
+fn lift() -> Command {
+    Command::LiftHold(LiftHold(patient(1)))
+}
+
+fn approvals(level: u32) -> Vec<Approval> {
+    let clinic = clinic(level);
+    let glass = Command::BreakGlass(BreakGlass(patient(2), sealed("motivo")));
+    let review_glass = Command::ReviewEmergency(ReviewEmergency(time(clinic.now + 1000), person(OWNER)));
+    let new_keys = vec![rotation::propose(2, Cause::Exposed), rotation::type_paper(2)];
+    let table = [
+        (Manager, vec![invite(9, &[Dpo], &[])], manage(9, Change::Confirm), None),
+        (Manager, vec![manage(2, Change::Reset(tag(9)))], manage(2, Change::Confirm), None),
+        (Manager, vec![assign(2, &[Manager], &[])], settle(2, &[Manager], &[], false), Some(5)),
+        (Dpo, vec![lift()], lift(), Some(6)),
+        (Dpo, vec![erasure::ask(&[4], Basis::Request)], erasure::confirm(2), Some(5)),
+        (Dpo, vec![erasure::confirm(1)], erasure::confirm(1), Some(5)),
+        (Dpo, vec![erasure::cancel(1)], erasure::cancel(1), None),
+        (Manager, vec![], manage(OWNER, Change::Keep), Some(5)),
+        (Clinician, vec![glass], review_glass, None),
+        (Clinician, vec![], Command::ReviewAlert(ReviewAlert(1, sealed("motivo"))), None),
+        (Operator, new_keys, rotation::confirm(2), None),
+        (Operator, vec![computers::ask()], computers::decide(1, true), None),
+    ];
+    let begun = table.map(|(role, first_steps, second_step, lapses_from)| {
+        let (mut world, first) = (clinic.clone(), signed_in(if role == Operator { OPERATOR } else { OWNER }, role));
+        for step in first_steps {
+            let outcome = world.send_as(first, step.clone());
+            assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{step:?}: {outcome:?}");
+        }
+        Approval { world, first, second_step, lapses_from }
+    });
+    begun.into()
+}
+
+fn dismiss(world: &mut World, actor: Actor) {
+    done(world, [Command::ManagePerson(plantao_domain::people::Manage(actor.id, Change::End))]);
+}
+
+#[test]
+fn every_approval_needs_another_person() {
+    for Approval { mut world, first, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
+        let refusal = if first.role == Operator { Rejection::Denied } else { Rejection::NeedsSecondPerson };
+        let own = world.send_as(Actor { role: Manager, ..first }, second_step.clone());
+        assert_eq!(own, rejected(refusal), "{second_step:?}");
+        let other = world.send_as(manager(), second_step.clone());
+        assert!(matches!(other, Outcome::Confirmed { changed: true, .. }), "{second_step:?}: {other:?}");
+    }
+}
+
+#[test]
+fn a_dismissed_person_cannot_be_the_second() {
+    for Approval { mut world, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
+        dismiss(&mut world, manager());
+        // The review of an alert leaves this to the node, which refuses the ended session.
+        let is_checked = !matches!(second_step, Command::ReviewAlert(_));
+        let outcome = world.send_as(manager(), second_step.clone());
+        assert_eq!(outcome == rejected(Rejection::Denied), is_checked, "{second_step:?}");
+    }
+}
+
+#[test]
+fn the_step_of_a_dismissed_first_person_lapses_as_the_table_says() {
+    for level in LEVELS {
+        for Approval { mut world, first, second_step, lapses_from } in approvals(level) {
+            let approved = world.clone().send_as(manager(), second_step.clone());
+            dismiss(&mut world, first);
+            let has_lapsed = world.send_as(manager(), second_step.clone()) != approved;
+            assert_eq!(has_lapsed, lapses_from.is_some_and(|from| level >= from), "level {level}: {second_step:?}");
+        }
+    }
+}
+
+#[test]
+fn from_level_6_a_hold_shows_and_counts_only_an_entitled_persons_agreement() {
+    let (end, reset) = (manage(2, Change::End), manage(2, Change::Reset(tag(9))));
+    let becomes = |role| vec![assign(2, &[role], &[1]), settle(2, &[role], &[1], false)];
+    // What happens at level 5, what happens at level 6, and whether the officer's agreement counts afterwards.
+    for (before, after, counts) in [
+        (vec![], vec![manage(OWNER, Change::End)], true),
+        (vec![], becomes(Manager), true),
+        (vec![], becomes(Reception), false),
+        (vec![], vec![reset.clone()], false),
+        (vec![], vec![end.clone(), reset], false),
+        (vec![end.clone()], vec![], false),
+        (vec![end], vec![invite(2, &[Dpo], &[])], false),
+    ] {
+        let shown = |world: &World| {
+            privacy::first_lifter(&world.rows, &rows::hold(&world.rows, patient(1)).unwrap().unwrap()).unwrap()
+        };
+        let (mut world, case) = (clinic(5), format!("{before:?}, then {after:?}"));
+        done(&mut world, [lift()].into_iter().chain(before));
+        assert_eq!(shown(&world), Some(officer()), "{case}");
+        finalize(&mut world, 6);
+        for (by, command) in [1, 3].into_iter().zip(after) {
+            assert_eq!(world.send_as(signed_in(by, Manager), command), confirmed(1, true), "{case}");
+        }
+        assert_eq!(shown(&world), counts.then(officer), "{case}");
+        if !counts {
+            assert_eq!(world.send_as(signed_in(3, Dpo), lift()), confirmed(1, true), "{case}");
+        }
+        assert_eq!(world.send_as(manager(), lift()), confirmed(2, true), "{case}");
+        assert_eq!(rows::hold(&world.rows, patient(1)).unwrap(), None);
+    }
+}
